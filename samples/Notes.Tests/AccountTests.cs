@@ -23,7 +23,7 @@ public sealed class AccountTests
     }
 
     [Fact]
-    public async Task Ten_wrong_passwords_close_an_account_for_15_minutes()
+    public async Task Ten_wrong_passwords_lock_an_account_for_15_minutes()
     {
         await using var site = new Site();
         using var ann = await site.RegisterAsync("ann");
@@ -99,7 +99,7 @@ public sealed class AccountTests
     }
 
     [Fact]
-    public async Task A_name_is_given_once_and_has_simple_characters()
+    public async Task Registration_rejects_a_duplicate_or_invalid_user_name()
     {
         await using var site = new Site();
         using var ann = await site.RegisterAsync("ann");

@@ -8,7 +8,7 @@ namespace Notes;
 public sealed class ListTests
 {
     [Fact]
-    public async Task The_search_follows_each_change()
+    public async Task Search_results_reflect_edits_and_deletions()
     {
         await using var site = new Site();
         using var ann = await site.RegisterAsync("ann");
@@ -50,7 +50,7 @@ public sealed class ListTests
     }
 
     [Fact]
-    public async Task A_digest_tells_each_night_what_was_shared()
+    public async Task A_nightly_digest_lists_newly_shared_notes()
     {
         await using var site = new Site();
         using var ann = await site.RegisterAsync("ann");

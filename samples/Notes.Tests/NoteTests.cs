@@ -9,7 +9,7 @@ namespace Notes;
 public sealed class NoteTests
 {
     [Fact]
-    public async Task A_note_is_read_by_its_author_and_those_it_is_shared_with()
+    public async Task A_private_note_is_readable_only_by_its_author_and_invited_readers()
     {
         await using var site = new Site();
         using var ann = await site.RegisterAsync("ann");
@@ -35,7 +35,7 @@ public sealed class NoteTests
     }
 
     [Fact]
-    public async Task An_edit_does_not_overwrite_another_one()
+    public async Task An_edit_of_an_outdated_version_returns_409()
     {
         await using var site = new Site();
         using var ann = await site.RegisterAsync("ann");
@@ -51,7 +51,7 @@ public sealed class NoteTests
     }
 
     [Fact]
-    public async Task A_file_is_never_shown_as_a_page()
+    public async Task An_attached_html_file_is_served_as_a_download()
     {
         await using var site = new Site();
         using var ann = await site.RegisterAsync("ann");

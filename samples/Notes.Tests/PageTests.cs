@@ -39,7 +39,7 @@ public sealed class PageTests
     }
 
     [FullRunFact]
-    public async Task A_picture_is_added_to_a_note_and_deleted_with_it()
+    public async Task A_user_can_add_a_picture_to_a_note_and_delete_the_note()
     {
         await using var browser = await Browser.OpenAsync(width: 800);
         await RegisterAsync(browser);
@@ -79,7 +79,7 @@ public sealed class PageTests
     }
 
     [FullRunFact]
-    public async Task A_user_whose_session_has_ended_returns_after_the_sign_in()
+    public async Task Signing_in_after_a_session_expires_returns_to_the_requested_view()
     {
         await using var browser = await Browser.OpenAsync(width: 800);
         await RegisterAsync(browser);

@@ -20,7 +20,7 @@ public sealed class HealthRoutesTests
     }
 
     [Fact]
-    public async Task A_check_of_the_host_counts_where_it_is_tagged()
+    public async Task A_host_health_check_affects_only_the_endpoint_of_its_tag()
     {
         await using var node = await WebNode.StartAsync(
             w => w.AddFunction("app/x", () => "x"),
@@ -50,7 +50,7 @@ public sealed class HealthRoutesTests
     }
 
     [Fact]
-    public async Task An_app_that_is_not_loaded_is_an_error_and_the_others_are_served()
+    public async Task An_app_that_failed_to_load_makes_health_unhealthy_and_readiness_degraded()
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/x", () => "x"));
         node.Services.GetRequiredService<AppProblems>().Add("shop", "app.wasm is missing");
@@ -85,7 +85,7 @@ public sealed class HealthRoutesTests
     }
 
     [Fact]
-    public async Task Reasons_are_not_for_everybody()
+    public async Task Health_descriptions_are_hidden_from_remote_callers()
     {
         await using var node = await WebNode.StartAsync(
             w => w.AddFunction("app/x", () => "x"),
@@ -114,7 +114,10 @@ public sealed class HealthRoutesTests
     [InlineData("/{page}", false)]
     [InlineData("/{page:length(6)}", false)]
     [InlineData("/{**path}", false)]
-    public async Task A_health_route_of_the_host_stays_its_own(string route, bool ownsRoot)
+    public async Task A_host_route_that_matches_the_health_path_takes_precedence(
+        string route,
+        bool ownsRoot
+    )
     {
         await using var node = await WebNode.StartAsync(
             w => w.AddFunction("app/x", () => "x"),

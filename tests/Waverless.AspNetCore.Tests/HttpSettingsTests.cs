@@ -7,7 +7,7 @@ namespace Waverless.AspNetCore;
 public sealed class HttpSettingsTests
 {
     [Fact]
-    public void Without_any_this_machine_may_only_look()
+    public void By_default_loopback_callers_have_the_view_role_and_no_api_keys_exist()
     {
         using var services = new ServiceCollection().BuildServiceProvider();
 
@@ -18,7 +18,7 @@ public sealed class HttpSettingsTests
     }
 
     [Fact]
-    public void The_configuration_names_keys_and_roles()
+    public void Api_keys_roles_and_other_options_are_read_from_configuration()
     {
         var options = Read(
             null,
@@ -41,7 +41,7 @@ public sealed class HttpSettingsTests
     }
 
     [Fact]
-    public void Code_comes_after_the_configuration()
+    public void Options_set_in_code_override_the_configuration()
     {
         var options = Read(
             options => options.LoopbackRole = ManagementRole.Operate,
@@ -52,7 +52,7 @@ public sealed class HttpSettingsTests
     }
 
     [Fact]
-    public void A_role_that_there_is_not_is_named_with_its_setting()
+    public void An_unknown_role_throws_an_error_that_names_the_setting()
     {
         var refusal = Assert.Throws<InvalidOperationException>(() =>
             Read(null, ("LoopbackRole", "everything"))
@@ -62,7 +62,7 @@ public sealed class HttpSettingsTests
     }
 
     [Fact]
-    public void Limits_of_packages_that_all_share_are_not_changed()
+    public void Configuring_package_limits_does_not_change_the_shared_defaults()
     {
         var entries = PackageLimits.Default.EntriesMax;
 

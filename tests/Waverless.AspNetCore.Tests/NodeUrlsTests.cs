@@ -7,7 +7,7 @@ namespace Waverless.AspNetCore;
 public sealed class NodeUrlsTests
 {
     [Fact]
-    public async Task By_default_a_port_above_that_for_other_nodes()
+    public async Task The_http_port_defaults_to_the_cluster_port_plus_one()
     {
         await using var cluster = await WebCluster.StartAsync(1);
         Assert.Equal(cluster.PortOf(1) + 1, cluster.ListensAt(1).Single().Port);
@@ -17,7 +17,7 @@ public sealed class NodeUrlsTests
     }
 
     [Fact]
-    public async Task Where_the_nodes_http_says()
+    public async Task The_http_setting_of_a_node_overrides_the_default_port()
     {
         await using var cluster = await WebCluster.StartAsync(
             1,
@@ -29,7 +29,7 @@ public sealed class NodeUrlsTests
     [Theory]
     [InlineData("urls")]
     [InlineData("Kestrel:Endpoints:Main:Url")]
-    public async Task Where_the_host_says_if_it_does(string key)
+    public async Task Urls_configured_on_the_host_override_the_default_port(string key)
     {
         await using var cluster = await WebCluster.StartAsync(1, (key, "http://127.0.0.1:0"));
         Assert.NotEqual(cluster.PortOf(1) + 1, cluster.ListensAt(1).Single().Port);

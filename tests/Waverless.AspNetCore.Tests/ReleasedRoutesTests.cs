@@ -9,7 +9,7 @@ namespace Waverless.AspNetCore;
 public sealed partial class ReleasedRoutesTests
 {
     [Fact]
-    public async Task Routes_that_were_released_stay()
+    public async Task Released_routes_still_exist()
     {
         await using var node = await WebNode.StartAsync(_ => { });
         var routes = node
@@ -26,7 +26,7 @@ public sealed partial class ReleasedRoutesTests
     }
 
     [Fact]
-    public async Task Management_operations_that_were_released_stay()
+    public async Task Released_management_operations_still_exist()
     {
         var description = await File.ReadAllTextAsync(
             Path.Combine(AppContext.BaseDirectory, "Management", "Api", "management.api"),

@@ -6,7 +6,7 @@ namespace Waverless.Cli;
 public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
 {
     [Fact]
-    public async Task Apps_lists_them_and_shows_one()
+    public async Task The_apps_command_lists_all_apps_or_shows_a_single_app()
     {
         var all = (await node.Tool.RunAsync("apps", "--json")).Ends(ExitCode.Ok).Json;
         Assert.Contains(Names(all, "apps", "app"), name => name == "shop");
@@ -17,7 +17,7 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Functions_goes_on_where_a_page_ends()
+    public async Task The_functions_command_continues_after_a_page_token()
     {
         string[] line = ["functions", "--app", "shop", "--limit", "2", "--json"];
         var page = (await node.Tool.RunAsync(line)).Ends(ExitCode.Ok).Json;
@@ -32,7 +32,7 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Invoke_prints_the_answer_as_it_is()
+    public async Task Invoke_prints_the_response_unchanged()
     {
         var answer = await node.Tool.RunAsync("invoke", "shop/greet", "Ada");
         Assert.Equal("hello Ada"u8, answer.Ends(ExitCode.Ok).Bytes);
@@ -46,7 +46,7 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task Invoke_of_a_function_that_fails_ends_with_1_and_why()
+    public async Task Invoking_a_failing_function_exits_with_1_and_prints_the_reason()
     {
         var answer = (await node.Tool.RunAsync("invoke", "shop/break")).Ends(ExitCode.Failed);
         Assert.Empty(answer.Out);
@@ -57,7 +57,7 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Graph_speaks_three_languages()
+    public async Task Graph_prints_text_dot_and_mermaid()
     {
         var text = (await node.Tool.RunAsync("graph", "--app", "shop")).Ends(ExitCode.Ok).Out;
         Assert.Contains("-> shop/bill  (set order_{})", text, StringComparison.Ordinal);
@@ -72,7 +72,7 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Graph_tells_how_busy_it_is()
+    public async Task Graph_with_the_live_option_prints_call_rates()
     {
         (await node.Tool.RunAsync("invoke", "shop/order", "live")).Ends(ExitCode.Ok);
         var live = await node.Tool.RunAsync("graph", "--app", "shop", "--live");
@@ -104,7 +104,7 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Deploy_tells_what_is_wrong_before_it_sends_anything()
+    public async Task Deploy_reports_manifest_errors_before_contacting_the_node()
     {
         var folder = Directory.CreateDirectory(Path.Combine(node.Tool.Folder, "wrong")).FullName;
         await File.WriteAllTextAsync(Path.Combine(folder, "app.yaml"), "fns:\n  a:\n    rcp:\n");
@@ -116,7 +116,7 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Rollback_without_an_earlier_version_says_so()
+    public async Task Rollback_without_an_earlier_version_exits_with_not_found()
     {
         var answer = (await node.Tool.RunAsync("rollback", "fn2")).Ends(ExitCode.NotFound);
         Assert.Contains("fn2", answer.Error, StringComparison.Ordinal);

@@ -12,7 +12,7 @@ public sealed class CertificateCommandTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task Nodes_get_certificates_of_their_authority()
+    public async Task A_node_certificate_is_issued_by_the_cluster_authority()
     {
         (await Tool.RunAsync("ca", "create", "ca", "--cluster", "shop")).Ends(ExitCode.Ok);
         string[] issue =
@@ -40,7 +40,7 @@ public sealed class CertificateCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Keys_are_for_their_owner_and_are_not_overwritten()
+    public async Task The_authority_key_has_owner_only_permissions_and_is_not_overwritten()
     {
         (await Tool.RunAsync("ca", "create", "ca")).Ends(ExitCode.Ok);
         var file = Path.Combine(_folder, "ca", "authority.pem");
@@ -56,7 +56,7 @@ public sealed class CertificateCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_an_authority_none_are_made()
+    public async Task Issuing_a_certificate_without_an_authority_suggests_ca_create()
     {
         var answer = (await Tool.RunAsync("ca", "issue", "none", "1", "node-1")).Ends(
             ExitCode.NotFound

@@ -5,7 +5,7 @@ namespace Waverless.Cli;
 public sealed class ClusterCommandTests(ToolCluster cluster) : IClassFixture<ToolCluster>
 {
     [Fact]
-    public async Task A_node_is_drained_and_another_host_invited()
+    public async Task Commands_list_the_nodes_create_a_join_token_and_drain_a_node()
     {
         var nodes = (await cluster.Tool.RunAsync("nodes", "--json")).Ends(ExitCode.Ok).Json;
         Assert.Equal(3, nodes.GetProperty("nodes").GetArrayLength());
@@ -22,7 +22,7 @@ public sealed class ClusterCommandTests(ToolCluster cluster) : IClassFixture<Too
     }
 
     [Fact]
-    public async Task Members_and_placement_tell_who_keeps_what()
+    public async Task The_members_and_placement_commands_print_tables()
     {
         var members = (await cluster.Tool.RunAsync("members")).Ends(ExitCode.Ok);
         Assert.Equal(4, members.Lines.Length);

@@ -16,7 +16,7 @@ public sealed partial class CommandTreeTests
 
     [Theory]
     [MemberData(nameof(Paths))]
-    public async Task Help_has_an_example_that_is_a_command_line(string path)
+    public async Task Help_examples_are_valid_command_lines(string path)
     {
         string[] words = [.. path.Split(' ')[1..], "--help"];
         var help = (await new ToolSession().RunAsync(words)).Ends(ExitCode.Ok).Out;

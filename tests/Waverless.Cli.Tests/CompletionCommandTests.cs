@@ -10,14 +10,14 @@ public sealed class CompletionCommandTests
     [InlineData("kv ", "get")]
     [InlineData("kv get --as", "--as-of")]
     [InlineData("new py", "python")]
-    public async Task The_tool_knows_what_can_follow(string line, string expected)
+    public async Task Completion_suggests_commands_options_and_values(string line, string expected)
     {
         var answer = await new ToolSession().RunAsync($"[suggest:{line.Length}]", line);
         Assert.Contains(expected, answer.Ends(ExitCode.Ok).Lines);
     }
 
     [Fact]
-    public async Task Bash_completes_with_it()
+    public async Task The_bash_script_completes_a_subcommand()
     {
         Assert.SkipUnless(File.Exists("/bin/bash"), "bash is not installed.");
         var script = (await new ToolSession().RunAsync("completion", "bash")).Ends(ExitCode.Ok).Out;
@@ -34,7 +34,7 @@ public sealed class CompletionCommandTests
     }
 
     [Fact]
-    public async Task Another_shell_is_refused() =>
+    public async Task An_unsupported_shell_is_a_usage_error() =>
         (await new ToolSession().RunAsync("completion", "tcsh")).Ends(ExitCode.Usage);
 
     private static async Task<string> BashAsync(string script)

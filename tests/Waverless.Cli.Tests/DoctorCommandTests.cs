@@ -8,7 +8,7 @@ namespace Waverless.Cli;
 public sealed class DoctorCommandTests(ToolNode node) : IClassFixture<ToolNode>
 {
     [Fact]
-    public async Task Doctor_looks_at_this_machine_and_at_the_node()
+    public async Task Doctor_checks_the_local_machine_and_the_node()
     {
         var report = (await node.Tool.RunAsync("doctor", "--json")).Json;
         var checks = report.GetProperty("checks").EnumerateArray().ToList();
@@ -20,7 +20,7 @@ public sealed class DoctorCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Without_a_node_it_tells_of_the_port()
+    public async Task Doctor_reports_the_port_when_no_node_is_listening()
     {
         var nowhere = node.Tool with { Node = new Uri("http://127.0.0.1:1") };
         var answer = await nowhere.RunAsync("doctor");
@@ -63,7 +63,7 @@ public sealed class DoctorCommandTests(ToolNode node) : IClassFixture<ToolNode>
     [InlineData("""{"text":"AWS_SECRET_ACCESS_KEY=hunter2\u002Bx"}""")]
     [InlineData("""{"text":"redis://:hunter2@cache"}""")]
     [InlineData("""{"text":"-----BEGIN PRIVATE KEY-----\nhunter2\n-----END PRIVATE KEY-----"}""")]
-    public void What_looks_like_a_secret_is_removed(string json)
+    public void Secrets_in_json_are_redacted(string json)
     {
         var clean = new SecretRedactor(null).Redact(json);
         Assert.DoesNotContain("hunter2", clean, StringComparison.Ordinal);
@@ -73,6 +73,6 @@ public sealed class DoctorCommandTests(ToolNode node) : IClassFixture<ToolNode>
     [Theory]
     [InlineData("""{"token":true,"secret":17}""")]
     [InlineData("""{"text":"The token has expired."}""")]
-    public void Everything_else_stays(string json) =>
+    public void Json_without_secrets_is_unchanged(string json) =>
         Assert.Equal(json, new SecretRedactor(null).Redact(json));
 }

@@ -19,7 +19,7 @@ public sealed partial class DocumentationTests
     );
 
     [Fact]
-    public void The_commands_are_those_of_the_tool()
+    public void The_documented_commands_match_the_tool()
     {
         var expected = Heading + string.Concat(Leaves().Select(RowOf));
         var begin = Text.IndexOf(Heading, StringComparison.Ordinal);
@@ -31,7 +31,7 @@ public sealed partial class DocumentationTests
     }
 
     [Fact]
-    public void The_exit_codes_are_those_of_the_tool() =>
+    public void The_documented_exit_codes_match_the_tool() =>
         Assert.Equal(
             Enum.GetValues<ExitCode>().Select(code => (int)code),
             ExitRow()

@@ -24,7 +24,7 @@ public sealed class EventCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Without_a_filter_nothing_is_dropped()
+    public async Task Dropping_dead_letters_without_a_filter_is_a_usage_error()
     {
         await BreakAsync("b");
         (await node.Tool.RunAsync("deadletters", "drop")).Ends(ExitCode.Usage);
@@ -32,7 +32,7 @@ public sealed class EventCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Timers_tells_what_runs_next()
+    public async Task The_timers_command_lists_the_timers_of_an_app()
     {
         var answer = (await node.Tool.RunAsync("timers", "--app", "shop")).Ends(ExitCode.Ok);
         Assert.Contains("shop/tidy", answer.Out, StringComparison.Ordinal);
@@ -59,7 +59,7 @@ public sealed class EventCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Workflows_are_started_shown_and_steered()
+    public async Task Workflows_can_be_started_shown_retried_and_terminated()
     {
         async Task<string> RunAsync(params string[] line) =>
             (await node.Tool.RunAsync(["workflows", .. line])).Ends(ExitCode.Ok).Out;

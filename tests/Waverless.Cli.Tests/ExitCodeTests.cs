@@ -17,7 +17,9 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
     [InlineData("history", "--since", "yesterday-ish")]
     [InlineData("invoke", "greet")]
     [InlineData("apps", "--url", "ftp://somewhere")]
-    public async Task What_is_not_understood_is_2_and_tells_where_help_is(params string[] line)
+    public async Task An_invalid_command_line_exits_with_2_and_writes_only_to_stderr(
+        params string[] line
+    )
     {
         var answer = (await node.Tool.RunAsync(line)).Ends(ExitCode.Usage);
         Assert.Empty(answer.Out);
@@ -25,7 +27,7 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task A_node_that_is_not_there_is_3()
+    public async Task An_unreachable_node_causes_exit_code_3()
     {
         var tool = new ToolSession { Node = new Uri($"http://127.0.0.1:{FreePorts.Find()}") };
         var answer = (await tool.RunAsync("apps")).Ends(ExitCode.Unreachable);
@@ -34,14 +36,14 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task What_there_is_not_is_5()
+    public async Task An_unknown_function_causes_exit_code_5()
     {
         var answer = (await node.Tool.RunAsync("invoke", "shop/nothing")).Ends(ExitCode.NotFound);
         Assert.Contains("shop/nothing", answer.Error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task What_is_misspelt_is_told_once_with_what_may_be_meant()
+    public async Task A_misspelled_command_prints_one_error_with_a_suggestion()
     {
         var answer = (await node.Tool.RunAsync("nods")).Ends(ExitCode.Usage);
         Assert.StartsWith("error: 'nods' was not matched", answer.Error, StringComparison.Ordinal);
@@ -56,7 +58,7 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
     [InlineData("--limt", "history", "--limt", "5")]
     [InlineData("--duration", "bench", "shop/greet", "--duration", "5s")]
     [InlineData("--tll=5m", "kv", "set", "shop", "note_x", "--tll=5m")]
-    public async Task An_option_that_there_is_not_is_named(string option, params string[] line)
+    public async Task An_unknown_option_is_named_in_the_error(string option, params string[] line)
     {
         var answer = (await node.Tool.RunAsync(line)).Ends(ExitCode.Usage);
         Assert.Contains($"'{option}'", answer.Error, StringComparison.Ordinal);
@@ -64,7 +66,7 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task What_looks_like_an_option_is_a_value_after_two_dashes()
+    public async Task Arguments_after_a_double_dash_are_values()
     {
         string[] key = ["shop", "--", "--note"];
         (await node.Tool.RunAsync(["kv", "set", .. key, "--tll=5m"])).Ends(ExitCode.Ok);
@@ -75,14 +77,14 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
     [Theory]
     [InlineData("schl\u00fcssel")]
     [InlineData("from-a-file\r")]
-    public async Task A_key_that_cannot_be_sent_is_no_fault_of_the_node(string key)
+    public async Task An_api_key_with_invalid_header_characters_is_a_usage_error(string key)
     {
         var answer = await (node.Tool with { Key = key }).RunAsync("session");
         Assert.Contains("API key", answer.Ends(ExitCode.Usage).Error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task What_is_refused_is_4()
+    public async Task A_rejected_request_causes_exit_code_4()
     {
         var answer = await node.Tool.RunAsync("backup", "twice");
         answer.Ends(ExitCode.Ok);
@@ -102,7 +104,7 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Something_that_is_no_node_is_named_as_such()
+    public async Task A_server_that_is_not_a_Waverless_node_is_reported()
     {
         using var listener = new HttpListener();
         var url = $"http://127.0.0.1:{FreePorts.Find()}/";
@@ -124,7 +126,7 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
     [Theory]
     [InlineData("", "ended the stream")]
     [InlineData("event: error\ndata: {\"text\":\"Node 3 is away.\"}\n\n", "Node 3 is away.")]
-    public async Task What_should_go_on_and_is_ended_by_the_node_has_failed(string end, string why)
+    public async Task A_watch_fails_when_the_node_ends_the_stream(string end, string why)
     {
         using var listener = new HttpListener();
         var url = $"http://127.0.0.1:{FreePorts.Find()}/";
@@ -147,7 +149,7 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
     [Theory]
     [InlineData("kv", "get", "shop", "note")]
     [InlineData("kv", "get", "shop", "note", "--json")]
-    public async Task A_node_that_is_lost_in_the_middle_of_its_answer_is_3(params string[] line)
+    public async Task A_connection_lost_during_the_response_causes_exit_code_3(params string[] line)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

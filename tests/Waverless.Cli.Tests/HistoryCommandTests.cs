@@ -6,7 +6,7 @@ namespace Waverless.Cli;
 public sealed class HistoryCommandTests(ToolNode node) : IClassFixture<ToolNode>
 {
     [Fact]
-    public async Task What_ran_is_listed_and_shown_with_what_it_got()
+    public async Task History_lists_invocations_and_shows_their_input()
     {
         var entry = await RunAsync("order-1");
         var shown = (await node.Tool.RunAsync("history", IdOf(entry))).Ends(ExitCode.Ok).Out;
@@ -18,7 +18,7 @@ public sealed class HistoryCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task A_trace_shows_what_a_call_set_off()
+    public async Task Trace_shows_the_invocations_triggered_by_a_call()
     {
         var entry = await RunAsync("order-2");
         (await node.Tool.RunAsync("wait", "quiet")).Ends(ExitCode.Ok);
@@ -38,7 +38,7 @@ public sealed class HistoryCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task A_dry_run_tells_what_it_would_write_and_writes_nothing()
+    public async Task A_dry_run_prints_its_writes_without_committing()
     {
         var entry = await RunAsync("order-3");
         (await node.Tool.RunAsync("kv", "rm", "shop", "order_order-3")).Ends(ExitCode.Ok);
@@ -51,11 +51,11 @@ public sealed class HistoryCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Replay_of_nothing_in_particular_is_refused() =>
+    public async Task Replay_without_an_id_or_filter_is_a_usage_error() =>
         (await node.Tool.RunAsync("replay")).Ends(ExitCode.Usage);
 
     [Fact]
-    public async Task Logs_prints_what_functions_say()
+    public async Task Logs_prints_the_log_lines_of_functions()
     {
         (await node.Tool.RunAsync("invoke", "shop/say", "good morning")).Ends(ExitCode.Ok);
         var answer = (await node.Tool.RunAsync("logs", "--app", "shop")).Ends(ExitCode.Ok);
@@ -72,7 +72,7 @@ public sealed class HistoryCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Logs_goes_on_with_what_comes()
+    public async Task Logs_with_follow_prints_new_lines_without_duplicates()
     {
         using var stop = new CancellationTokenSource();
         var calling = CallAsync(stop.Token);

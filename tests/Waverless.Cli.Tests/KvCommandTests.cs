@@ -21,7 +21,7 @@ public sealed class KvCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Many_keys_are_listed_at_once()
+    public async Task Scan_lists_thousands_of_keys_up_to_the_limit_and_can_continue()
     {
         var store = node.Services.GetRequiredKeyedService<IKvStore>("shop");
         var batch = new KvBatch();
@@ -41,7 +41,7 @@ public sealed class KvCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Bytes_come_back_as_they_were()
+    public async Task A_binary_value_is_read_back_unchanged()
     {
         byte[] bytes = [0, 255, 10, 13, 7];
         var file = Path.Combine(node.Tool.Folder, "bytes");
@@ -56,7 +56,7 @@ public sealed class KvCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task A_key_that_is_no_text_is_taken_as_it_is_shown()
+    public async Task A_binary_key_is_accepted_in_the_base64_form_that_scan_prints()
     {
         const string Key = "base64:bm90ZV//";
         (await Kv("set", "shop", Key, "odd")).Ends(ExitCode.Ok);
@@ -67,7 +67,7 @@ public sealed class KvCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task A_value_may_begin_with_an_at_sign_and_a_key_is_not_empty()
+    public async Task A_value_may_begin_with_an_at_sign_and_an_empty_key_is_rejected()
     {
         (await Kv("set", "shop", "note_odd", "@ada")).Ends(ExitCode.Ok);
         Assert.Equal("@ada", (await Kv("get", "shop", "note_odd")).Ends(ExitCode.Ok).Out);
@@ -75,7 +75,7 @@ public sealed class KvCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task A_value_is_told_as_it_was_at_a_revision()
+    public async Task Get_with_as_of_prints_the_value_at_that_revision()
     {
         var first = (await Kv("set", "shop", "note_past", "1", "--json")).Ends(ExitCode.Ok).Json;
         (await Kv("set", "shop", "note_past", "2")).Ends(ExitCode.Ok);
@@ -86,7 +86,7 @@ public sealed class KvCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task A_write_on_condition_that_comes_late_is_refused()
+    public async Task A_write_with_a_stale_revision_is_rejected()
     {
         var first = (await Kv("set", "shop", "note_c", "1", "--json")).Ends(ExitCode.Ok).Json;
         var revision = first.GetProperty("revision").ToString();
@@ -114,14 +114,14 @@ public sealed class KvCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task List_tells_what_apps_keep()
+    public async Task List_prints_the_apps_that_have_data()
     {
         (await Kv("set", "shop", "note_d", "1")).Ends(ExitCode.Ok);
         Assert.Contains("shop", (await Kv("list")).Ends(ExitCode.Ok).Out, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_change_is_found_in_the_history_and_taken_back()
+    public async Task A_change_is_listed_in_the_history_and_can_be_undone()
     {
         (await Kv("set", "shop", "note_e", "old")).Ends(ExitCode.Ok);
         var changed = (await Kv("set", "shop", "note_e", "new", "--json")).Ends(ExitCode.Ok).Json;

@@ -6,7 +6,7 @@ namespace Waverless.Cli;
 public sealed class LiveCommandTests(ToolNode node) : IClassFixture<ToolNode>
 {
     [Fact]
-    public async Task Top_in_a_pipe_looks_once()
+    public async Task Top_prints_a_single_snapshot_when_piped()
     {
         (await node.Tool.RunAsync("invoke", "shop/greet", "Ada")).Ends(ExitCode.Ok);
         var answer = (await node.Tool.RunAsync("top")).Ends(ExitCode.Ok);
@@ -15,7 +15,7 @@ public sealed class LiveCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Top_on_a_terminal_draws_in_place_and_gives_the_screen_back()
+    public async Task Top_on_a_terminal_enters_and_leaves_the_alternate_screen()
     {
         var terminal = node.Tool with { IsInteractive = true };
         var answer = await terminal.RunAsync("top", "--count", "2", "--interval", "1ms");
@@ -24,14 +24,14 @@ public sealed class LiveCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Top_as_json_is_an_object_a_line()
+    public async Task Top_with_json_prints_one_line_per_sample()
     {
         string[] line = ["top", "--count", "3", "--interval", "1ms", "--json"];
         Assert.Equal(3, (await node.Tool.RunAsync(line)).Ends(ExitCode.Ok).Lines.Length);
     }
 
     [Fact]
-    public async Task Nodes_tells_who_is_there()
+    public async Task The_nodes_command_lists_each_node_with_its_state()
     {
         var answer = (await node.Tool.RunAsync("nodes", "--json")).Ends(ExitCode.Ok).Json;
         Assert.Single(answer.GetProperty("nodes").EnumerateArray());
@@ -39,7 +39,7 @@ public sealed class LiveCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Series_tells_how_it_went()
+    public async Task The_series_command_prints_a_time_series_table()
     {
         (await node.Tool.RunAsync("invoke", "shop/greet", "Ada")).Ends(ExitCode.Ok);
         var answer = await node.Tool.RunAsync("series", "--minutes", "5");
@@ -48,7 +48,7 @@ public sealed class LiveCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Session_tells_who_one_is()
+    public async Task The_session_command_prints_the_role_of_the_caller()
     {
         var answer = (await node.Tool.RunAsync("session")).Ends(ExitCode.Ok);
         Assert.Contains("deploy", answer.Out, StringComparison.Ordinal);
@@ -56,7 +56,7 @@ public sealed class LiveCommandTests(ToolNode node) : IClassFixture<ToolNode>
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task Events_tells_of_a_failure_while_it_happens()
+    public async Task The_events_command_prints_failures_live()
     {
         var end = new TaskCompletionSource();
         var failing = FailAsync(end.Task);
@@ -67,14 +67,14 @@ public sealed class LiveCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task Wait_ends_when_it_is_so()
+    public async Task Wait_succeeds_when_the_node_is_ready_or_quiet()
     {
         (await node.Tool.RunAsync("wait", "ready")).Ends(ExitCode.Ok);
         (await node.Tool.RunAsync("wait", "quiet")).Ends(ExitCode.Ok);
     }
 
     [Fact]
-    public async Task Wait_gives_up_after_its_time()
+    public async Task Wait_times_out_when_the_node_is_unreachable()
     {
         var nowhere = new ToolSession { Node = new Uri($"http://{IPAddress.Loopback}:1") };
         (await nowhere.RunAsync("wait", "ready", "--timeout", "1ms")).Ends(ExitCode.TimedOut);

@@ -19,7 +19,7 @@ public sealed class MaintenanceCommandTests(ToolNode node) : IClassFixture<ToolN
     }
 
     [Fact]
-    public async Task What_is_no_backup_is_not_restored()
+    public async Task Restoring_a_missing_backup_fails_and_names_the_folder()
     {
         var answer = (await node.Tool.RunAsync("restore", "nothing", "other")).Ends(
             ExitCode.Failed
@@ -28,7 +28,7 @@ public sealed class MaintenanceCommandTests(ToolNode node) : IClassFixture<ToolN
     }
 
     [Fact]
-    public async Task Check_finds_the_store_sound() =>
+    public async Task Check_reports_a_healthy_store_as_sound() =>
         Assert.StartsWith(
             "sound",
             (await node.Tool.RunAsync("check")).Ends(ExitCode.Ok).Out,
@@ -36,7 +36,7 @@ public sealed class MaintenanceCommandTests(ToolNode node) : IClassFixture<ToolN
         );
 
     [Fact]
-    public async Task Audit_tells_who_changed_what()
+    public async Task Audit_prints_the_caller_of_a_change()
     {
         (await node.Tool.RunAsync("kv", "set", "shop", "note_audit", "1")).Ends(ExitCode.Ok);
         var answer = (await node.Tool.RunAsync("audit")).Ends(ExitCode.Ok);

@@ -13,7 +13,7 @@ public sealed class NewCommandTests(ToolNode node) : IClassFixture<ToolNode>
 
     [FullRunTheory]
     [MemberData(nameof(Languages))]
-    public async Task A_new_app_runs_with_the_commands_that_are_told(string language)
+    public async Task A_new_app_runs_with_the_suggested_commands(string language)
     {
         var template = AppTemplate.All.Single(one => one.Language == language);
         Assert.SkipUnless(CanBuild(template), $"{language} cannot be built on this machine.");
@@ -42,7 +42,11 @@ public sealed class NewCommandTests(ToolNode node) : IClassFixture<ToolNode>
     [InlineData("rust", "cargo", "")]
     [InlineData("rust", "", "Required programs that are not in the PATH: cargo")]
     [InlineData("rust", "cargo rustc", "Run: rustup target add wasm32-unknown-unknown")]
-    public async Task What_a_build_needs_is_named(string language, string programs, string note)
+    public async Task The_new_command_names_missing_build_tools(
+        string language,
+        string programs,
+        string note
+    )
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "The programs are scripts.");
         var bin = Directory.CreateTempSubdirectory("waverless-bin-").FullName;
@@ -63,7 +67,7 @@ public sealed class NewCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task A_folder_with_files_is_left_alone()
+    public async Task A_folder_that_is_not_empty_is_rejected_and_unchanged()
     {
         var folder = Directory.CreateDirectory(Path.Combine(node.Tool.Folder, "mine")).FullName;
         await File.WriteAllTextAsync(Path.Combine(folder, "notes"), "mine");
@@ -72,7 +76,7 @@ public sealed class NewCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task A_name_that_no_app_can_have_is_refused() =>
+    public async Task A_reserved_app_name_is_a_usage_error() =>
         (await node.Tool.RunAsync("new", "python", "health")).Ends(ExitCode.Usage);
 
     private static bool CanBuild(AppTemplate template)

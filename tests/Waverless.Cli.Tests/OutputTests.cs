@@ -8,7 +8,7 @@ public sealed class OutputTests(ToolNode node) : IClassFixture<ToolNode>
     private const char Escape = '\e';
 
     [Fact]
-    public async Task In_a_pipe_a_table_is_a_line_a_row_without_colours()
+    public async Task A_piped_table_has_one_line_per_row_and_no_colours()
     {
         var answer = (await node.Tool.RunAsync("functions")).Ends(ExitCode.Ok);
         Assert.DoesNotContain(Escape, answer.Out);
@@ -20,7 +20,7 @@ public sealed class OutputTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task On_a_terminal_it_has_colours_unless_they_are_off()
+    public async Task A_table_on_a_terminal_has_colours_unless_disabled()
     {
         var terminal = node.Tool with { IsInteractive = true };
         Assert.Contains(Escape, (await terminal.RunAsync("functions")).Out);
@@ -38,7 +38,7 @@ public sealed class OutputTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task What_others_wrote_cannot_steer_the_terminal()
+    public async Task Escape_sequences_in_stored_values_do_not_reach_the_terminal()
     {
         await node.Tool.RunAsync("kv", "set", "shop", "order_evil", "\e]0;owned\a\e[2J");
         var terminal = node.Tool with { IsInteractive = true, HasNoColour = true };
@@ -51,11 +51,11 @@ public sealed class OutputTests(ToolNode node) : IClassFixture<ToolNode>
     [InlineData("\u009b31m\b", @"\u009b31m\u0008")]
     [InlineData("one\r\n\ttwo", "one\n\ttwo")]
     [InlineData("שלום 👩‍👧", "שלום 👩‍👧")]
-    public void Characters_that_steer_a_terminal_are_shown(string text, string shown) =>
+    public void Control_characters_are_printed_as_unicode_escapes(string text, string shown) =>
         Assert.Equal(shown, VisibleText.Lines(text));
 
     [Fact]
-    public async Task What_a_caller_sent_cannot_steer_the_terminal_of_who_looks_at_the_call()
+    public async Task Escape_sequences_in_payloads_and_arguments_do_not_reach_the_terminal()
     {
         const string Payload = "\e]0;owned\a\u202Egnp\e[2J";
         var terminal = node.Tool with { IsInteractive = true, HasNoColour = true };
@@ -81,7 +81,7 @@ public sealed class OutputTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task In_a_pipe_a_value_has_its_own_bytes()
+    public async Task A_value_is_raw_when_piped_and_escaped_on_a_terminal()
     {
         await node.Tool.RunAsync("kv", "set", "shop", "order_raw", "\e[2J");
         Assert.Equal("\e[2J", (await node.Tool.RunAsync("kv", "get", "shop", "order_raw")).Out);
@@ -91,7 +91,7 @@ public sealed class OutputTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task What_is_indented_by_tabs_as_stack_traces_of_Java_are_can_be_read()
+    public async Task Line_breaks_and_tabs_in_a_table_cell_are_printed_as_spaces()
     {
         await node.Tool.RunAsync("kv", "set", "shop", "order_trace", "Failure\n\tat Shop.sell");
         Assert.Contains(

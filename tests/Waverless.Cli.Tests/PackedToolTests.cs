@@ -7,7 +7,7 @@ namespace Waverless.Cli;
 public sealed class PackedToolTests(PackedTool packed)
 {
     [FullRunFact]
-    public async Task The_packed_tool_is_installed_makes_an_app_that_builds_and_runs_the_notes_application()
+    public async Task The_packed_tool_installs_creates_a_buildable_app_and_runs_the_notes_experiment()
     {
         await packed.RunAsync("dotnet", "tool", "install", "Waverless.Cli", "--tool-path", "bin");
         var tool = Path.Combine(packed.Folder, "bin", "waverless");

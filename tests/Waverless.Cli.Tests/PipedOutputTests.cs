@@ -7,7 +7,7 @@ namespace Waverless.Cli;
 public sealed class PipedOutputTests(ToolNode node) : IClassFixture<ToolNode>
 {
     [Fact]
-    public async Task A_command_that_watches_ends_when_nobody_reads_any_more()
+    public async Task Watch_exits_when_its_output_pipe_is_closed()
     {
         await using var reader = new AnonymousPipeServerStream(PipeDirection.In);
         await using var pipe = new AnonymousPipeClientStream(

@@ -10,7 +10,7 @@ public sealed class ReleasedCommandsTests
     private const string Released = "tests/Waverless.Cli.Tests/Contracts/commands.txt";
 
     [Fact]
-    public async Task Commands_that_were_released_stay()
+    public async Task Released_commands_still_exist()
     {
         var released = await File.ReadAllLinesAsync(
             Repository.PathOf(Released),

@@ -17,16 +17,14 @@ public sealed class SilentNodeTests : IDisposable
     [Theory]
     [InlineData("ready")]
     [InlineData("quiet")]
-    public async Task Who_waits_for_a_node_that_stands_still_is_told_when_the_time_is_over(
-        string until
-    )
+    public async Task Wait_times_out_and_reports_an_unresponsive_node(string until)
     {
         var answer = await Tool().RunAsync("wait", until, "--timeout", "5s");
         Assert.Contains("did not respond", answer.Ends(ExitCode.TimedOut).Error);
     }
 
     [Fact]
-    public async Task The_doctor_finds_that_a_node_stands_still()
+    public async Task Doctor_reports_an_unresponsive_node()
     {
         var report = (await Tool().RunAsync("doctor", "--json")).Ends(ExitCode.Failed).Json;
         var node = report
@@ -38,7 +36,7 @@ public sealed class SilentNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task It_is_not_quiet_while_a_node_of_the_cluster_is_away()
+    public async Task Wait_quiet_times_out_while_a_cluster_node_is_down()
     {
         using var one = new HttpListener();
         var url = $"http://127.0.0.1:{FreePorts.Find()}/";

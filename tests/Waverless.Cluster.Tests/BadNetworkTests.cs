@@ -6,7 +6,7 @@ namespace Waverless.ClusterProcesses;
 public sealed class BadNetworkTests
 {
     [FullRunFact]
-    public async Task Links_that_lose_everything_one_way_or_both_cost_no_work()
+    public async Task Links_that_drop_all_packets_in_one_or_both_directions_lose_no_work()
     {
         await using var network = await CreateAsync();
         await RunAsync(
@@ -36,7 +36,7 @@ public sealed class BadNetworkTests
     [InlineData("narrow links", "tbf rate 4mbit burst 32kb latency 200ms")]
     [InlineData("slow links that lose", "netem delay 40ms 20ms loss 2%")]
     [InlineData("all of it", "netem delay 20ms 10ms loss 1% rate 10mbit")]
-    public async Task Slow_lossy_and_narrow_links_cost_no_work(string what, string queue)
+    public async Task Slow_lossy_or_low_bandwidth_links_lose_no_work(string what, string queue)
     {
         await using var network = await CreateAsync();
         var missing = await network.TryShapeAsync(queue);

@@ -17,7 +17,7 @@ public abstract class ClusterLoadContract
     protected abstract string? Missing { get; }
 
     [FullRunFact]
-    public async Task Redeploys_under_traffic_cost_no_request_and_mix_no_versions()
+    public async Task Redeploying_under_load_fails_no_request_and_mixes_no_versions()
     {
         await using var cluster = await StartAsync(Nodes, ProcessCluster.Patient);
         var tally = new Tally();
@@ -41,7 +41,7 @@ public abstract class ClusterLoadContract
 
     [FullRunFact]
     [ExpectsLog(Faults.Functions | Faults.Store, LogId.DeploymentFailed)]
-    public async Task Killed_and_frozen_nodes_cost_no_work_and_leave_no_request_without_an_answer()
+    public async Task Killing_and_freezing_nodes_loses_no_work_and_every_request_gets_a_response()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no signals.");
         await using var cluster = await StartAsync(Nodes);

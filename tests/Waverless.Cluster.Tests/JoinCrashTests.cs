@@ -25,7 +25,7 @@ public sealed class JoinCrashTests
     private static readonly string[] MoreSteps = ["JoinCertified", "JoinNodesKept"];
 
     [FullRunFact]
-    public async Task Whichever_step_of_a_join_a_host_dies_at_its_next_start_joins()
+    public async Task A_host_that_crashes_at_any_step_of_a_join_joins_on_its_next_start()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no signals.");
         await using var cluster = await StartAsync();
@@ -53,7 +53,7 @@ public sealed class JoinCrashTests
 
     [FullRunFact]
     [ExpectsLog(LogId.JoinRefused)]
-    public async Task A_token_whose_signer_dies_over_it_is_good_for_its_user_and_nobody_else()
+    public async Task After_the_signer_crashes_during_a_join_only_the_same_node_can_reuse_the_token()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no signals.");
         await using var cluster = await StartAsync();

@@ -8,7 +8,7 @@ public sealed class LeftNetworksTests
     [InlineData("wv12bv3")]
     [InlineData("wv12-probe")]
     [InlineData("wv12-pr")]
-    public void What_is_named_after_a_process_that_is_no_more_is_left(string name)
+    public void A_test_network_is_a_leftover_only_if_its_process_has_exited(string name)
     {
         Assert.True(LeftNetworks.IsLeft(name, _ => false));
         Assert.False(LeftNetworks.IsLeft(name, _ => true));
@@ -21,6 +21,6 @@ public sealed class LeftNetworksTests
     [InlineData("wv12b-3-of-somebody")]
     [InlineData("my-wv12b-3")]
     [InlineData("wv123456789a")]
-    public void What_others_have_named_is_left_alone(string name) =>
+    public void A_network_not_named_by_the_tests_is_never_a_leftover(string name) =>
         Assert.False(LeftNetworks.IsLeft(name, _ => false));
 }

@@ -9,7 +9,7 @@ namespace Waverless.ClusterProcesses;
 public sealed class PostgresClusterTests
 {
     [FullRunFact]
-    public async Task Killed_hosts_lose_no_data_and_double_no_effect()
+    public async Task Killing_hosts_loses_no_data_and_duplicates_no_effect()
     {
         DisposableHosts.Demand();
         using var server = PostgresServer.Start();
@@ -67,7 +67,7 @@ public sealed class PostgresClusterTests
 
     [FullRunFact]
     [ExpectsLog(LogId.DeploymentFailed)]
-    public async Task Deployments_survive_the_owner_of_the_metadata()
+    public async Task Deployment_works_after_the_first_host_is_killed()
     {
         DisposableHosts.Demand();
         using var server = PostgresServer.Start();
@@ -88,7 +88,7 @@ public sealed class PostgresClusterTests
     }
 
     [FullRunFact]
-    public async Task The_database_fails_over_to_its_standby()
+    public async Task Failover_to_a_synchronous_standby_loses_no_data()
     {
         DisposableHosts.Demand();
         using var server = PostgresServer.Start("wal_level=replica");
@@ -114,7 +114,7 @@ public sealed class PostgresClusterTests
 
     [FullRunFact]
     [ExpectsLog(LogId.CommitsLost, LogId.DatabaseHistoryLost)]
-    public async Task A_standby_that_lacks_commits_is_promoted_and_all_data_agrees()
+    public async Task Promoting_a_lagging_standby_logs_the_lost_commits_and_keeps_data_consistent()
     {
         DisposableHosts.Demand();
         using var server = PostgresServer.Start("wal_level=replica");

@@ -31,7 +31,7 @@ public sealed class ProcessOverloadTests(ITestOutputHelper output)
     private readonly List<Tally> _tallies = [];
 
     [FullRunFact]
-    public async Task What_is_too_much_is_refused_by_name_and_all_is_served_again_afterwards()
+    public async Task An_overloaded_cluster_rejects_excess_requests_and_then_recovers()
     {
         await using var cluster = await ProcessCluster.StartAsync(
             "Tcp",

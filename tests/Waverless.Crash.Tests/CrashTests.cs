@@ -20,7 +20,7 @@ public sealed class CrashTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Nothing_acknowledged_is_lost_and_everything_triggered_runs()
+    public async Task Killing_the_node_loses_no_acknowledged_write_and_no_triggered_event()
     {
         var rounds = CrashSettings.Get("WAVERLESS_CRASH_ROUNDS", FullRun.Choose(2, 6));
         var seed = CrashSettings.Get("WAVERLESS_CRASH_SEED", SeedDefault);

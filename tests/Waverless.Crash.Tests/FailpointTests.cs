@@ -25,7 +25,7 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Whatever_step_is_interrupted_nothing_is_lost_and_nothing_happens_twice()
+    public async Task A_crash_at_any_failpoint_neither_loses_nor_duplicates_work()
     {
         var hits = CrashSettings.Get("WAVERLESS_FAILPOINT_HITS", 0);
         var all = await CrashNodeProcess.FailpointsAsync();
@@ -69,7 +69,7 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task Whenever_it_is_killed_nothing_is_lost_and_nothing_happens_twice()
+    public async Task A_kill_at_a_random_time_neither_loses_nor_duplicates_work()
     {
         var kills = CrashSettings.Get("WAVERLESS_KILLS", FullRun.Choose(1, 2));
         Begin();

@@ -27,7 +27,7 @@ public sealed class WorkflowCrashTests : IDisposable
 
     [FullRunFact]
     [ExpectsLog(LogId.WorkflowFailed)]
-    public async Task A_step_whose_result_was_not_recorded_runs_again_and_no_other()
+    public async Task After_a_crash_only_the_step_with_an_unrecorded_result_runs_again()
     {
         // After a restart, the interrupted step passes the failpoint, and the next step is killed.
         var kills = await RunAsync(kills => $"StepRan:{(kills == 0 ? 1 : 2)}");

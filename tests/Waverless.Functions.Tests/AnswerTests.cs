@@ -7,7 +7,7 @@ namespace Waverless.Functions;
 public sealed partial class AnswerTests
 {
     [Fact]
-    public async Task Functions_answer_text_bytes_JSON_or_nothing()
+    public async Task Functions_return_text_bytes_JSON_or_nothing()
     {
         await using var host = await FunctionHost.StartAsync(functions =>
             functions
@@ -39,7 +39,7 @@ public sealed partial class AnswerTests
     }
 
     [Fact]
-    public async Task The_call_says_what_started_it()
+    public async Task A_call_exposes_its_trigger_event_and_configuration()
     {
         string? seen = null;
         await using var host = await FunctionHost.StartAsync(functions =>
@@ -62,7 +62,7 @@ public sealed partial class AnswerTests
     }
 
     [Fact]
-    public async Task What_a_function_throws_decides_whose_fault_it_is()
+    public async Task The_exception_of_a_function_determines_the_result_status()
     {
         await using var host = await FunctionHost.StartAsync(functions =>
             functions
@@ -93,7 +93,7 @@ public sealed partial class AnswerTests
     }
 
     [Fact]
-    public async Task A_defect_is_logged_with_its_place_and_answered_in_a_line()
+    public async Task An_exception_is_logged_with_its_stack_trace_and_returned_as_one_line()
     {
         await using var host = await FunctionHost.StartAsync(functions =>
             functions.Add("fail", _ => throw new InvalidOperationException("no stock"))
@@ -109,7 +109,7 @@ public sealed partial class AnswerTests
     }
 
     [Fact]
-    public async Task However_odd_an_exception_is_its_call_is_answered()
+    public async Task An_exception_with_an_unreadable_or_huge_message_still_produces_a_result()
     {
         await using var host = await FunctionHost.StartAsync(
             functions =>
@@ -136,7 +136,7 @@ public sealed partial class AnswerTests
     }
 
     [Fact]
-    public async Task An_answer_longer_than_a_frame_is_a_failure()
+    public async Task A_response_longer_than_a_frame_fails_with_TooLarge()
     {
         await using var host = await FunctionHost.StartAsync(
             functions => functions.Add("long", _ => new byte[100_000]),

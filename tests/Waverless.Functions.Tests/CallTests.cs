@@ -7,7 +7,7 @@ namespace Waverless.Functions;
 public sealed class CallTests
 {
     [Fact]
-    public async Task Calls_run_at_once_and_are_answered_as_they_end()
+    public async Task Calls_run_concurrently_and_each_gets_its_response()
     {
         var gate = new TaskCompletionSource();
         await using var host = await FunctionHost.StartAsync(functions =>
@@ -37,7 +37,7 @@ public sealed class CallTests
     }
 
     [Fact]
-    public async Task A_call_is_cancelled_when_the_node_says_so_and_at_its_deadline()
+    public async Task A_call_is_cancelled_by_a_cancel_frame_or_at_its_deadline()
     {
         await using var host = await FunctionHost.StartAsync(functions =>
             functions.Add("spin", async (_, ct) => await Task.Delay(Timeout.Infinite, ct))
@@ -58,7 +58,7 @@ public sealed class CallTests
     }
 
     [Fact]
-    public async Task Each_call_has_a_scope_that_ends_before_its_answer()
+    public async Task Each_call_has_a_service_scope_that_is_disposed_before_the_response()
     {
         var ended = new List<int>();
         await using var host = await FunctionHost.StartAsync(
@@ -76,7 +76,7 @@ public sealed class CallTests
     }
 
     [Fact]
-    public async Task A_host_that_is_stopped_lets_its_calls_end()
+    public async Task A_stopping_host_waits_for_running_calls()
     {
         await using var host = await FunctionHost.StartAsync(functions =>
             functions.Add("slow", async (call, ct) => await call.GetAsync("a", ct))
@@ -93,7 +93,7 @@ public sealed class CallTests
     }
 
     [Fact]
-    public void A_function_has_one_body()
+    public void Adding_the_same_function_twice_throws()
     {
         var functions = new FunctionsBuilder().Add("a", _ => "1");
 

@@ -9,7 +9,7 @@ namespace Waverless.Functions;
 public sealed class CheckpointTests
 {
     [Fact]
-    public async Task It_closes_its_connection_and_comes_back_with_a_new_secret()
+    public async Task A_restored_process_runs_its_hooks_and_reconnects_with_a_new_secret()
     {
         var steps = new List<string>();
         await using var host = await FunctionHost.StartAsync(functions =>
@@ -50,7 +50,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public async Task What_cannot_get_ready_ends()
+    public async Task The_host_stops_if_a_BeforeCheckpoint_hook_throws()
     {
         await using var host = await FunctionHost.StartAsync(functions =>
             functions.BeforeCheckpoint(_ => throw new IOException("It is busy."))
@@ -63,7 +63,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public async Task An_app_may_want_none()
+    public async Task An_app_can_disable_checkpoints()
     {
         await using var host = await FunctionHost.StartAsync(functions =>
             functions.Checkpoints = false
@@ -73,7 +73,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void Where_OpenSSL_makes_random_numbers_it_gets_a_new_seed()
+    public void Reseeding_succeeds_when_OpenSSL_is_loaded()
     {
         // Loads the OpenSSL library, if .NET uses it.
         RandomNumberGenerator.GetBytes(1);

@@ -16,7 +16,7 @@ namespace Waverless.Functions;
 public sealed class DirectCallTests
 {
     [Fact]
-    public async Task A_request_to_the_own_endpoint_may_ask_the_node()
+    public async Task A_direct_request_handler_can_read_keys_from_the_node()
     {
         using var node = new FakeNode();
         var builder = WebApplication.CreateSlimBuilder();
@@ -56,7 +56,7 @@ public sealed class DirectCallTests
     }
 
     [Fact]
-    public async Task A_request_that_did_not_come_by_way_of_the_node_has_no_call()
+    public async Task A_request_without_a_valid_call_header_throws()
     {
         await using var host = await FunctionHost.StartAsync(functions =>
             functions.AtEndpoint("unix:/tmp/shop.sock")

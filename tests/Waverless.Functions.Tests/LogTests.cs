@@ -8,7 +8,7 @@ namespace Waverless.Functions;
 public sealed class LogTests
 {
     [Fact]
-    public async Task A_line_names_its_call_and_is_cut_off_at_its_bound()
+    public async Task A_log_line_has_its_call_id_and_is_truncated_at_the_limit()
     {
         await using var host = await FunctionHost.StartAsync(functions =>
             functions.Add("log", call => Log(call, call.Text))
@@ -22,7 +22,7 @@ public sealed class LogTests
     }
 
     [Fact]
-    public async Task What_the_node_is_too_slow_for_is_dropped_and_the_answer_is_not()
+    public async Task A_slow_node_causes_log_lines_to_be_dropped_but_not_the_response()
     {
         const int Lines = 1_000;
         var logged = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -16,7 +16,7 @@ public sealed class ProcessTests : IDisposable
     private readonly FakeNode _node = new();
 
     [Fact]
-    public async Task When_the_node_wants_it_the_process_ends_with_code_0_after_its_calls()
+    public async Task A_drained_process_finishes_its_calls_and_exits_with_code_0()
     {
         using var process = Start(_node.SocketPath);
         var hello = await _node.MeetAsync();
@@ -36,7 +36,7 @@ public sealed class ProcessTests : IDisposable
     }
 
     [Fact]
-    public async Task A_process_that_is_to_end_before_it_has_started_does_both()
+    public async Task A_host_drained_during_startup_finishes_starting_and_then_stops()
     {
         await using var host = await FunctionHost.StartAsync(
             functions => functions.Add("sell", _ => "sold"),
@@ -57,7 +57,7 @@ public sealed class ProcessTests : IDisposable
     }
 
     [Fact]
-    public async Task When_the_node_is_lost_the_process_ends_with_code_1_whatever_runs()
+    public async Task A_busy_process_exits_with_code_1_when_its_node_disconnects()
     {
         using var process = Start(_node.SocketPath);
         await _node.MeetAsync();
@@ -68,7 +68,7 @@ public sealed class ProcessTests : IDisposable
     }
 
     [Fact]
-    public async Task A_process_that_the_node_refuses_ends_with_code_1_and_says_why()
+    public async Task A_process_rejected_by_the_node_prints_the_reason_and_exits_with_code_1()
     {
         using var process = Start(_node.SocketPath);
         await _node.AcceptAsync();
@@ -80,7 +80,7 @@ public sealed class ProcessTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_a_node_the_program_says_what_it_needs()
+    public async Task A_process_started_without_a_node_fails_with_an_explanation()
     {
         using var process = Start(null);
 
@@ -89,7 +89,7 @@ public sealed class ProcessTests : IDisposable
     }
 
     [Fact]
-    public async Task Signs_of_life_need_no_thread_that_functions_may_keep()
+    public async Task A_process_responds_to_pings_while_functions_block_the_thread_pool()
     {
         using var process = Start(
             _node.SocketPath,
@@ -112,7 +112,7 @@ public sealed class ProcessTests : IDisposable
     }
 
     [Fact]
-    public async Task What_the_process_starts_does_not_learn_the_secret()
+    public async Task The_secret_is_removed_from_the_process_environment()
     {
         using var process = Start(_node.SocketPath);
         var hello = await _node.MeetAsync();

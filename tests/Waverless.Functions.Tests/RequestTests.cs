@@ -37,7 +37,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public async Task A_scan_goes_on_page_by_page_up_to_its_limit()
+    public async Task A_scan_requests_pages_until_its_limit_is_reached()
     {
         await using var host = await FunctionHost.StartAsync(functions =>
             functions.Add("scan", ScanAsync)
@@ -115,7 +115,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public async Task A_lock_is_freed_once_and_its_function_may_outlive_that()
+    public async Task A_lock_is_released_once_and_a_rejected_release_does_not_fail_the_function()
     {
         await using var host = await FunctionHost.StartAsync(functions =>
             functions.Add("lock", LockAsync)
@@ -153,7 +153,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public async Task Requests_beyond_those_that_may_wait_are_sent_later()
+    public async Task Requests_above_the_pending_limit_wait_for_a_free_slot()
     {
         await using var host = await FunctionHost.StartAsync(
             functions => functions.Add("many", ManyAsync),
@@ -184,7 +184,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public async Task A_request_that_is_cancelled_ends_as_the_node_says()
+    public async Task A_cancelled_request_sends_a_cancel_frame_and_throws_when_the_node_confirms()
     {
         using var patience = new CancellationTokenSource();
         await using var host = await FunctionHost.StartAsync(functions =>
@@ -216,7 +216,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public async Task A_request_longer_than_a_frame_is_refused_here()
+    public async Task A_request_longer_than_a_frame_fails_without_being_sent()
     {
         await using var host = await FunctionHost.StartAsync(
             functions =>

@@ -161,7 +161,7 @@ public sealed class DiagnosticTests
 
     [Theory]
     [MemberData(nameof(Methods))]
-    public void A_bad_method_is_named_with_what_was_expected(
+    public void An_invalid_method_gets_the_expected_diagnostic(
         string rule,
         string method,
         string expected
@@ -175,14 +175,14 @@ public sealed class DiagnosticTests
 
     [Theory]
     [MemberData(nameof(Classes))]
-    public void A_bad_class_is_named_with_what_was_expected(
+    public void An_invalid_class_gets_the_expected_diagnostic(
         string rule,
         string source,
         string expected
     ) => Check(rule, source, expected);
 
     [Fact]
-    public void Every_rule_has_a_case()
+    public void Every_diagnostic_rule_has_a_test_case()
     {
         var tested = Methods
             .Concat(Classes)
@@ -215,7 +215,7 @@ public sealed class DiagnosticTests
     }
 
     [Fact]
-    public void A_client_keeps_its_own_method_for_a_message()
+    public void An_enqueue_method_that_the_client_already_declares_is_not_generated()
     {
         var compiled = Compiled.Of(
             """
@@ -241,7 +241,7 @@ public sealed class DiagnosticTests
     }
 
     [Fact]
-    public void One_bad_method_does_not_keep_others_out()
+    public void An_invalid_method_does_not_prevent_code_for_valid_methods()
     {
         var compiled = Compiled.Of(
             """
@@ -260,7 +260,7 @@ public sealed class DiagnosticTests
     }
 
     [Fact]
-    public void A_database_transaction_is_a_service()
+    public void A_database_transaction_parameter_is_resolved_as_a_service()
     {
         var compiled = Compiled.Of(
             """

@@ -28,7 +28,7 @@ public sealed class EntityTests
         );
 
     [Fact]
-    public void An_entity_can_have_a_json_context_and_functions_declare_it() =>
+    public void Code_for_an_entity_with_a_json_context_and_its_function_matches_the_snapshot() =>
         SnapshotTests.Check(
             "EntityWithContext",
             Usings

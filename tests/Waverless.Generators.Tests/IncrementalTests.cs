@@ -15,7 +15,7 @@ public sealed class IncrementalTests
     [Theory]
     [InlineData("// a comment in front\n", "")]
     [InlineData("", "\npublic class Other;")]
-    public void Edits_beside_the_functions_write_nothing_anew(string before, string after) =>
+    public void Unrelated_edits_regenerate_no_code(string before, string after) =>
         Assert.All(
             StepsAfter(before + Source + after),
             step =>
@@ -26,7 +26,7 @@ public sealed class IncrementalTests
         );
 
     [Fact]
-    public void An_edit_of_a_function_writes_its_class_anew() =>
+    public void Editing_a_function_regenerates_its_class() =>
         Assert.Contains(
             IncrementalStepRunReason.Modified,
             StepsAfter(Source.Replace("[Function]", "[Function(\"g\")]", StringComparison.Ordinal))

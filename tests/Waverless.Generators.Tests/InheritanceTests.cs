@@ -5,7 +5,7 @@ public sealed class InheritanceTests
 {
     // A native program keeps the attributes, such as [Authorize], only of methods that are named so.
     [Fact]
-    public void The_overridden_method_is_named_before_the_function()
+    public void Generated_code_lists_the_base_method_before_the_override()
     {
         var compiled = Compiled.Of(
             """

@@ -8,7 +8,7 @@ namespace Waverless.Generators;
 public sealed class SnapshotTests
 {
     [Fact]
-    public void An_instance_class_with_every_trigger() =>
+    public void Code_for_an_instance_class_with_every_trigger_matches_the_snapshot() =>
         Check(
             "EveryTrigger",
             """
@@ -38,7 +38,7 @@ public sealed class SnapshotTests
         );
 
     [Fact]
-    public void A_static_class_without_json() =>
+    public void Code_for_a_static_class_without_json_matches_the_snapshot() =>
         Check(
             "Static",
             """
@@ -63,7 +63,7 @@ public sealed class SnapshotTests
         );
 
     [Fact]
-    public void What_happens_when_it_fails_and_many_events_at_once() =>
+    public void Code_for_retry_and_batch_settings_matches_the_snapshot() =>
         Check(
             "Failing",
             """
@@ -86,7 +86,7 @@ public sealed class SnapshotTests
         );
 
     [Fact]
-    public void Simple_parameters_come_from_the_query() =>
+    public void Code_for_query_parameters_matches_the_snapshot() =>
         Check(
             "Query",
             """
@@ -109,7 +109,7 @@ public sealed class SnapshotTests
         );
 
     [Fact]
-    public void Route_values_headers_and_the_user() =>
+    public void Code_for_route_values_headers_and_the_user_matches_the_snapshot() =>
         Check(
             "Request",
             """
@@ -148,7 +148,7 @@ public sealed class SnapshotTests
         );
 
     [Fact]
-    public void Clients() =>
+    public void Code_for_typed_clients_matches_the_snapshot() =>
         Check(
             "Client",
             """
@@ -188,7 +188,7 @@ public sealed class SnapshotTests
         );
 
     [Fact]
-    public void Responses_rules_and_authorization() =>
+    public void Code_for_responses_validation_and_authorization_matches_the_snapshot() =>
         Check(
             "Rules",
             """

@@ -37,7 +37,7 @@ public sealed class BlobTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Sizes))]
-    public async Task A_blob_reads_back_as_it_was_written(bool inMemory, int bytes)
+    public async Task A_blob_is_read_back_unchanged_in_full_and_in_ranges(bool inMemory, int bytes)
     {
         await using var node = await StartAsync(inMemory);
         var content = Content(bytes, seed: 1);
@@ -56,7 +56,7 @@ public sealed class BlobTests : IDisposable
     }
 
     [Fact]
-    public async Task A_plain_value_and_an_absent_key_read_the_same_way()
+    public async Task OpenBlobRead_reads_a_plain_value_and_returns_null_for_a_missing_key()
     {
         await using var node = await StartAsync();
         await Store(node).SetAsync("plain", "value"u8.ToArray(), Ct);
@@ -66,7 +66,7 @@ public sealed class BlobTests : IDisposable
     }
 
     [Fact]
-    public async Task A_blob_is_visible_with_its_batch_and_sets_off_its_trigger_once()
+    public async Task A_blob_becomes_visible_with_its_batch_and_fires_its_trigger_once()
     {
         await using var node = await StartAsync();
         await using (var writer = await Store(node).OpenBlobWriteAsync("jobs_1", Ct))
@@ -116,7 +116,7 @@ public sealed class BlobTests : IDisposable
     }
 
     [Fact]
-    public async Task A_reader_finishes_with_what_was_replaced_or_deleted_meanwhile()
+    public async Task An_open_reader_keeps_the_old_content_after_the_blob_is_replaced_or_deleted()
     {
         await using var node = await StartAsync(inMemory: false);
         var old = Content(700_000, seed: 1);
@@ -131,7 +131,7 @@ public sealed class BlobTests : IDisposable
     }
 
     [Fact]
-    public async Task A_plain_value_in_the_place_of_a_blob_removes_it()
+    public async Task Replacing_a_blob_with_a_plain_value_removes_its_chunks()
     {
         await using var node = await StartAsync();
         await Store(node).SetBlobAsync("b", new MemoryStream(Content(300_000, seed: 1)), Ct);
@@ -140,7 +140,7 @@ public sealed class BlobTests : IDisposable
     }
 
     [Fact]
-    public async Task What_a_stopped_node_left_half_written_goes_at_its_next_start()
+    public async Task A_partly_written_blob_is_removed_at_the_next_start()
     {
         await using (var node = await StartAsync(inMemory: false))
         {
@@ -179,7 +179,9 @@ public sealed class BlobTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(BlobStore.ChunkBytes)]
-    public async Task Type_and_name_are_stored_with_a_blob_and_deleted_with_it(int bytes)
+    public async Task Content_type_and_file_name_survive_a_restart_and_are_cleared_on_replacement(
+        int bytes
+    )
     {
         await using (var node = await StartAsync(inMemory: false))
         {
@@ -205,7 +207,7 @@ public sealed class BlobTests : IDisposable
     }
 
     [Fact]
-    public async Task A_type_or_name_that_no_header_can_contain_is_rejected()
+    public async Task A_content_type_or_file_name_that_is_invalid_in_a_header_throws()
     {
         await using var node = await StartAsync();
         await using var writer = await Store(node).OpenBlobWriteAsync("b", Ct);
@@ -217,7 +219,7 @@ public sealed class BlobTests : IDisposable
     }
 
     [Fact]
-    public async Task A_blob_is_a_stream_that_seeks()
+    public async Task A_blob_can_be_read_as_a_seekable_stream()
     {
         await using var node = await StartAsync();
         var content = Content(600_000, seed: 1);
@@ -246,7 +248,7 @@ public sealed class BlobTests : IDisposable
     }
 
     [Fact]
-    public async Task A_value_that_looks_like_a_descriptor_of_nothing_is_a_typed_error()
+    public async Task Reading_a_blob_descriptor_without_chunks_throws_Corrupted()
     {
         await using var node = await StartAsync();
         var fake = new BlobDescriptor(new KvKey(new byte[BlobKeys.IdBytes]), 100, 10).Encode();

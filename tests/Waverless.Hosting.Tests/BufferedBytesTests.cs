@@ -55,7 +55,7 @@ public sealed class BufferedBytesTests
     }
 
     [Fact]
-    public async Task A_payload_that_fails_halfway_returns_its_bytes()
+    public async Task A_payload_that_fails_halfway_releases_its_share_of_the_budget()
     {
         await using var node = await StartAsync();
         var pipe = new Pipe();
@@ -76,7 +76,11 @@ public sealed class BufferedBytesTests
     [InlineData("a/ping", "key", true)]
     [InlineData("a/count", null, true)]
     [InlineData("a/context", null, true)]
-    public async Task A_body_is_read_only_if_it_is_needed(string function, string? key, bool isRead)
+    public async Task A_body_is_read_only_if_the_function_or_an_idempotency_key_needs_the_bytes(
+        string function,
+        string? key,
+        bool isRead
+    )
     {
         await using var node = await StartAsync();
         using var body = new MemoryStream(new byte[200_000]);

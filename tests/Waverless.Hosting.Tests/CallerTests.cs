@@ -97,7 +97,7 @@ public sealed class CallerTests
     }
 
     [Fact]
-    public async Task A_function_whose_caller_has_left_gets_a_cancellation_and_logs_no_warning()
+    public async Task A_read_after_the_caller_cancels_throws_a_cancellation_and_logs_no_warning()
     {
         TaskCompletionSource began = new(),
             left = new();

@@ -9,7 +9,7 @@ namespace Waverless.Hosting;
 public sealed class ClusterSourceTests
 {
     [Fact]
-    public void Configuration_means_what_the_file_means()
+    public void Configuration_and_a_cluster_file_produce_the_same_nodes()
     {
         const string Json = """
             {"Waverless": {"NodeId": 7, "Nodes": {
@@ -46,7 +46,7 @@ public sealed class ClusterSourceTests
     [InlineData("tags", "ssd", "Waverless:Nodes:1:Tags", "a list of tags")]
     [InlineData("spec", "worker", "Waverless:Nodes:1:Spec", "a list of meta, master and worker")]
     [InlineData("adr", "a:1", "Waverless:Nodes:1:Adr", "did you mean 'addr'?")]
-    public void A_defect_has_the_message_of_the_file_and_the_key_of_the_configuration(
+    public void A_configuration_error_names_its_key_and_has_the_same_message_as_a_file_error(
         string key,
         string value,
         string path,
@@ -83,7 +83,7 @@ public sealed class ClusterSourceTests
     }
 
     [Fact]
-    public void All_defects_are_named_at_once()
+    public void All_configuration_errors_are_reported_together()
     {
         var failure = Assert.Throws<ClusterSetupException>(() =>
             FromSettings([("NodeId", "1"), ("Nodes:x:Addr", "a"), ("Nodes:2:Spec:0", "boss")])
@@ -100,7 +100,7 @@ public sealed class ClusterSourceTests
         "'Waverless:NodeId' is not set; expected one of the nodes of Waverless:Nodes"
     )]
     [InlineData("4", "'Waverless:NodeId' is 4; expected one of the nodes of Waverless:Nodes: 1")]
-    public void The_host_has_to_be_one_of_them(string? id, string expected)
+    public void The_node_id_must_be_among_the_configured_nodes(string? id, string expected)
     {
         var failure = Assert.Throws<ClusterSetupException>(() =>
             FromSettings([
@@ -114,7 +114,7 @@ public sealed class ClusterSourceTests
     }
 
     [Fact]
-    public void A_file_and_configured_nodes_are_one_too_many()
+    public void Setting_both_a_cluster_file_and_configured_nodes_throws()
     {
         var failure = Assert.Throws<ClusterSetupException>(() =>
             FromSettings([("ClusterFile", "x.yaml"), ("NodeId", "1"), ("Nodes:1:Addr", "a:1")])
@@ -123,7 +123,7 @@ public sealed class ClusterSourceTests
     }
 
     [Fact]
-    public void Without_either_the_node_is_by_itself() => Assert.Null(FromSettings([]));
+    public void A_node_without_cluster_settings_is_standalone() => Assert.Null(FromSettings([]));
 
     private static string Describe(ClusterSource source) =>
         string.Join(

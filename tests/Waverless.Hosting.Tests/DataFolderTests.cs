@@ -12,7 +12,7 @@ public sealed class DataFolderTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void A_relative_folder_starts_at_the_content_root()
+    public void A_relative_data_folder_is_resolved_from_the_content_root()
     {
         var path = DataFolder.Prepare("data", _folder.Path, _log);
         Assert.Equal(_folder["data"], path);
@@ -21,7 +21,7 @@ public sealed class DataFolderTests : IDisposable
     }
 
     [Fact]
-    public void A_folder_that_cannot_be_written_names_the_setting()
+    public void An_unwritable_data_folder_throws_an_error_that_names_the_setting()
     {
         File.WriteAllText(_folder["file"], "");
         var failure = Assert.Throws<StorageException>(() =>
@@ -32,7 +32,7 @@ public sealed class DataFolderTests : IDisposable
     }
 
     [Fact]
-    public void A_host_that_was_started_in_the_root_is_told_where_its_data_is()
+    public void A_host_started_in_the_file_system_root_logs_a_warning_with_its_data_path()
     {
         var root = Path.GetPathRoot(_folder.Path)!;
         var path = DataFolder.Prepare(Path.GetRelativePath(root, _folder["data"]), root, _log);
@@ -49,7 +49,7 @@ public sealed class DataFolderTests : IDisposable
     [InlineData("alpine.3.22-x64", 1)]
     [InlineData("linux-x64", 0)]
     [InlineData("win-arm64", 0)]
-    public void Platforms_without_WebAssembly_are_named(string platform, int warnings)
+    public void A_platform_without_WebAssembly_support_logs_a_warning(string platform, int warnings)
     {
         PlatformSupport.Check(platform, _log);
         Assert.Equal(

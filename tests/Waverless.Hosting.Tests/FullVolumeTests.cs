@@ -11,7 +11,7 @@ public sealed class FullVolumeTests
 
     [Fact]
     [ExpectsLog(LogId.DiskFull)]
-    public async Task A_host_on_a_full_volume_starts_and_deletes()
+    public async Task A_host_on_a_full_volume_can_start_and_delete_keys()
     {
         using var volume = TmpfsMount.OrSkip(mebibytes: 128);
         var count = await FillAsync(volume, int.MaxValue);
@@ -26,7 +26,7 @@ public sealed class FullVolumeTests
 
     [Fact]
     [ExpectsLog(LogId.DiskFull)]
-    public async Task Deletions_return_their_space()
+    public async Task Deleting_keys_frees_space_for_new_writes()
     {
         using var volume = TmpfsMount.OrSkip(mebibytes: 128);
         var count = await FillAsync(volume, countMax: 60);

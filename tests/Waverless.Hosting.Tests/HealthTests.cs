@@ -23,7 +23,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task A_node_is_not_ready_while_it_drains()
+    public async Task A_draining_node_is_live_but_not_ready()
     {
         var began = new TaskCompletionSource();
         var release = new TaskCompletionSource();

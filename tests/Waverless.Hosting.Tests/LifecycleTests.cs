@@ -24,7 +24,9 @@ public sealed class LifecycleTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_service_that_starts_before_the_node_can_use_it(bool isLifecycle)
+    public async Task A_hosted_service_that_starts_before_the_node_can_use_the_store(
+        bool isLifecycle
+    )
     {
         await using var node = new TestNode(
             w => w.UseMemory().AddFunction("a/f", () => "done"),
@@ -62,7 +64,7 @@ public sealed class LifecycleTests
     }
 
     [Fact]
-    public async Task A_caller_that_gives_up_before_the_start_is_answered()
+    public async Task A_call_cancelled_before_the_host_starts_returns_Cancelled()
     {
         await using var node = new TestNode(w => w.UseMemory().AddFunction("a/f", () => "done"));
         using var source = new CancellationTokenSource();
@@ -99,7 +101,7 @@ public sealed class LifecycleTests
     }
 
     [Fact]
-    public async Task A_held_data_folder_fails_the_start_and_the_holder_goes_on()
+    public async Task A_data_folder_in_use_fails_the_start_and_the_first_node_keeps_running()
     {
         using var folder = new TempFolder();
         var settings = TestNode.Settings(("DataFolder", folder["data"]));
@@ -116,7 +118,7 @@ public sealed class LifecycleTests
     }
 
     [Fact]
-    public async Task Its_end_is_logged_once()
+    public async Task Stopping_twice_logs_the_stop_once()
     {
         var node = await TestNode.StartAsync(w => w.UseMemory());
         await node.Host.StopAsync();
@@ -130,7 +132,7 @@ public sealed class LifecycleTests
 
     [Fact]
     [ExpectsLog(LogId.NoApps)]
-    public async Task A_folder_that_does_not_exist_yet_is_a_warning()
+    public async Task A_missing_apps_folder_logs_a_warning()
     {
         await using var node = await TestNode.StartAsync(w => w.UseMemory().AddApps("nowhere"));
         Assert.Contains(

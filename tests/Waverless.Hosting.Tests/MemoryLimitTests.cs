@@ -11,7 +11,7 @@ public sealed class MemoryLimitTests : IDisposable
     [InlineData("7:memory:/a", "memory/a/memory.limit_in_bytes", "3000000000\n", 3_000_000_000L)]
     [InlineData("7:memory:/a", "memory/memory.limit_in_bytes", "9223372036854771712\n", null)]
     [InlineData("3:cpu:/a", "memory/a/memory.limit_in_bytes", "3000000000\n", null)]
-    public void The_limit_is_that_of_the_groups_around_the_process(
+    public void The_memory_limit_is_read_from_the_cgroups_of_the_process(
         string group,
         string file,
         string content,
@@ -26,7 +26,8 @@ public sealed class MemoryLimitTests : IDisposable
     }
 
     [Fact]
-    public void There_always_is_one() => Assert.InRange(MemoryLimit.Bytes ?? 0, 1, long.MaxValue);
+    public void The_memory_limit_is_always_positive() =>
+        Assert.InRange(MemoryLimit.Bytes ?? 0, 1, long.MaxValue);
 
     public void Dispose() => _mount.Delete(recursive: true);
 }

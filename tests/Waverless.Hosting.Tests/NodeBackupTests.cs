@@ -17,7 +17,7 @@ public sealed class NodeBackupTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.TriggersPaused)]
-    public async Task A_restored_node_waits_with_its_events_until_it_is_resumed()
+    public async Task A_restored_node_runs_no_events_until_triggers_are_resumed()
     {
         await using (var node = await StartAsync())
         {
@@ -43,7 +43,7 @@ public sealed class NodeBackupTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.TriggersPaused)]
-    public async Task A_pause_is_remembered_and_a_resume_as_well()
+    public async Task Pausing_and_resuming_triggers_both_survive_a_restart()
     {
         await using (var node = await StartAsync())
         {
@@ -86,7 +86,7 @@ public sealed class NodeBackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_in_memory_has_no_backup_and_says_so()
+    public async Task Backing_up_an_in_memory_node_throws_Unsupported()
     {
         await using var node = await TestNode.StartAsync(w => w.UseMemory());
         var error = await Assert.ThrowsAsync<StorageException>(() =>
@@ -98,7 +98,7 @@ public sealed class NodeBackupTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.TriggersPaused)]
-    public async Task Continuation_tokens_survive_a_restart_and_no_restore()
+    public async Task Continuation_tokens_survive_a_restart_but_not_a_restore()
     {
         string token;
         await using (var node = await StartAsync())

@@ -25,7 +25,7 @@ public sealed class OptionsTests
     [InlineData("Durability", "7", "expected Process or Disk")]
     [InlineData("DataFolder", " ", "expected a path")]
     [InlineData("DataFolder", "a\0b", "expected a path")]
-    public async Task A_start_with_a_bad_option_names_key_and_expectation(
+    public async Task An_invalid_option_fails_the_start_with_its_key_and_the_expected_range(
         string key,
         string value,
         string expected
@@ -46,7 +46,11 @@ public sealed class OptionsTests
         "'Waverless:DrainTimeout'"
     )]
     [ExpectsLog(LogId.SettingMisspelled)]
-    public async Task A_misspelled_setting_is_a_warning(string key, string found, string meant)
+    public async Task A_misspelled_setting_logs_a_warning_with_a_suggestion(
+        string key,
+        string found,
+        string meant
+    )
     {
         await using var node = await TestNode.StartAsync(
             w => w.UseMemory(),
@@ -59,7 +63,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public async Task Settings_of_the_host_below_the_same_section_are_no_mistake()
+    public async Task Unrelated_host_settings_in_the_Waverless_section_log_no_warning()
     {
         await using var node = await TestNode.StartAsync(
             w => w.UseMemory(),
@@ -70,7 +74,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public async Task All_bad_options_are_named_at_once()
+    public async Task All_invalid_options_are_reported_together()
     {
         var failure = await Assert.ThrowsAsync<OptionsValidationException>(() =>
             TestNode.StartAsync(w =>
@@ -92,7 +96,10 @@ public sealed class OptionsTests
     [InlineData("AttemptsMax", "many")]
     [InlineData("DrainTimeout", "soon")]
     [InlineData("Durability", "Eternal")]
-    public async Task A_value_of_another_type_is_named(string key, string value)
+    public async Task A_value_of_the_wrong_type_fails_the_start_with_its_key_and_value(
+        string key,
+        string value
+    )
     {
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
             TestNode.StartAsync(_ => { }, TestNode.Settings((key, value)))
@@ -113,7 +120,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public void A_named_section_wins_over_the_usual_one()
+    public void A_named_section_overrides_the_default_section()
     {
         using var host = new TestNode(
             _ => { },
@@ -148,7 +155,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public async Task Null_in_a_settings_file_keeps_everything_in_memory()
+    public async Task A_null_data_folder_in_a_settings_file_selects_the_memory_engine()
     {
         var json = """{"Waverless": {"DataFolder": null}}""";
         await using var node = await TestNode.StartAsync(

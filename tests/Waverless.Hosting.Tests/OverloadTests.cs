@@ -10,7 +10,7 @@ namespace Waverless.Hosting;
 public sealed class OverloadTests
 {
     [Fact]
-    public async Task Slow_guests_hold_neither_the_thread_pool_nor_other_endpoints()
+    public async Task Slow_guests_block_neither_the_thread_pool_nor_other_functions()
     {
         var runtime = new HeldRuntime();
         await using var node = await StartAsync(runtime);
@@ -53,7 +53,7 @@ public sealed class OverloadTests
     }
 
     [Fact]
-    public async Task The_bound_on_threads_is_an_option()
+    public async Task GuestThreadsMax_limits_the_number_of_guest_threads()
     {
         var runtime = new HeldRuntime();
         await using var node = await StartAsync(runtime, options => options.GuestThreadsMax = 3);
@@ -66,7 +66,7 @@ public sealed class OverloadTests
     }
 
     [Fact]
-    public async Task A_guest_known_to_be_short_runs_on_its_callers_thread()
+    public async Task A_guest_measured_as_fast_runs_on_the_calling_thread()
     {
         // The clock does not advance, so every invocation counts as short.
         var runtime = new HeldRuntime();

@@ -12,7 +12,7 @@ namespace Waverless.Hosting;
 public sealed class RegistrationTests
 {
     [Fact]
-    public async Task A_bare_collection_becomes_a_node()
+    public async Task A_node_runs_in_a_plain_service_collection_without_a_host()
     {
         var services = new ServiceCollection();
         services.AddWaverless(w =>
@@ -31,7 +31,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public async Task A_second_call_goes_on_describing_the_same_node()
+    public async Task Repeated_AddWaverless_calls_configure_the_same_node()
     {
         await using var node = await TestNode.StartAsync(
             w => w.UseMemory().AddFunction("a/two", () => "two"),
@@ -49,7 +49,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public async Task Apps_are_named_by_configuration()
+    public async Task App_paths_are_read_from_configuration()
     {
         await using var node = await TestNode.StartAsync(
             w => w.UseMemory(),
@@ -63,7 +63,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public async Task The_same_path_named_twice_is_one_path()
+    public async Task Adding_the_same_path_twice_loads_the_app_once()
     {
         await using var node = await TestNode.StartAsync(w =>
             w.UseMemory().AddApps("apps/fn2").AddApps("apps/fn2").AddApps("./apps/fn2")
@@ -72,7 +72,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public async Task Two_hosts_in_one_process_keep_apart()
+    public async Task Two_hosts_in_one_process_are_isolated()
     {
         using var folder = new TempFolder();
         await using var one = await TestNode.StartAsync(

@@ -15,7 +15,7 @@ public sealed class RepairTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.TriggersPaused)]
-    public async Task The_folder_that_the_error_names_can_be_repaired_like_the_data_folder()
+    public async Task Repair_accepts_the_store_folder_named_in_the_error()
     {
         await using (var node = await StartAsync())
         {

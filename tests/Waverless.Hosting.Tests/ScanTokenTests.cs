@@ -25,7 +25,7 @@ public sealed class ScanTokenTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Pages_follow_one_another(bool reverse)
+    public async Task Continuation_tokens_return_all_keys_in_order(bool reverse)
     {
         var seen = new List<string>();
         string? token = null;
@@ -63,7 +63,7 @@ public sealed class ScanTokenTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_forged_token_is_refused_whatever_is_changed_in_it()
+    public async Task A_token_with_a_flipped_bit_is_rejected()
     {
         var token = Base64Url.DecodeFromChars((await ScanAsync(null)).Continuation!);
         for (var i = 5; i < token.Length; i++)
@@ -80,14 +80,14 @@ public sealed class ScanTokenTests : IAsyncLifetime
     [InlineData("not a token!")]
     [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA")]
     [InlineData("ÄÖÜ")]
-    public async Task Anything_else_is_refused(string text)
+    public async Task A_malformed_token_is_rejected(string text)
     {
         await RefusedAsync(() => ScanAsync(text));
         await RefusedAsync(() => ScanAsync(text + new string('A', 100_000)));
     }
 
     [Fact]
-    public async Task Random_bytes_are_refused_and_nothing_worse()
+    public async Task A_random_token_throws_TokenInvalid_or_ForeignRevision()
     {
         var random = new Random(7);
         for (var i = 0; i < 500; i++)

@@ -18,7 +18,7 @@ public sealed class StopTests
     private readonly TaskCompletionSource _release = NewSignal();
 
     [Fact]
-    public async Task A_stop_waits_for_what_runs_and_refuses_what_is_new()
+    public async Task A_stop_waits_for_running_calls_and_rejects_new_calls()
     {
         await using var node = await TestNode.StartAsync(w =>
             w.UseMemory().AddFunction("a/slow", HoldAsync).AddFunction("a/quick", () => "quick")
@@ -59,7 +59,7 @@ public sealed class StopTests
     }
 
     [Fact]
-    public async Task A_stop_cancels_what_runs_at_its_deadline()
+    public async Task A_stop_cancels_running_calls_at_the_drain_timeout()
     {
         await using var node = await TestNode.StartAsync(w =>
             w.UseMemory()
@@ -105,7 +105,7 @@ public sealed class StopTests
     }
 
     [Fact]
-    public async Task What_a_function_writes_while_the_node_stops_sets_off_its_events()
+    public async Task Events_of_a_write_during_a_stop_run_after_the_restart()
     {
         using var folder = new TempFolder();
         var settings = TestNode.Settings(("DataFolder", folder["data"]));
@@ -199,7 +199,7 @@ public sealed class StopTests
     }
 
     [Fact]
-    public async Task Stopping_and_disposing_twice_is_as_good_as_once()
+    public async Task Stopping_and_disposing_twice_does_not_throw()
     {
         var node = await TestNode.StartAsync(w => w.UseMemory());
         await node.Host.StopAsync();

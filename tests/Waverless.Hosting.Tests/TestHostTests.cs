@@ -10,7 +10,7 @@ namespace Waverless.Hosting;
 public sealed class TestHostTests
 {
     [Fact]
-    public async Task A_list_of_apps_that_a_test_replaces_after_the_registration_holds()
+    public async Task App_paths_changed_in_configuration_after_registration_take_effect()
     {
         await using var node = await TestNode.StartAsync(
             w => w.UseMemory(),
@@ -28,7 +28,7 @@ public sealed class TestHostTests
     }
 
     [Fact]
-    public void A_node_in_memory_makes_its_temporary_folder_when_it_needs_one()
+    public void An_in_memory_node_creates_its_temporary_folder_on_first_use()
     {
         using var folders = new NodeFolders(
             null,
@@ -59,7 +59,7 @@ public sealed class TestHostTests
     }
 
     [Fact]
-    public void Hosts_that_are_no_test_keep_their_data_in_the_folder()
+    public void A_host_outside_a_test_server_uses_the_default_data_folder()
     {
         using var node = new ServiceCollection()
             .AddSingleton<IConfiguration>(new ConfigurationBuilder().Build())

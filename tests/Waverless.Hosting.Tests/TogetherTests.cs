@@ -11,7 +11,7 @@ public sealed class TogetherTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task What_the_host_writes_starts_a_delegate(bool inMemory)
+    public async Task A_write_by_host_code_triggers_a_delegate(bool inMemory)
     {
         using var folder = new TempFolder();
         var done = new TaskCompletionSource<string>();

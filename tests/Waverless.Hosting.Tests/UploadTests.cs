@@ -20,7 +20,7 @@ public sealed class UploadTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task An_upload_is_there_after_a_restart()
+    public async Task An_upload_survives_a_restart()
     {
         var package = TestPackages.Hello("uploaded", file: "text");
         await UploadAsync(package);
@@ -80,7 +80,7 @@ public sealed class UploadTests : IDisposable
     }
 
     [Fact]
-    public async Task A_version_whose_upload_is_repeated_stays()
+    public async Task Uploading_the_same_version_twice_stores_one_zip()
     {
         await using var node = await TestNode.StartAsync(_ => { }, _settings);
         var installer = node.Services.GetRequiredService<AppInstaller>();
@@ -91,7 +91,7 @@ public sealed class UploadTests : IDisposable
     }
 
     [Fact]
-    public async Task A_version_that_is_uploaded_again_meanwhile_is_loaded_once_in_the_end()
+    public async Task Concurrent_uploads_of_the_same_version_leave_one_copy_loaded()
     {
         var runtime = new CountedRuntime();
         await using var node = await TestNode.StartAsync(
@@ -110,7 +110,7 @@ public sealed class UploadTests : IDisposable
     }
 
     [Fact]
-    public async Task Uploads_at_once_leave_one_version_that_runs_and_five_that_are_kept()
+    public async Task Concurrent_uploads_leave_one_active_version_and_five_stored_versions()
     {
         string current;
         await using (var node = await TestNode.StartAsync(_ => { }, _settings))
@@ -165,7 +165,7 @@ public sealed class UploadTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.UploadNotLoaded)]
-    public async Task An_upload_whose_zip_is_gone_is_logged_and_left_out()
+    public async Task An_upload_with_a_missing_zip_is_logged_and_skipped()
     {
         await UploadAsync(TestPackages.Hello("2"));
         File.Delete(Directory.EnumerateFiles(_folder["data/packages/fn2"], "*.zip").Single());
@@ -191,7 +191,7 @@ public sealed class UploadTests : IDisposable
     }
 
     [Fact]
-    public async Task What_a_crash_left_of_an_upload_is_not_used_and_goes_with_the_next()
+    public async Task Files_of_an_interrupted_upload_are_ignored_and_removed_by_the_next_upload()
     {
         TestPackages.WriteHello(_folder["own/fn2"], "1");
         var packages = Packages();
@@ -207,7 +207,7 @@ public sealed class UploadTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.UploadNotLoaded)]
-    public async Task An_upload_that_is_rejected_at_start_gives_way_to_the_hosts_own()
+    public async Task An_upload_rejected_at_startup_falls_back_to_the_version_of_the_host()
     {
         TestPackages.WriteHello(_folder["own/fn2"], "1");
         var own = AppPackageReader.FromFolder(_folder["own/fn2"]);
@@ -227,7 +227,7 @@ public sealed class UploadTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.UploadNotLoaded)]
-    public async Task An_app_that_cannot_be_loaded_is_an_error_in_health_until_it_is_deployed()
+    public async Task An_app_that_failed_to_load_makes_the_node_unhealthy_until_redeployed()
     {
         var packages = Packages();
         var broken = TestPackages.Broken("fn2");
@@ -249,7 +249,7 @@ public sealed class UploadTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_last_five_versions_are_kept_and_can_come_back(bool inMemory)
+    public async Task The_last_five_versions_are_kept_and_can_be_reactivated(bool inMemory)
     {
         await using var node = inMemory
             ? await TestNode.StartAsync(w => w.UseMemory())
@@ -278,7 +278,7 @@ public sealed class UploadTests : IDisposable
     }
 
     [Fact]
-    public async Task The_hosts_own_version_can_come_back_after_an_upload()
+    public async Task The_version_of_the_host_can_be_reactivated_after_an_upload()
     {
         TestPackages.WriteHello(_folder["own/fn2"], "1");
         var own = AppPackageReader.FromFolder(_folder["own/fn2"]).ContentHash;
@@ -299,7 +299,7 @@ public sealed class UploadTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_in_memory_takes_uploads_too()
+    public async Task An_in_memory_node_accepts_uploads()
     {
         await using var node = await TestNode.StartAsync(w => w.UseMemory());
         await node

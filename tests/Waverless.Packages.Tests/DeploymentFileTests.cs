@@ -39,7 +39,7 @@ public sealed partial class DeploymentFileTests(Feed feed)
     }
 
     [FullRunFact]
-    public async Task Docker_compose_accepts_its_file()
+    public async Task Docker_compose_accepts_the_compose_file()
     {
         var output = await RunAsync(
             ["docker-compose"],

@@ -20,14 +20,14 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
     }
 
     [FullRunFact]
-    public void The_lines_of_the_readme_give_the_answer_that_it_shows()
+    public void The_readme_commands_produce_the_documented_response()
     {
         Assert.Equal("hello Ada", _first.Expected);
         Assert.EndsWith(_first.Expected, _first.Answer, StringComparison.Ordinal);
     }
 
     [FullRunFact]
-    public void The_first_start_logs_where_everything_is()
+    public void The_first_start_logs_the_data_folder_dashboard_url_and_apps_folder()
     {
         Assert.Contains(
             $"Data: {_first.Folder}/waverless-data",
@@ -53,7 +53,7 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
     }
 
     [FullRunFact]
-    public async Task A_host_is_tested_in_memory()
+    public async Task A_new_host_can_be_tested_with_WebApplicationFactory()
     {
         var folder = Directory.CreateDirectory(Path.Combine(_first.Feed.Folder, "tests")).FullName;
         await File.WriteAllTextAsync(
@@ -99,7 +99,7 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
     }
 
     [FullRunFact]
-    public async Task A_published_host_keeps_its_data_when_it_is_updated()
+    public async Task A_published_host_keeps_its_data_across_an_update()
     {
         var program = Path.Combine(_first.Folder, "Program.cs");
         var code = await File.ReadAllTextAsync(program);

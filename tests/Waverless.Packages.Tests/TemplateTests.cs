@@ -4,7 +4,7 @@ namespace Waverless.Packages;
 public sealed class TemplateTests(Templates templates) : IClassFixture<Templates>
 {
     [FullRunFact]
-    public async Task A_web_host_answers_and_runs_the_function_that_its_key_triggers()
+    public async Task The_web_template_serves_requests_and_runs_its_key_trigger()
     {
         var folder = await templates.CreateAsync("waverless", "shop");
         await using var host = await RunAsync(folder);

@@ -6,7 +6,7 @@ namespace Waverless.Processes;
 public sealed class BodyTests
 {
     [Fact]
-    public async Task A_body_that_fits_no_frame_is_too_large()
+    public async Task A_body_over_the_frame_size_limit_returns_PayloadTooLarge()
     {
         var package = ProcessPackage.OfFunctions(ProcessPackage.Manifest("echo"));
         await using var node = await ProcessNode.StartAsync(

@@ -13,14 +13,14 @@ public sealed class CallTests(FunctionsNode shared) : IClassFixture<FunctionsNod
     private ProcessNode Node => shared.Node;
 
     [Fact]
-    public async Task A_body_of_many_megabytes_comes_back_whole()
+    public async Task A_body_of_many_megabytes_is_echoed_unchanged()
     {
         var body = new string('x', 12_345_678);
         Assert.Equal(body, await Node.TextAsync("echo", body));
     }
 
     [Fact]
-    public async Task What_an_atomic_function_writes_commits_when_it_returns_and_starts_others()
+    public async Task Writes_of_an_atomic_function_are_committed_and_trigger_other_functions()
     {
         Assert.Equal("0", await Node.TextAsync("set", "item_a 1"));
         Assert.Equal("1", await Node.TextAsync("get", "item_a"));
@@ -59,7 +59,7 @@ public sealed class CallTests(FunctionsNode shared) : IClassFixture<FunctionsNod
     }
 
     [Fact]
-    public async Task What_a_process_traces_stands_below_the_span_of_its_run()
+    public async Task A_process_receives_the_span_of_its_invocation_as_the_trace_parent()
     {
         var spans = new ConcurrentQueue<Activity>();
         using var listener = new ActivityListener
@@ -76,7 +76,7 @@ public sealed class CallTests(FunctionsNode shared) : IClassFixture<FunctionsNod
     }
 
     [Fact]
-    public async Task What_tracing_systems_tell_each_other_goes_through_a_process()
+    public async Task Trace_state_propagates_to_a_process_and_to_its_nested_calls()
     {
         using var around = new Activity("around") { TraceStateString = "acme=1" };
         around.SetIdFormat(ActivityIdFormat.W3C).Start();
@@ -85,14 +85,14 @@ public sealed class CallTests(FunctionsNode shared) : IClassFixture<FunctionsNod
     }
 
     [Fact]
-    public async Task A_condition_that_does_not_hold_is_a_result()
+    public async Task A_failed_commit_condition_is_returned_as_a_result()
     {
         Assert.Equal("committed", await Node.TextAsync("condition", "once_b"));
         Assert.Equal("condition 1 failed", await Node.TextAsync("condition", "once_b"));
     }
 
     [Fact]
-    public async Task A_key_that_the_manifest_does_not_declare_is_refused_by_name()
+    public async Task Reading_an_undeclared_key_returns_PermissionDenied_and_names_the_key()
     {
         var result = await Node.CallAsync("get", "secret_1");
         Assert.Equal(InvocationStatus.PermissionDenied, result.Status);
@@ -107,7 +107,7 @@ public sealed class CallTests(FunctionsNode shared) : IClassFixture<FunctionsNod
     }
 
     [Fact]
-    public async Task Functions_call_others_and_hear_of_their_failures()
+    public async Task A_nested_call_returns_the_result_or_error_of_the_called_function()
     {
         Assert.Equal("hi", await Node.TextAsync("call", "tested/echo hi"));
         var failed = await Node.CallAsync("call", "tested/fail on purpose");
@@ -118,7 +118,7 @@ public sealed class CallTests(FunctionsNode shared) : IClassFixture<FunctionsNod
     [Theory]
     [InlineData("fail", InvocationStatus.Failed)]
     [InlineData("bad_payload", InvocationStatus.BadPayload)]
-    public async Task A_failure_says_what_the_function_said(
+    public async Task A_failed_call_returns_the_status_and_error_message_of_the_function(
         string function,
         InvocationStatus status
     )
@@ -129,7 +129,7 @@ public sealed class CallTests(FunctionsNode shared) : IClassFixture<FunctionsNod
     }
 
     [Fact]
-    public async Task A_function_that_ignores_its_deadline_ends_all_the_same()
+    public async Task A_function_that_ignores_its_deadline_still_times_out()
     {
         var result = await Node.CallAsync("spin_deaf", timeout: TimeSpan.FromMilliseconds(50));
         Assert.Equal(InvocationStatus.TimedOut, result.Status);
@@ -144,7 +144,7 @@ public sealed class CallTests(FunctionsNode shared) : IClassFixture<FunctionsNod
     }
 
     [Fact]
-    public async Task A_process_sees_no_variables_of_the_node_and_none_of_its_files()
+    public async Task A_process_inherits_no_environment_variables_or_open_files_from_the_node()
     {
         Environment.SetEnvironmentVariable("WAVERLESS_TEST_TOKEN", "secret");
         var variables = await Node.TextAsync("environment");
@@ -156,7 +156,7 @@ public sealed class CallTests(FunctionsNode shared) : IClassFixture<FunctionsNod
     }
 
     [Fact]
-    public async Task What_a_process_prints_and_logs_is_in_the_log_of_the_node()
+    public async Task Output_and_log_entries_of_a_process_appear_in_the_node_log()
     {
         await Node.TextAsync("print", "printed words");
         await Node.TextAsync("log", "logged words");
@@ -172,7 +172,7 @@ public sealed class CallTests(FunctionsNode shared) : IClassFixture<FunctionsNod
 
     [Fact]
     [ExpectsLog(LogId.FunctionOutput)]
-    public async Task What_a_process_logs_is_of_the_trace_of_its_call()
+    public async Task Log_entries_of_a_process_carry_the_trace_id_of_their_call()
     {
         using var lines = new TracedLines();
         await using var node = await ProcessNode.StartAsync(

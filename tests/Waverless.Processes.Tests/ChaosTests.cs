@@ -44,7 +44,9 @@ public sealed partial class ChaosTests : IDisposable
         SkipType = typeof(FullRun),
         SkipUnless = nameof(FullRun.IsSelected)
     )]
-    public async Task Each_request_is_answered_and_each_event_takes_effect_once(int seed)
+    public async Task With_process_faults_each_request_gets_a_response_and_each_event_applies_once(
+        int seed
+    )
     {
         var cut = Path.Combine(_folder, "cut");
         // If the file exists, the script deletes the folder of the socket before the process

@@ -17,7 +17,7 @@ public sealed class CheckpointTests
     private const int NotRestored = 6010;
 
     [Fact]
-    public async Task Later_processes_go_on_from_the_checkpoint_with_what_the_first_one_knew()
+    public async Task Later_processes_are_restored_with_the_state_at_the_checkpoint()
     {
         await Criu.RequireAsync();
         await using var node = await RememberingApp.StartAsync();
@@ -52,7 +52,7 @@ public sealed class CheckpointTests
 
     [Fact]
     [ExpectsLog(LogId.ProcessOutput)]
-    public async Task What_a_restored_process_prints_is_logged_and_its_children_end_with_the_node()
+    public async Task A_restored_process_has_its_output_logged_and_its_children_stopped_with_the_node()
     {
         await Criu.RequireAsync();
         var mark = $"left-{Guid.NewGuid():N}";
@@ -76,7 +76,7 @@ public sealed class CheckpointTests
 
     [Fact]
     [ExpectsLog(LogId.ProcessRestoreFailed)]
-    public async Task A_checkpoint_that_cannot_be_restored_is_removed_and_the_app_started_anew()
+    public async Task An_unrestorable_checkpoint_is_deleted_and_the_app_starts_normally()
     {
         await Criu.RequireAsync();
         await using var node = await RememberingApp.StartAsync();
@@ -97,7 +97,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public async Task The_next_run_of_the_node_goes_on_from_there_unless_something_has_changed()
+    public async Task A_restarted_node_reuses_a_checkpoint_unless_its_files_have_changed()
     {
         await Criu.RequireAsync();
         var data = Directory.CreateTempSubdirectory("waverless-kept-").FullName;
@@ -127,7 +127,7 @@ public sealed class CheckpointTests
 
     [Fact]
     [ExpectsLog(LogId.ProcessRestoreFailed)]
-    public async Task After_a_restore_that_failed_the_next_run_of_the_node_makes_another_checkpoint()
+    public async Task After_a_failed_restore_the_restarted_node_creates_a_new_checkpoint()
     {
         await Criu.RequireAsync();
         var data = Directory.CreateTempSubdirectory("waverless-kept-").FullName;
@@ -153,7 +153,7 @@ public sealed class CheckpointTests
 
     [Fact]
     [ExpectsLog(LogId.ProcessCheckpointFailed)]
-    public async Task A_process_that_cannot_be_written_goes_on_and_the_log_says_why()
+    public async Task A_failed_checkpoint_is_logged_and_the_process_keeps_running()
     {
         await Criu.RequireAsync();
         using var other = new TcpListener(IPAddress.Loopback, 0);
@@ -167,7 +167,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public async Task Only_the_nodes_user_can_open_a_checkpoint_and_it_goes_with_the_app()
+    public async Task A_checkpoint_is_private_to_the_node_user_and_deleted_with_a_temporary_node()
     {
         await Criu.RequireAsync();
         string image;
@@ -186,7 +186,7 @@ public sealed class CheckpointTests
     [Theory]
     [InlineData("java")]
     [InlineData("dotnet")]
-    public async Task Apps_of_other_languages_go_on_too(string program)
+    public async Task Java_and_dotnet_apps_can_be_checkpointed_and_restored(string program)
     {
         await Criu.RequireAsync();
         ProcessPackage.RequireProgram(program);
@@ -212,7 +212,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public async Task Without_checkpoints_each_process_starts_anew()
+    public async Task Without_checkpoints_each_process_starts_with_fresh_state()
     {
         await using var node = await RememberingApp.StartAsync(options =>
             options.Checkpoints = false

@@ -14,7 +14,7 @@ public sealed class CheckpointedSourceTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("waverless-saved-").FullName;
 
     [Fact]
-    public async Task A_disk_that_is_full_when_the_process_has_ended_for_it_costs_the_checkpoint_alone()
+    public async Task A_new_process_starts_if_a_checkpoint_stops_the_process_and_then_hits_a_full_disk()
     {
         var ct = TestContext.Current.CancellationToken;
         var package = ProcessPackage.OfScript(RememberingApp.Script, RememberingApp.Manifest);

@@ -10,7 +10,7 @@ public sealed class ClassArchiveTests : IDisposable
     public void Dispose() => Directory.Delete(_data, recursive: true);
 
     [Fact]
-    public async Task An_archive_is_made_while_the_first_process_runs_and_later_ones_map_it()
+    public async Task An_archive_is_created_during_the_first_run_and_mapped_by_later_processes()
     {
         ProcessPackage.RequireProgram("java");
         await using (var node = await StartAsync())
@@ -31,7 +31,7 @@ public sealed class ClassArchiveTests : IDisposable
     }
 
     [FullRunFact]
-    public async Task A_process_that_ended_soon_has_shown_enough()
+    public async Task An_archive_is_created_even_if_the_first_process_exits_early()
     {
         ProcessPackage.RequireProgram("java");
         var idle = TimeSpan.FromMilliseconds(200);

@@ -12,7 +12,7 @@ public sealed class ClusterStartTests
     private const int Refused = 6015;
 
     [FullRunFact]
-    public async Task A_class_archive_of_one_node_is_there_before_the_first_start_on_another()
+    public async Task A_node_fetches_a_shared_class_archive_before_starting_its_first_process()
     {
         ProcessPackage.RequireProgram("java");
         await using var cluster = new ProcessCluster(ProcessPackage.OfJar());
@@ -33,7 +33,7 @@ public sealed class ClusterStartTests
 
     [FullRunFact]
     [ExpectsLog(LogId.StartFilesRefused)]
-    public async Task Bytecode_that_was_changed_on_its_way_is_refused_and_made_anew()
+    public async Task Corrupted_shared_bytecode_is_rejected_and_compiled_again()
     {
         ProcessPackage.RequireProgram("python3");
         await using var cluster = new ProcessCluster(ProcessPackage.OfSample("python_words"));
@@ -52,7 +52,7 @@ public sealed class ClusterStartTests
     }
 
     [Fact]
-    public async Task A_node_starts_processes_and_makes_its_own_when_the_one_with_the_files_is_gone()
+    public async Task A_node_compiles_its_own_bytecode_when_the_node_with_the_shared_files_is_down()
     {
         ProcessPackage.RequireProgram("python3");
         await using var cluster = new ProcessCluster(ProcessPackage.OfSample("python_words"));

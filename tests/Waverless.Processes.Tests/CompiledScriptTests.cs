@@ -11,7 +11,7 @@ public sealed class CompiledScriptTests : IDisposable
     public void Dispose() => Directory.Delete(_data, recursive: true);
 
     [Fact]
-    public async Task Python_finds_its_bytecode_again()
+    public async Task Python_reuses_cached_bytecode_after_a_restart()
     {
         ProcessPackage.RequireProgram("python3");
         await RunAsync("python_words", () => { });
@@ -29,7 +29,7 @@ public sealed class CompiledScriptTests : IDisposable
     }
 
     [Fact]
-    public async Task Node_keeps_a_compile_cache_where_it_can()
+    public async Task NodeJs_keeps_a_compile_cache_if_supported()
     {
         ProcessPackage.RequireProgram("node");
         Assert.SkipUnless(await HasCompileCacheAsync(), "This Node.js has no compile cache.");

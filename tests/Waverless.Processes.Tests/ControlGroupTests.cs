@@ -12,7 +12,7 @@ namespace Waverless.Processes;
 public sealed class ControlGroupTests
 {
     [Fact]
-    public async Task A_process_that_starts_too_many_others_is_refused_more()
+    public async Task A_process_cannot_start_more_children_than_TasksMax()
     {
         const int Bound = 50;
         var (process, lines) = Start(
@@ -30,7 +30,7 @@ public sealed class ControlGroupTests
     }
 
     [Fact]
-    public async Task A_process_that_takes_too_much_memory_is_ended_and_its_end_says_why()
+    public async Task A_process_over_its_memory_limit_is_killed_and_the_exit_details_name_the_limit()
     {
         // tail keeps the whole line in memory, and /dev/zero contains no line break.
         var (process, _) = Start("memory", new(64 << 20, 50), "exec tail /dev/zero");
@@ -43,7 +43,7 @@ public sealed class ControlGroupTests
     }
 
     [Fact]
-    public async Task A_process_that_is_always_busy_waits_for_its_next_share()
+    public async Task A_busy_process_is_throttled_by_its_CPU_limit()
     {
         var groups = Groups("processors");
         var group = groups.Create(new(null, 50, Cpus: 0.1))!;
@@ -56,7 +56,7 @@ public sealed class ControlGroupTests
     }
 
     [Fact]
-    public async Task What_has_left_its_session_ends_with_the_process_all_the_same()
+    public async Task A_child_in_another_session_is_still_killed_with_the_process()
     {
         var (process, lines) = Start(
             "tasks",
@@ -91,7 +91,10 @@ public sealed class ControlGroupTests
     [InlineData("", null)]
     [InlineData("limits: {memory: 64MiB}", null)]
     [InlineData("limits: {memory: 256MiB}", 256L << 20)]
-    public void Only_a_limit_of_memory_that_is_declared_bounds_a_process(string line, long? bytes)
+    public void A_process_has_a_memory_limit_only_if_the_manifest_declares_the_limit(
+        string line,
+        long? bytes
+    )
     {
         var package = ProcessPackage.OfScript("", $"{ProcessPackage.Manifest("echo")}{line}\n");
         Assert.Equal(bytes, ResourceLimits.Of(package.Manifest, new()).MemoryBytes);

@@ -24,7 +24,7 @@ public sealed class CracTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.ProcessEnded)]
-    public async Task A_process_is_written_once_and_later_ones_go_on_from_there()
+    public async Task A_process_is_checkpointed_once_and_later_processes_are_restored()
     {
         await using var node = await _jdk.StartAsync(_long);
         Assert.Equal("no", await node.TextAsync("variable", "RESTORED"));
@@ -46,7 +46,7 @@ public sealed class CracTests : IDisposable
 
     [FullRunFact]
     [ExpectsLog(LogId.ProcessEnded, LogId.ProcessRestoreFailed)]
-    public async Task A_checkpoint_from_which_no_process_gets_ready_is_given_up_once()
+    public async Task A_checkpoint_whose_restore_hangs_is_not_tried_again()
     {
         await using var node = await _jdk.StartAsync(_short);
         _jdk.Hang("hang-restore");
@@ -61,7 +61,7 @@ public sealed class CracTests : IDisposable
 
     [FullRunFact]
     [ExpectsLog(LogId.ProcessCheckpointFailed, LogId.ProcessEnded)]
-    public async Task A_process_that_is_not_written_in_time_is_replaced_by_a_new_one()
+    public async Task A_process_whose_checkpoint_times_out_is_replaced()
     {
         await using var node = await _jdk.StartAsync(_short);
         _jdk.Hang("hang-checkpoint");
@@ -72,7 +72,7 @@ public sealed class CracTests : IDisposable
     }
 
     [Fact]
-    public async Task Another_JDK_is_found_out_by_its_refusal_of_the_option()
+    public async Task The_probe_detects_a_JDK_without_CRaC_by_the_rejected_option()
     {
         ProcessPackage.RequireProgram("java");
         var java = SystemProgram.Find("java");

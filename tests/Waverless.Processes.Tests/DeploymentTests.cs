@@ -17,7 +17,7 @@ public sealed class DeploymentTests
 
     [Fact]
     [ExpectsLog(LogId.ProcessOutput)]
-    public async Task A_version_that_does_not_start_is_refused_with_what_it_said_and_changes_nothing()
+    public async Task A_version_that_fails_to_start_is_rejected_with_its_output_and_changes_nothing()
     {
         await using var node = await ProcessNode.StartAsync(ProcessPackage.OfFunctions(_manifest));
         var refused = await Assert.ThrowsAsync<AppRejectedException>(() =>
@@ -29,7 +29,7 @@ public sealed class DeploymentTests
 
     [Fact]
     [ExpectsLog(LogId.ProcessOutput)]
-    public async Task A_cluster_refuses_it_too_though_nobody_uses_the_app()
+    public async Task A_cluster_rejects_a_version_that_fails_to_start_even_if_the_app_is_idle()
     {
         await using var cluster = new ProcessCluster(ProcessPackage.OfFunctions(_manifest));
         await cluster.StartAsync(1);
@@ -43,7 +43,7 @@ public sealed class DeploymentTests
     }
 
     [Fact]
-    public async Task The_process_that_has_shown_that_it_starts_is_the_one_that_answers()
+    public async Task The_process_started_to_validate_a_deployment_also_serves_calls()
     {
         await using var node = await ProcessNode.StartAsync(
             ProcessPackage.OfScript("exit 1", _manifest)

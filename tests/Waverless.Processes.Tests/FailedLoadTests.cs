@@ -14,7 +14,7 @@ public sealed class FailedLoadTests : IDisposable
     private string Apps => Path.Combine(_root, "apps");
 
     [Fact]
-    public void Not_what_was_unpacked_before_the_disk_was_full()
+    public void A_failed_unpack_leaves_no_files()
     {
         // "data" cannot be both a file and a folder, so the second file fails in any order.
         var package = Package(new("data", "1"u8.ToArray()), new("data/more", "2"u8.ToArray()));
@@ -23,7 +23,7 @@ public sealed class FailedLoadTests : IDisposable
     }
 
     [Fact]
-    public async Task Not_what_was_unpacked_before_it_was_given_up()
+    public async Task A_cancelled_load_leaves_no_unpacked_files()
     {
         using var runtime = new ProcessFunctionRuntime(
             new(),
@@ -56,7 +56,7 @@ public sealed class FailedLoadTests : IDisposable
     }
 
     [Fact]
-    public void Not_what_a_node_had_unpacked_that_was_killed_and_comes_back_to_another_version()
+    public void Files_unpacked_before_a_crash_are_deleted_when_another_version_is_loaded()
     {
         new AppFolder(Apps).Acquire(Package());
         var starts = Directory.CreateDirectory(Path.Combine(Apps, "tested", "starts-1")).FullName;

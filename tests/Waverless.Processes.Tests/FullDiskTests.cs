@@ -6,7 +6,7 @@ public sealed class FullDiskTests
 {
     [Fact]
     [ExpectsLog(LogId.ProcessOutput)]
-    public async Task A_log_without_room_hurts_neither_the_process_that_fills_it_nor_its_callers()
+    public async Task A_full_log_disk_does_not_block_the_process_or_fail_its_calls()
     {
         // More lines than fit into a pipe without a reader.
         const int Lines = 200;

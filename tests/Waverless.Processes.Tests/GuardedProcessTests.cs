@@ -9,7 +9,7 @@ public sealed class GuardedProcessTests
     private static readonly TimeSpan _patience = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task What_is_given_up_before_it_runs_ends_too()
+    public async Task A_process_killed_during_startup_exits()
     {
         ProcessPackage.RequireProgram("sleep");
         var variables = new Dictionary<string, string> { ["PATH"] = "/usr/bin:/bin" };

@@ -10,7 +10,7 @@ namespace Waverless.Processes;
 public sealed class HostileTests
 {
     [Fact]
-    public async Task Strangers_are_sent_away_and_the_process_is_still_awaited()
+    public async Task Invalid_handshakes_are_rejected_and_the_real_process_can_still_connect()
     {
         await using var raw = await RawProcess.StartAsync();
         var calling = raw.Node.CallAsync("echo", "x");
@@ -39,7 +39,7 @@ public sealed class HostileTests
     }
 
     [Fact]
-    public async Task A_secret_is_good_once()
+    public async Task The_socket_accepts_no_connections_after_a_successful_handshake()
     {
         await using var raw = await RawProcess.StartAsync();
         var calling = raw.Node.CallAsync("echo", "x");
@@ -54,7 +54,7 @@ public sealed class HostileTests
     [InlineData("other", 1, "the app 'other'")]
     [InlineData("tested", 7, "version 7")]
     [ExpectsLog(LogId.ProcessStartFailed)]
-    public async Task Who_knows_the_secret_and_is_wrong_is_told_why(
+    public async Task A_handshake_with_the_wrong_app_or_protocol_version_is_rejected_with_the_reason(
         string app,
         uint protocol,
         string expected
@@ -76,7 +76,7 @@ public sealed class HostileTests
     [InlineData(new byte[] { 0x7F, 0, 0, 0 })]
     [InlineData(new byte[] { 0, 0, 0, 3, 0xFF, 0xFF, 0xFF })]
     [InlineData(new byte[] { 0, 0, 0, 3, 0x8A, 0x01, 0x00 })]
-    public async Task What_is_no_frame_ends_the_process_and_its_calls(byte[] garbage)
+    public async Task An_invalid_frame_fails_the_running_call_as_Trapped(byte[] garbage)
     {
         await using var raw = await RawProcess.StartAsync();
         var calling = raw.Node.CallAsync("echo", "x");
@@ -88,7 +88,7 @@ public sealed class HostileTests
     }
 
     [Fact]
-    public async Task Answers_to_nothing_and_requests_of_no_call_change_nothing()
+    public async Task Frames_for_an_unknown_call_do_not_affect_the_running_call()
     {
         await using var raw = await RawProcess.StartAsync();
         var calling = raw.Node.CallAsync("echo", "x");
@@ -114,7 +114,7 @@ public sealed class HostileTests
     [InlineData("Overloaded")]
     [InlineData("Unavailable")]
     [InlineData("Conflict")]
-    public async Task A_process_cannot_claim_what_only_its_node_knows(string claimed)
+    public async Task A_result_with_a_status_reserved_for_the_node_becomes_Failed(string claimed)
     {
         await using var raw = await RawProcess.StartAsync();
         var calling = raw.Node.CallAsync("echo", "x");
@@ -127,7 +127,7 @@ public sealed class HostileTests
     }
 
     [Fact]
-    public async Task A_process_that_reads_nothing_is_ended_before_it_fills_the_memory()
+    public async Task A_process_that_exceeds_UnreadBytesMax_fails_its_call_as_Trapped()
     {
         await using var raw = await RawProcess.StartAsync(options =>
             options.UnreadBytesMax = 2 << 20
@@ -150,7 +150,9 @@ public sealed class HostileTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_time_that_no_clock_knows_is_refused_and_the_call_can_end(bool isMessage)
+    public async Task An_out_of_range_delay_or_lifetime_is_rejected_and_the_call_still_completes(
+        bool isMessage
+    )
     {
         var operation = isMessage
             ? new Operation { Enqueue = new Enqueue { DelayMs = ulong.MaxValue } }
@@ -169,7 +171,7 @@ public sealed class HostileTests
     }
 
     [Fact]
-    public async Task Waiting_requests_are_given_up_together_when_their_call_ends()
+    public async Task A_call_completes_without_waiting_for_its_pending_requests()
     {
         await using var raw = await RawProcess.StartAsync();
         var calling = raw.Node.CallAsync("echo", "x");

@@ -58,7 +58,7 @@ public sealed class LifeTests
     }
 
     [Fact]
-    public async Task What_a_process_has_started_ends_with_it()
+    public async Task Child_processes_exit_when_the_node_stops()
     {
         string child;
         await using (var node = await StartAsync("fork"))
@@ -72,7 +72,7 @@ public sealed class LifeTests
 
     [Fact]
     [ExpectsLog(LogId.ProcessEnded)]
-    public async Task A_process_that_floods_its_node_is_ended()
+    public async Task A_process_that_exceeds_RequestsMax_fails_its_call_as_Trapped()
     {
         await using var node = await StartAsync(
             options => options.RequestsMax = 100,
@@ -86,7 +86,7 @@ public sealed class LifeTests
 
     [Fact]
     [ExpectsLog(LogId.ProcessStartFailed, LogId.ProcessOutput)]
-    public async Task A_program_that_fails_says_its_last_words_and_is_not_started_at_each_call()
+    public async Task A_failed_start_returns_the_error_output_and_is_not_retried_for_every_call()
     {
         var package = ProcessPackage.OfScript(
             "echo started >> starts; echo 'no such model' >&2; exit 9",
@@ -107,7 +107,7 @@ public sealed class LifeTests
 
     [Fact]
     [ExpectsLog(LogId.ProcessStartFailed)]
-    public async Task A_function_that_nobody_answers_is_named_at_the_start()
+    public async Task A_start_fails_and_names_a_declared_function_that_has_no_handler()
     {
         await using var node = await StartAsync("echo", "forgotten");
         var result = await node.CallAsync("echo");
@@ -117,7 +117,7 @@ public sealed class LifeTests
 
     [Fact]
     [ExpectsLog(LogId.ProcessStartFailed)]
-    public async Task A_program_that_never_gets_ready_is_given_up()
+    public async Task A_program_that_never_becomes_ready_fails_after_StartTimeout()
     {
         var package = ProcessPackage.OfScript("sleep 600", ProcessPackage.Manifest("echo"));
         await using var node = await ProcessNode.StartAsync(

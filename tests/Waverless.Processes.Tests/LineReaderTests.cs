@@ -6,11 +6,11 @@ namespace Waverless.Processes;
 public sealed class LineReaderTests
 {
     [Fact]
-    public async Task Lines_come_one_by_one_and_the_last_one_needs_no_end() =>
+    public async Task Input_is_split_into_lines_and_the_last_line_needs_no_line_break() =>
         Assert.Equal(["one", "", "zwölf", "last"], await ReadAsync("one\r\n\nzwölf\nlast"));
 
     [Fact]
-    public async Task A_line_without_end_comes_in_parts()
+    public async Task A_line_longer_than_LineBytesMax_is_split()
     {
         var lines = await ReadAsync(new string('x', (2 * LineReader.LineBytesMax) + 5) + "\ny");
         Assert.Equal(

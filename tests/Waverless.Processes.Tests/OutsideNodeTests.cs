@@ -33,7 +33,7 @@ public sealed class OutsideNodeTests
     }
 
     [FullRunFact]
-    public async Task A_redeployment_under_traffic_costs_no_request()
+    public async Task Redeploying_under_load_fails_no_request()
     {
         const int Deployments = 5;
         const int Callers = 4;

@@ -25,7 +25,7 @@ public sealed class OverdueTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.FunctionOverdue)]
-    public async Task The_event_runs_again_after_the_function_has_ended()
+    public async Task An_overdue_event_is_retried_after_the_function_has_ended()
     {
         await using var node = await StartOverdueAsync();
         Assert.Equal("begin ", await File.ReadAllTextAsync(Written));
@@ -38,7 +38,7 @@ public sealed class OverdueTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.FunctionOverdue, LogId.ProcessEnded)]
-    public async Task The_event_runs_again_after_the_process_has_died()
+    public async Task An_overdue_event_is_retried_after_the_process_has_exited()
     {
         await using var node = await StartOverdueAsync();
         await LetEndAfterAsync(() => node.CallAsync("exit", "3"));
@@ -47,7 +47,7 @@ public sealed class OverdueTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.FunctionOverdue, LogId.ProcessEnded)]
-    public async Task A_new_version_ends_the_process_of_the_old_one()
+    public async Task Deploying_a_new_version_stops_the_overdue_process_and_retries_the_event()
     {
         await using var node = await StartOverdueAsync();
         var next = ProcessPackage.OfFunctions("env: {VERSION: next}\n" + Manifest);

@@ -12,7 +12,7 @@ public sealed class ShimTests : IDisposable
     private readonly string _root = Directory.CreateTempSubdirectory("waverless-shims-").FullName;
 
     [Fact]
-    public async Task A_shim_is_asked_once_which_program_it_stands_for()
+    public async Task A_shim_is_resolved_only_once_across_deployments()
     {
         ProcessPackage.RequireProgram("python3");
         var shims = Directory.CreateDirectory(Path.Combine(_root, "shims")).FullName;

@@ -13,7 +13,7 @@ public sealed class StandbyTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.ProcessEnded)]
-    public async Task The_process_that_stands_by_takes_over_and_another_one_follows_it()
+    public async Task A_standby_process_takes_over_and_a_new_standby_is_started()
     {
         await using var node = await StartAsync("tested");
         for (var number = 1; number <= 3; number++)
@@ -28,7 +28,7 @@ public sealed class StandbyTests : IDisposable
     // A child of a killed shell can still write an error.
     [Fact]
     [ExpectsLog(LogId.ProcessEnded, LogId.StandbyFailed, LogId.ProcessOutput)]
-    public async Task One_that_dies_while_it_stands_by_is_replaced()
+    public async Task A_killed_standby_process_is_replaced()
     {
         await using var node = await StartAsync("tested");
         Assert.Equal("1", await node.TextAsync("variable", "NUMBER"));
@@ -47,7 +47,7 @@ public sealed class StandbyTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.ProcessEnded)]
-    public async Task An_app_for_which_none_stands_by_has_one_process()
+    public async Task An_app_without_standby_starts_no_extra_process()
     {
         await using var node = await StartAsync("other");
         await node.TextAsync("folder");

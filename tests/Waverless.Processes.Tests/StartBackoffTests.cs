@@ -8,7 +8,7 @@ public sealed class StartBackoffTests
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
-    public void Pauses_double_up_to_half_a_minute()
+    public void The_delay_doubles_after_each_failure_up_to_30_seconds()
     {
         var backoff = new StartBackoff(_time);
         Assert.Equal(TimeSpan.Zero, backoff.Remaining);
@@ -24,7 +24,7 @@ public sealed class StartBackoffTests
     }
 
     [Fact]
-    public void However_often_it_is_killed_a_process_that_works_is_back_soon()
+    public void Repeated_kills_of_a_healthy_process_do_not_increase_the_delay()
     {
         var backoff = new StartBackoff(_time);
         for (var kills = 0; kills < 20; kills++)

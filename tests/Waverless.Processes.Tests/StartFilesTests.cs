@@ -36,7 +36,7 @@ public sealed class StartFilesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_offered_is_had_by_those_who_can_use_it_and_by_nobody_else()
+    public async Task An_uploaded_file_can_be_fetched_only_for_the_same_app_and_version()
     {
         await _starts!.UploadAsync("shop", "v1", Write("offered", "classes"), Ct);
         var fetched = At("fetched");
@@ -48,7 +48,7 @@ public sealed class StartFilesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_that_died_while_it_offered_leaves_nothing_that_is_taken()
+    public async Task An_interrupted_upload_is_not_fetched_and_does_not_block_the_next_upload()
     {
         await using (var writer = await Store.OpenBlobWriteAsync("start-files/half", Ct))
         {
@@ -61,7 +61,7 @@ public sealed class StartFilesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_oldest_goes_beyond_the_bound_of_an_app()
+    public async Task Exceeding_PerAppMax_deletes_the_oldest_file()
     {
         for (var version = 0; version <= SharedStartFiles.PerAppMax; version++)
         {
@@ -75,7 +75,7 @@ public sealed class StartFilesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_too_large_stays_where_it_is()
+    public async Task A_file_larger_than_BytesMax_is_not_shared()
     {
         var large = Write("large", "");
         await using (var file = File.OpenWrite(large))
@@ -88,7 +88,7 @@ public sealed class StartFilesTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Another_version_program_or_option_has_another_name()
+    public void The_start_key_differs_by_version_program_and_options_but_not_by_folder()
     {
         var plan = new StartPlan("shop", "/", "/bin/sh", ["-c"], SystemProgram.Variables);
         var options = new Dictionary<string, string> { ["JAVA_TOOL_OPTIONS"] = "-Xmx1g" };
@@ -108,7 +108,7 @@ public sealed class StartFilesTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Packed_files_come_out_as_they_went_in()
+    public void Unpacking_restores_the_packed_files_and_enforces_the_size_limit()
     {
         var date = new DateTime(2026, 1, 2, 3, 4, 5, DateTimeKind.Utc);
         Directory.CreateDirectory(At("in/deep"));
@@ -126,7 +126,10 @@ public sealed class StartFilesTests : IAsyncLifetime
     [InlineData("/tmp/outside", "1")]
     [InlineData("inside", "no date")]
     [InlineData("inside", "-1")]
-    public void What_nobody_packs_like_that_is_refused(string name, string date)
+    public void Unpacking_rejects_a_path_outside_the_folder_or_an_invalid_date(
+        string name,
+        string date
+    )
     {
         using (var archive = new ZipArchive(File.Create(At("packed")), ZipArchiveMode.Create))
         {

@@ -10,7 +10,7 @@ public sealed class StartFoldersTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Fact]
-    public void What_was_in_use_when_the_node_ended_is_found_again()
+    public void A_folder_in_use_at_shutdown_is_reused_after_a_restart()
     {
         var first = Open();
         File.WriteAllText(Path.Combine(first.Take("shop", "1").Path, "kept"), "x");
@@ -18,7 +18,7 @@ public sealed class StartFoldersTests : IDisposable
     }
 
     [Fact]
-    public void What_belongs_to_a_replaced_version_goes()
+    public void The_folder_of_a_replaced_version_is_deleted()
     {
         var folders = Open();
         var old = folders.Take("shop", "1");
@@ -40,7 +40,7 @@ public sealed class StartFoldersTests : IDisposable
     }
 
     [Fact]
-    public void Beyond_the_bound_those_go_that_were_not_used_for_longest()
+    public void Exceeding_the_size_limit_deletes_the_least_recently_used_folders()
     {
         var folders = Open();
         var apps = Enumerable.Range(0, 5).Select(number => folders.Take($"app{number}", "1"));
@@ -58,7 +58,7 @@ public sealed class StartFoldersTests : IDisposable
     }
 
     [Fact]
-    public void A_seal_tells_what_is_missing_changed_or_for_something_else()
+    public void A_seal_is_invalid_for_missing_files_changed_files_or_another_tool()
     {
         File.WriteAllText(Path.Combine(_root, "pages"), "all of it");
         Assert.False(Seal.IsValid(_root, "tool 1", isThorough: false));

@@ -67,7 +67,7 @@ public sealed class WorkflowCallTests : IDisposable
     }
 
     [Fact]
-    public async Task Both_kinds_receive_and_return_JSON_in_parallel()
+    public async Task WebAssembly_and_process_functions_receive_and_return_JSON_in_parallel()
     {
         await using var node = await StartAsync(async flow =>
         {
@@ -139,7 +139,7 @@ public sealed class WorkflowCallTests : IDisposable
     [InlineData("faults/fail")]
     [InlineData("tested/fail")]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionOutput, LogId.WorkflowFailed)]
-    public async Task A_failure_runs_the_compensations_in_both_kinds(string function)
+    public async Task A_failure_runs_compensations_in_WebAssembly_and_in_a_process(string function)
     {
         await using var node = await StartAsync(flow =>
         {

@@ -6,7 +6,7 @@ public sealed class CheckTests
 {
     [Fact]
     [ExpectsLog(LogId.UploadRejected)]
-    public async Task QuickStart_walks_through_everything_it_promises()
+    public async Task QuickStart_passes_all_its_check_steps()
     {
         var output = await CheckAsync("QuickStart");
 
@@ -21,7 +21,7 @@ public sealed class CheckTests
     }
 
     [FullRunFact]
-    public async Task Cluster_survives_the_death_and_the_freezing_of_a_worker_and_takes_a_node_in_and_out()
+    public async Task The_cluster_sample_passes_its_worker_failure_join_and_leave_steps()
     {
         // With one worker, the sample skips the frozen worker, which TcpClusterTests covers.
         var workers = FullRun.Choose(1, 3);
@@ -40,7 +40,7 @@ public sealed class CheckTests
     }
 
     [FullRunFact]
-    public async Task Cluster_with_PostgreSQL_loses_and_doubles_nothing_when_hosts_are_killed()
+    public async Task Cluster_with_PostgreSQL_loses_and_duplicates_nothing_when_hosts_are_killed()
     {
         await using var child = ChildProcess.Start(
             "Cluster",
@@ -77,7 +77,7 @@ public sealed class CheckTests
     }
 
     [Fact]
-    public async Task WorkerService_shows_functions_that_keys_start_without_a_web_server()
+    public async Task WorkerService_runs_key_triggers_without_a_web_server()
     {
         var output = await CheckAsync("WorkerService");
 
@@ -87,7 +87,7 @@ public sealed class CheckTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public async Task Orders_go_from_the_request_to_the_mail()
+    public async Task The_orders_sample_processes_payments_and_replays_dead_letters()
     {
         var output = await CheckAsync("Orders");
 
@@ -139,7 +139,7 @@ public sealed class CheckTests
     }
 
     [FullRunFact]
-    public async Task PolyglotProcesses_call_each_other_in_whatever_languages_are_installed()
+    public async Task PolyglotProcesses_call_each_other_in_the_installed_languages()
     {
         var output = await CheckAsync("PolyglotProcesses");
 
@@ -153,7 +153,7 @@ public sealed class CheckTests
     }
 
     [FullRunFact]
-    public async Task BookStore_loses_no_book_and_no_money_whoever_is_killed()
+    public async Task BookStore_loses_no_books_or_money_when_processes_are_killed()
     {
         var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
         var hasJava = folders.Any(folder => File.Exists(Path.Combine(folder, "java")));

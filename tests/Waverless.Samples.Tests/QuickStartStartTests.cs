@@ -64,7 +64,7 @@ public sealed class QuickStartStartTests : IDisposable
     }
 
     [Fact]
-    public async Task The_text_file_is_made_once_and_never_left_half_made()
+    public async Task The_words_file_is_created_once_and_an_unfinished_file_is_discarded()
     {
         // This file remains if the process is killed during the first write.
         var unfinished = Path.Combine(_folder.Path, "random_words.unfinished");

@@ -16,7 +16,7 @@ public sealed class ClusterTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task One_host_keeps_its_data_without_a_folder()
+    public async Task A_host_without_a_data_folder_keeps_its_data_across_a_restart()
     {
         var database = SharedServer.NewSchema();
         await using (var first = await PostgresHost.StartAsync(database))
@@ -83,7 +83,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task A_second_host_takes_a_share_and_sees_the_data()
+    public async Task A_second_host_takes_over_some_shards_and_both_hosts_serve_all_data()
     {
         var database = SharedServer.NewSchema();
         await using var first = await PostgresHost.StartAsync(database);
@@ -111,7 +111,7 @@ public sealed class ClusterTests
     /// For example after the machine was suspended for days, or the database was restored.
     /// </summary>
     [Fact]
-    public async Task A_host_whose_registration_is_missing_adds_it_again()
+    public async Task A_host_registers_again_if_its_registration_is_deleted()
     {
         var database = SharedServer.NewSchema();
         await using var host = await PostgresHost.StartAsync(database);
@@ -128,7 +128,7 @@ public sealed class ClusterTests
     /// The host sees itself as the owner before and after, but its copy may be outdated.
     /// </summary>
     [Fact]
-    public async Task A_shard_that_was_lost_and_got_back_is_loaded_again()
+    public async Task A_shard_that_was_lost_and_reacquired_is_reloaded()
     {
         var database = SharedServer.NewSchema();
         await using var host = await PostgresHost.StartAsync(database);
@@ -147,7 +147,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Hosts_come_and_go_and_all_data_stays()
+    public async Task Adding_and_stopping_hosts_loses_no_data()
     {
         var database = SharedServer.NewSchema();
         var hosts = new List<PostgresHost> { await PostgresHost.StartAsync(database) };
@@ -220,7 +220,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task A_drained_host_gives_all_its_data_away_before_it_is_stopped()
+    public async Task A_drained_host_hands_over_all_its_shards_while_still_running()
     {
         var database = SharedServer.NewSchema();
         await using var first = await PostgresHost.StartAsync(database);

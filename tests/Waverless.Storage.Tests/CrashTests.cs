@@ -18,7 +18,7 @@ public sealed class CrashTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _place.DisposeAsync();
 
     [Fact]
-    public async Task A_killed_process_loses_nothing_that_it_acknowledged()
+    public async Task Killing_the_process_loses_no_acknowledged_commit()
     {
         ulong newest = 0;
         for (var round = 0; round < Rounds; round++)
@@ -50,7 +50,7 @@ public sealed class CrashTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_copy_of_the_open_folder_opens_like_after_a_crash()
+    public async Task A_copy_of_an_open_store_folder_recovers_all_commits()
     {
         await using var engine = await _place.OpenAsync(new RecordingListener(), new());
         for (var i = 0; i < 500; i++)

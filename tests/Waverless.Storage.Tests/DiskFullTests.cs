@@ -21,7 +21,7 @@ public sealed class DiskFullTests
     [InlineData(StorageDurability.Process, 2 << 20, null)]
     [InlineData(StorageDurability.Process, 16 << 20, null)]
     [InlineData(StorageDurability.Disk, 16 << 20, null)]
-    public async Task A_full_disk_refuses_writes_keeps_reads_and_heals_when_space_returns(
+    public async Task A_full_disk_rejects_writes_serves_reads_and_recovers_when_space_is_freed(
         StorageDurability durability,
         int writeBufferBytes,
         int? reserveBytes

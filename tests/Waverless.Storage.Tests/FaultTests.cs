@@ -41,7 +41,7 @@ public sealed class FaultTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_refused_write_has_no_effect_and_its_revision_is_used_by_the_next()
+    public async Task A_rejected_write_has_no_effect_and_consumes_no_revision()
     {
         await CommittedAsync("a");
         _keyspace.NextWrite = Full;
@@ -54,7 +54,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public async Task A_failed_write_is_unknown_and_stops_the_engine_for_writes()
+    public async Task A_failed_write_returns_Unknown_and_later_writes_are_rejected()
     {
         await CommittedAsync("a");
         _keyspace.NextWrite = Broken;
@@ -71,7 +71,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public async Task A_partition_that_cannot_be_registered_is_refused_and_can_be_later()
+    public async Task A_failed_partition_registration_rejects_the_commit_and_can_be_retried()
     {
         _keyspace.NextWrite = Full;
         Assert.Equal((CommitStatus.Rejected, CommitRejection.StorageFull), Of(await PutAsync("a")));
@@ -80,7 +80,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public async Task A_read_that_apply_needs_and_that_fails_refuses_the_commit()
+    public async Task A_read_failure_while_checking_a_condition_rejects_the_commit()
     {
         await CommittedAsync("a");
         _keyspace.FailReads = true;
@@ -93,7 +93,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public async Task A_group_that_is_not_written_answers_nobody_with_success()
+    public async Task A_failed_group_write_rejects_every_commit_in_the_group()
     {
         await CommittedAsync("a");
         var partition = new Partition(Context(), P, 1);

@@ -83,7 +83,7 @@ public sealed class FolderTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_checkpoint_opens_with_what_was_there()
+    public async Task A_checkpoint_contains_only_earlier_writes()
     {
         var copy = Path.Combine(_place.Folder, "copy");
         await using (var engine = new RocksDbStorageEngine(_place.Options()))
@@ -103,7 +103,7 @@ public sealed class FolderTests : IAsyncDisposable
     }
 
     [Fact]
-    public void An_engine_that_was_not_opened_says_so()
+    public void Using_an_unopened_engine_throws()
     {
         var engine = new RocksDbStorageEngine(_place.Options());
         Assert.Throws<InvalidOperationException>(() => engine.Incarnation);
@@ -114,7 +114,7 @@ public sealed class FolderTests : IAsyncDisposable
     [Theory]
     [InlineData(StorageDurability.Process, false)]
     [InlineData(StorageDurability.Disk, true)]
-    public async Task Capabilities_tell_what_a_commit_survives(
+    public async Task Capabilities_reflect_the_configured_durability(
         StorageDurability durability,
         bool power
     )

@@ -29,7 +29,7 @@ public sealed class GuestThreadCommitTests
     }
 
     [Fact]
-    public async Task Nobody_elses_thread_waits_for_the_disk()
+    public async Task A_synced_commit_from_a_non_guest_thread_is_written_on_the_thread_pool()
     {
         await using var place = new RocksDbPlace(StorageDurability.Disk);
         var writer = new WriterListener();
@@ -66,7 +66,7 @@ public sealed class GuestThreadCommitTests
     }
 
     [Fact]
-    public async Task Guests_that_commit_at_once_all_get_their_permits_back()
+    public async Task Guests_that_commit_concurrently_all_get_their_permits_back()
     {
         await using var place = new RocksDbPlace(StorageDurability.Disk);
         await using var engine = await place.OpenAsync(new RecordingListener(), new());

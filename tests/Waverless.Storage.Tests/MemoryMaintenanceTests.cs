@@ -8,7 +8,7 @@ public sealed class MemoryMaintenanceTests : MaintenanceContract
     protected override StoragePlace CreatePlace() => new MemoryPlace();
 
     [Fact]
-    public async Task The_memory_engine_has_no_backups_and_says_so()
+    public async Task Backing_up_the_memory_engine_throws_an_Unsupported_error()
     {
         Assert.False(Engine.Capabilities.HasFlag(StorageCapabilities.Backup));
         var error = await Assert.ThrowsAsync<StorageException>(() =>

@@ -27,7 +27,7 @@ public sealed class ReusedNumberTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _place.DisposeAsync();
 
     [Fact]
-    public async Task What_a_deleted_partition_held_is_not_seen_under_its_number()
+    public async Task A_reused_partition_number_exposes_no_data_of_the_deleted_partition()
     {
         await using (var engine = await OpenAsync())
         {

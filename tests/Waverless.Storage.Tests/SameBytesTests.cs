@@ -44,7 +44,7 @@ public sealed class SameBytesTests : IAsyncDisposable
     }
 
     [Fact]
-    public void A_group_leaves_the_bytes_of_its_commits_one_by_one() =>
+    public void A_commit_group_stores_the_same_bytes_as_separate_commits() =>
         GenCommit
             .Array[1, 30]
             .Sample(
@@ -64,7 +64,7 @@ public sealed class SameBytesTests : IAsyncDisposable
             );
 
     [Fact]
-    public void A_partition_that_forgets_its_state_goes_on_the_same() =>
+    public void Discarding_cached_partition_state_does_not_change_the_stored_bytes() =>
         GenCommit
             .Array[1, 20]
             .Sample(

@@ -20,7 +20,7 @@ public sealed class StoreIdentityTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_store_that_begins_anew_has_a_higher_incarnation_and_another_id()
+    public async Task A_recreated_store_has_a_higher_incarnation_and_a_new_id()
     {
         await using var place = new RocksDbPlace { Time = _time };
         var first = await LifeAsync(place);
@@ -36,7 +36,7 @@ public sealed class StoreIdentityTests
     }
 
     [Fact]
-    public async Task A_store_without_an_id_gets_one_and_keeps_its_incarnation()
+    public async Task A_store_without_an_id_is_assigned_an_id_and_keeps_its_incarnation()
     {
         var disk = new MemoryDisk();
         using (var keyspace = new MemoryKeyspace(disk.Volume))

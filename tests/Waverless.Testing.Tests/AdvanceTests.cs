@@ -112,7 +112,7 @@ public sealed class AdvanceTests
     }
 
     [Fact]
-    public async Task A_function_that_waits_for_the_clock_continues()
+    public async Task A_delay_in_a_function_ends_when_the_clock_is_advanced()
     {
         await using var host = await WaverlessTestHost.StartAsync(
             waverless =>
@@ -137,7 +137,7 @@ public sealed class AdvanceTests
     }
 
     [Fact]
-    public async Task Events_of_a_batch_wait_for_the_time_of_their_window()
+    public async Task An_incomplete_batch_runs_after_its_wait_time()
     {
         await using var host = await WaverlessTestHost.StartAsync(
             waverless =>
@@ -162,7 +162,7 @@ public sealed class AdvanceTests
     }
 
     [Fact]
-    public async Task A_year_passes_with_all_its_days()
+    public async Task Advancing_a_year_fires_a_daily_timer_365_times()
     {
         await using var host = await WaverlessTestHost.StartAsync(
             waverless => waverless.AddFunction("shop/daily", () => { }, f => f.Timer("0 3 * * *")),
@@ -176,7 +176,7 @@ public sealed class AdvanceTests
     }
 
     [Fact]
-    public async Task The_clock_starts_at_the_time_that_the_test_sets_and_never_goes_back()
+    public async Task The_clock_starts_at_the_configured_time_and_cannot_move_backwards()
     {
         var start = new DateTimeOffset(2027, 3, 28, 0, 30, 0, TimeSpan.Zero);
         await using var host = await WaverlessTestHost.StartAsync(

@@ -90,7 +90,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public async Task A_failure_with_random_faults_is_repeated_by_its_seed()
+    public async Task A_failure_under_random_faults_is_reproduced_by_its_seed()
     {
         // The mail is sent twice if the node crashes before the commit.
         var failure = await Assert.ThrowsAsync<FaultTestException>(() =>

@@ -69,7 +69,7 @@ public sealed class ProgramTests
     }
 
     [Fact]
-    public async Task Services_that_are_not_prepared_are_rejected()
+    public async Task Getting_the_test_host_without_AddWaverlessTesting_throws()
     {
         await using var services = new ServiceCollection().BuildServiceProvider();
 

@@ -71,7 +71,7 @@ public sealed class TestHostTests
     }
 
     [Fact]
-    public async Task Idle_means_that_chains_over_several_apps_have_ended()
+    public async Task RunUntilIdle_waits_for_a_message_chain_across_apps()
     {
         const int Links = 50;
         await using var host = await WaverlessTestHost.StartAsync(
@@ -110,7 +110,7 @@ public sealed class TestHostTests
     }
 
     [Fact]
-    public async Task Functions_with_conflicts_end_although_the_clock_stands_still()
+    public async Task Conflicting_calls_finish_without_advancing_the_clock()
     {
         const int Writers = 40;
         await using var host = await WaverlessTestHost.StartAsync(
@@ -135,7 +135,7 @@ public sealed class TestHostTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
-    public async Task An_event_that_failed_for_good_is_reported_once()
+    public async Task A_dead_letter_makes_RunUntilIdle_throw_only_once()
     {
         await using var host = await WaverlessTestHost.StartAsync(
             waverless =>
@@ -160,7 +160,7 @@ public sealed class TestHostTests
     }
 
     [Fact]
-    public async Task A_wait_that_never_ends_names_the_function()
+    public async Task A_test_host_timeout_names_the_running_function()
     {
         var never = new TaskCompletionSource();
         await using var host = await WaverlessTestHost.StartAsync(

@@ -55,7 +55,7 @@ public sealed class WaitTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_wait_for_a_workflow_names_the_missing_event()
+    public async Task A_timed_out_wait_for_a_workflow_names_the_missing_event()
     {
         var id = await Workflows.StartAsync("a/wait", 0);
 
@@ -65,7 +65,7 @@ public sealed class WaitTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_wait_for_a_delayed_job_says_when_it_is_due()
+    public async Task A_timed_out_wait_for_a_delayed_job_reports_the_due_time()
     {
         var jobs = _host.Services.GetRequiredService<IJobs>();
         var id = await jobs.EnqueueTextAsync(

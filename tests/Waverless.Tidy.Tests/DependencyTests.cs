@@ -60,7 +60,7 @@ public sealed class DependencyTests
     public static TheoryData<string> Projects => [.. Allowed.Keys];
 
     [Fact]
-    public void Every_project_of_the_source_has_a_rule() =>
+    public void Every_source_project_has_a_dependency_rule() =>
         Assert.Equal(
             Allowed.Keys.Order(),
             Directory
@@ -71,7 +71,7 @@ public sealed class DependencyTests
 
     [Theory]
     [MemberData(nameof(Projects))]
-    public void References_go_downwards_only(string project) =>
+    public void Projects_reference_only_their_allowed_projects(string project) =>
         Assert.Subset(
             Allowed[project].ToHashSet(),
             Includes(project, "ProjectReference")
@@ -81,7 +81,7 @@ public sealed class DependencyTests
 
     [Theory]
     [MemberData(nameof(Projects))]
-    public void Packages_stay_where_they_belong(string project) =>
+    public void Restricted_packages_are_referenced_only_by_their_assigned_project(string project) =>
         Assert.Empty(
             from package in Includes(project, "PackageReference")
             where OnlyIn.TryGetValue(package, out var owner) && owner != project
@@ -89,7 +89,7 @@ public sealed class DependencyTests
         );
 
     [Fact]
-    public void Core_knows_no_web_framework() =>
+    public void Core_has_no_framework_reference() =>
         Assert.Empty(Includes("Waverless.Core", "FrameworkReference"));
 
     private static IEnumerable<string> Includes(string project, string element) =>

@@ -31,7 +31,7 @@ public sealed partial class FileTests
         );
 
     [Fact]
-    public void No_folder_of_the_source_holds_more_files_than_a_reader_can_take_in() =>
+    public void No_source_folder_exceeds_the_file_count_limit() =>
         Assert.Empty(
             from file in Repository.CSharp("src")
             group file by Path.GetDirectoryName(file) into folder
@@ -57,7 +57,7 @@ public sealed partial class FileTests
         );
 
     [Fact]
-    public void Nothing_is_left_unfinished() =>
+    public void No_file_contains_a_marker_for_unfinished_work() =>
         Assert.Empty(
             from file in Repository.CSharp(Everywhere)
             where !file.StartsWith("tests/Waverless.Tidy.Tests/", StringComparison.Ordinal)

@@ -20,11 +20,11 @@ public sealed partial class GuaranteesTests
     }
 
     [Fact]
-    public void There_are_promises() => Assert.True(Promises.Count > 40);
+    public void The_docs_list_more_than_40_guarantees() => Assert.True(Promises.Count > 40);
 
     [Theory]
     [MemberData(nameof(Promises))]
-    public void A_promise_names_tests_that_exist(string promise, string shownBy) =>
+    public void Each_guarantee_names_existing_tests(string promise, string shownBy) =>
         TestNames.AssertExist(shownBy, promise);
 
     [GeneratedRegex(@"^\| (?!promise |-)([^|]+) \| ([^|]+) \|$", RegexOptions.Multiline)]

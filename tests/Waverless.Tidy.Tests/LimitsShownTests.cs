@@ -45,17 +45,17 @@ public sealed partial class LimitsShownTests
     }
 
     [Fact]
-    public void All_sections_of_one_node_are_there() =>
+    public void The_limits_page_has_all_single_node_sections() =>
         Assert.Superset(OfOneNode.ToHashSet(), Sections().Select(item => item.Title).ToHashSet());
 
     [Theory]
     [MemberData(nameof(Bounds))]
-    public void Each_bound_of_a_node_is_reached_by_a_test(string bound) =>
+    public void Each_node_limit_has_a_row_that_lists_its_tests(string bound) =>
         Assert.Single(Rows.Select(row => row.Data.Item1), bound);
 
     [Theory]
     [MemberData(nameof(Rows))]
-    public void The_tests_that_reach_a_bound_exist(string bound, string tests)
+    public void The_tests_listed_for_a_limit_exist(string bound, string tests)
     {
         Assert.Contains($"| `{bound}` |", Repository.Text("docs/reference/limits.md"), Ordinal);
         TestNames.AssertExist(tests, bound);

@@ -51,11 +51,11 @@ public sealed partial class LimitsTests
 
     [Theory]
     [MemberData(nameof(Documented))]
-    public void Documented_limits_are_those_of_the_code(string bound, long documented) =>
+    public void Documented_limits_match_the_code(string bound, long documented) =>
         Assert.Equal(documented, ValueOf(bound));
 
     [Fact]
-    public void Every_option_of_a_node_that_is_a_bound_is_documented()
+    public void Every_limit_option_of_a_node_is_documented()
     {
         var text = Repository.Text("docs/reference/limits.md");
         Assert.Empty(

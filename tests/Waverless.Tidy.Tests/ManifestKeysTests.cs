@@ -19,7 +19,7 @@ public sealed partial class ManifestKeysTests
         );
 
     [Fact]
-    public void Keys_of_apps_and_functions_are_the_rows_of_the_tables()
+    public void Documented_app_and_function_keys_match_the_code()
     {
         var text = Repository.Text("docs/reference/manifest.md");
         var start = text.IndexOf("## Keys of a function", StringComparison.Ordinal);

@@ -6,7 +6,7 @@ namespace Waverless.Tidy;
 public sealed partial class MetricsTests
 {
     [Fact]
-    public void Documented_metrics_are_those_of_the_code()
+    public void Documented_metrics_match_the_code()
     {
         var code = (
             from file in Repository.CSharp("src")

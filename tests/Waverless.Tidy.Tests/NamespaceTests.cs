@@ -35,7 +35,7 @@ public sealed partial class NamespaceTests
     /// Subfolders group the files of a namespace by feature. They can have namespaces of their own.
     /// </summary>
     [Fact]
-    public void Namespaces_of_the_source_are_folders() =>
+    public void Source_namespaces_match_their_folders() =>
         Assert.Empty(
             from file in Repository.CSharp("src")
             let found = Declaration().Match(Repository.Text(file)).Groups[1].Value

@@ -25,7 +25,7 @@ public sealed partial class SettingsTests
     ];
 
     [Fact]
-    public void Documented_settings_are_those_of_the_code()
+    public void Documented_settings_match_the_code()
     {
         var (code, documented) = (OfCode().ToHashSet(), Documented().ToHashSet());
         Assert.True(
@@ -36,7 +36,7 @@ public sealed partial class SettingsTests
     }
 
     [Fact]
-    public void Settings_that_were_released_stay() =>
+    public void Released_settings_still_exist() =>
         Assert.Superset(
             Repository.Text($"tests/Waverless.Tidy.Tests/{Released}").Split('\n').ToHashSet(),
             OfCode().Select(setting => setting.Split(" = ")[0]).Append("").ToHashSet()

@@ -8,7 +8,7 @@ public sealed partial class SourcePathTests
     [Theory]
     [InlineData("docs/internals/architecture.md")]
     [InlineData("CONTRIBUTING.md")]
-    public void Named_paths_exist(string page)
+    public void Source_paths_named_in_the_docs_exist(string page)
     {
         var paths = SourcePath().Matches(Repository.Text(page));
 

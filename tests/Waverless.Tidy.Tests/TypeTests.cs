@@ -31,7 +31,7 @@ public sealed class TypeTests
         );
 
     [Fact]
-    public void The_seams_that_the_project_promises_are_public()
+    public void The_extension_point_interfaces_are_public()
     {
         var seams = Types().Where(type => type.IsPublic).Select(type => type.Name).ToHashSet();
         Assert.Superset(

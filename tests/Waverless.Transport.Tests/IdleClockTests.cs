@@ -6,7 +6,7 @@ public sealed class IdleClockTests
     private readonly IdleClock _idle = new();
 
     [Fact]
-    public void It_lasts_as_many_ticks_as_brought_nothing()
+    public void Idle_time_grows_with_each_tick_until_reset()
     {
         Assert.Equal(TransportNode.TickInterval, _idle.Tick());
         Assert.Equal(TransportNode.TickInterval * 2, _idle.Tick());
@@ -18,7 +18,7 @@ public sealed class IdleClockTests
     }
 
     [Fact]
-    public async Task A_node_that_stood_still_has_not_listened()
+    public async Task A_delayed_tick_adds_only_one_interval_of_idle_time()
     {
         _idle.Tick();
         await Task.Delay(TransportNode.TickInterval * 8);

@@ -13,7 +13,7 @@ public sealed class AssemblyScriptTests
         """;
 
     [Fact]
-    public async Task An_abort_says_why_and_where()
+    public async Task An_abort_returns_the_message_and_source_location()
     {
         await using var app = await WasmApp.LoadTextAsync(
             $$"""
@@ -30,7 +30,7 @@ public sealed class AssemblyScriptTests
     }
 
     [Fact]
-    public async Task Traces_and_the_console_go_to_the_log()
+    public async Task Trace_and_console_output_is_logged()
     {
         await using var app = await WasmApp.LoadTextAsync(
             $$"""
@@ -63,7 +63,7 @@ public sealed class AssemblyScriptTests
     }
 
     [Fact]
-    public async Task A_text_outside_the_memory_ends_the_call()
+    public async Task A_string_pointer_outside_guest_memory_traps()
     {
         await using var app = await WasmApp.LoadTextAsync(
             """

@@ -30,7 +30,7 @@ public sealed class BatchTests
     }
 
     [Fact]
-    public async Task A_batch_without_operations_is_fine()
+    public async Task An_empty_batch_commits_nothing()
     {
         Assert.Empty((await RunAsync([0])).Commits);
     }
@@ -65,7 +65,7 @@ public sealed class BatchTests
     [Theory]
     [InlineData(4)]
     [InlineData(5)]
-    public async Task An_unlock_of_four_or_five_integers_splits_as_well(int length)
+    public async Task An_unlock_of_four_or_five_integers_splits_a_batch_into_commits(int length)
     {
         int[] unlock = length == 5 ? [Lock, 0, 1, 1, 0] : [Lock, 0, 1, 1];
         int[] batch = [4, Lock, 0, 1, -1, 2052, Set, 1, 1, 12, 3, .. unlock, Delete, 0, 1];
@@ -125,7 +125,7 @@ public sealed class BatchTests
     [InlineData(new[] { 2, Set, 0, 1, 8, 3, Get, 0, 1, 2052 }, 3)]
     [InlineData(new[] { 2, Delete, 0, 1, Get, 0, 1, 2052 }, -1)]
     [InlineData(new[] { 2, Set, 1, 1, 8, 3, Get, 0, 1, 2052 }, 6)]
-    public async Task A_get_sees_the_writes_before_it_in_the_batch(int[] batch, int length)
+    public async Task A_get_reads_earlier_writes_of_the_same_batch(int[] batch, int length)
     {
         await using var app = await LoadAsync(
             batch,
@@ -166,7 +166,7 @@ public sealed class BatchTests
     }
 
     [Fact]
-    public async Task What_committed_before_a_fault_stays()
+    public async Task A_batch_committed_before_a_trap_stays_committed()
     {
         await using var app = await LoadAsync([1, Set, 0, 1, 8, 3], "unreachable");
         var host = new TestHost();

@@ -72,7 +72,7 @@ public sealed class CacheTests : IDisposable
     [InlineData(50)]
     [InlineData(100)]
     [InlineData(-1)]
-    public async Task A_changed_byte_anywhere_means_compiling_anew(int at)
+    public async Task A_module_is_recompiled_if_a_byte_of_its_cache_entry_has_changed(int at)
     {
         await RunAsync();
         var file = Assert.Single(Directory.GetFiles(_folder));
@@ -95,7 +95,7 @@ public sealed class CacheTests : IDisposable
     [InlineData(10)]
     [InlineData(CacheEntry.HeaderBytes)]
     [InlineData(2_000)]
-    public async Task A_truncated_entry_means_compiling_anew(int length)
+    public async Task A_module_is_recompiled_if_its_cache_entry_is_truncated(int length)
     {
         await RunAsync();
         var file = Assert.Single(Directory.GetFiles(_folder));
@@ -133,7 +133,7 @@ public sealed class CacheTests : IDisposable
     }
 
     [Fact]
-    public async Task A_folder_that_cannot_be_made_costs_only_the_cache()
+    public async Task An_unusable_cache_folder_logs_a_warning_and_the_module_still_runs()
     {
         File.WriteAllText(_folder, "a file is in the way");
         await RunAsync();
@@ -141,7 +141,7 @@ public sealed class CacheTests : IDisposable
     }
 
     [Fact]
-    public void Old_entries_go_when_the_folder_is_full()
+    public void A_full_cache_evicts_the_least_recently_used_entries()
     {
         var time = TimeProvider.System;
         var folder = new CacheFolder(_folder, bytesMax: 250, time);

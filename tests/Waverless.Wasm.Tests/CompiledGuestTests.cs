@@ -20,7 +20,7 @@ public sealed class CompiledGuestTests
     [InlineData("chatter", InvocationStatus.TimedOut)]
     [InlineData("grow", InvocationStatus.Completed)]
     [InlineData("silent", InvocationStatus.Completed)]
-    public async Task Misbehaviour_ends_with_its_status_and_the_app_goes_on(
+    public async Task A_faulty_guest_returns_the_matching_status_and_the_app_keeps_serving(
         string function,
         InvocationStatus status
     )
@@ -44,7 +44,7 @@ public sealed class CompiledGuestTests
     }
 
     [Fact]
-    public async Task The_unlock_of_the_original_guest_library_is_understood()
+    public async Task The_short_unlock_of_the_original_guest_library_is_supported()
     {
         await using var app = await LoadAsync("store", 4 << 20, "short_unlock");
         var host = new TestHost();
@@ -71,7 +71,7 @@ public sealed class CompiledGuestTests
     [InlineData("flood 20000000", InvocationStatus.TooLarge, null)]
     [InlineData("open /etc/passwd", InvocationStatus.Completed, "refused: ")]
     [InlineData("open ../x", InvocationStatus.Completed, "refused: ")]
-    public async Task A_command_is_held_to_what_is_granted(
+    public async Task A_command_is_restricted_to_its_permissions_and_limits(
         string input,
         InvocationStatus status,
         string? output
@@ -88,7 +88,7 @@ public sealed class CompiledGuestTests
     }
 
     [Fact]
-    public async Task What_a_command_writes_to_standard_error_is_logged()
+    public async Task Standard_error_of_a_command_is_logged_as_a_warning()
     {
         await using var app = await LoadAsync("command_faults", 4 << 20, "main");
         var result = await app.InvokeAsync("main", Payload.FromText("stderr careful"));
@@ -102,7 +102,10 @@ public sealed class CompiledGuestTests
     [InlineData("missing_export", AppRejectionCode.ExportMissing)]
     [InlineData("wrong_export", AppRejectionCode.ArtifactInvalid)]
     [InlineData("huge_memory", AppRejectionCode.LimitExceeded)]
-    public async Task What_cannot_run_is_refused(string guest, AppRejectionCode code)
+    public async Task An_unsupported_module_is_rejected_with_the_matching_code(
+        string guest,
+        AppRejectionCode code
+    )
     {
         var e = await Assert.ThrowsAsync<AppRejectedException>(() =>
             LoadAsync(guest, 4 << 20, Functions(guest))

@@ -49,7 +49,7 @@ public sealed class FileTests : IDisposable
     }
 
     [Fact]
-    public async Task A_name_that_is_no_text_or_too_long_counts_as_missing()
+    public async Task An_empty_invalid_or_too_long_file_name_counts_as_missing()
     {
         await using var app = await LoadAsync(_files);
         foreach (var name in new byte[][] { [], [0xff, 0xfe], new byte[1_025] })
@@ -76,7 +76,7 @@ public sealed class FileTests : IDisposable
     }
 
     [Fact]
-    public async Task A_folder_whose_name_only_begins_the_same_is_outside()
+    public async Task A_sibling_folder_with_the_same_name_prefix_is_not_accessible()
     {
         Directory.CreateDirectory(_files + "-other");
         File.WriteAllText(Path.Combine(_files + "-other", "x"), "secret");
@@ -95,7 +95,7 @@ public sealed class FileTests : IDisposable
     }
 
     [Fact]
-    public async Task Reading_at_and_beyond_the_end_gives_what_is_there()
+    public async Task Reading_past_the_end_of_a_file_returns_the_remaining_bytes()
     {
         await using var app = await LoadAsync(_files);
         Assert.Equal("89", (await app.InvokeAsync("tail", Payload.FromText("words.txt"))).Text);

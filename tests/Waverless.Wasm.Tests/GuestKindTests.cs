@@ -119,7 +119,7 @@ public sealed class GuestKindTests
     [Theory]
     [InlineData("(call $exit (i32.const 3))")]
     [InlineData("unreachable")]
-    public async Task A_function_runs_without_a_start_that_fails(string end)
+    public async Task A_function_runs_on_a_fresh_instance_if_the_start_export_fails(string end)
     {
         await using var app = await WasmApp.LoadTextAsync(
             $"(module {GuestThatAnswersItsCount} (func (export \"_start\") "
@@ -131,7 +131,7 @@ public sealed class GuestKindTests
     }
 
     [Fact]
-    public async Task The_new_instance_after_a_failed_start_may_call_the_host_when_it_begins()
+    public async Task The_instance_created_after_a_failed_start_can_call_the_host_while_initializing()
     {
         await using var app = await WasmApp.LoadTextAsync(
             $"(module {GuestThatAnswersItsCount} "
@@ -145,9 +145,7 @@ public sealed class GuestKindTests
     [Theory]
     [InlineData(0)]
     [InlineData(2)]
-    public async Task A_main_that_answers_by_the_nodes_functions_runs_once_and_is_no_command(
-        int returned
-    )
+    public async Task A_main_that_returns_its_result_through_a_host_import_runs_once(int returned)
     {
         await using var app = await WasmApp.LoadTextAsync(
             $"(module {GuestThatAnswersItsCount} (func $main (export \"main\") (result i32) "
@@ -174,7 +172,7 @@ public sealed class GuestKindTests
     [Theory]
     [InlineData("(param i32 i32) (result i32)")]
     [InlineData("(result i32)")]
-    public async Task A_command_may_export_its_main_beside_the_function_main(string signature)
+    public async Task A_command_that_also_exports_main_still_runs_as_a_command(string signature)
     {
         var wat = CommandThatRemembers.Insert(
             CommandThatRemembers.LastIndexOf(')'),

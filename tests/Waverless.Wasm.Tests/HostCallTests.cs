@@ -58,7 +58,7 @@ public sealed class HostCallTests
     }
 
     [Fact]
-    public async Task A_host_that_throws_anything_ends_the_invocation_alone()
+    public async Task An_unexpected_host_exception_fails_only_the_current_invocation()
     {
         await using var app = await WasmApp.LoadTextAsync(Sets, "set");
         var host = new TestHost { Before = _ => ((string)null!).ToString() };
@@ -84,7 +84,7 @@ public sealed class HostCallTests
     }
 
     [Fact]
-    public async Task A_caller_that_goes_away_during_a_host_call_ends_the_invocation()
+    public async Task Cancelling_during_a_host_call_returns_Cancelled()
     {
         await using var app = await WasmApp.LoadTextAsync(Sets, "lock");
         using var caller = new CancellationTokenSource();
@@ -125,7 +125,7 @@ public sealed class HostCallTests
     }
 
     [Fact]
-    public async Task An_exception_whose_message_throws_stays_inside()
+    public async Task An_exception_whose_Message_throws_fails_the_call_with_a_generic_error()
     {
         await using var app = await WasmApp.LoadTextAsync(Sets, "set");
         var host = new TestHost { Before = _ => throw new Unspeakable() };

@@ -22,7 +22,7 @@ public sealed class InvocationTests
     );
 
     [Fact]
-    public async Task A_payload_goes_in_and_the_result_comes_out()
+    public async Task An_echo_function_returns_its_payload()
     {
         await using var app = await WasmApp.LoadTextAsync(Echo, "echo");
         var result = await app.InvokeAsync("echo", Payload.FromText("hello"));
@@ -31,7 +31,7 @@ public sealed class InvocationTests
     }
 
     [Fact]
-    public async Task A_payload_in_pieces_arrives_contiguous()
+    public async Task A_multi_segment_payload_is_passed_as_contiguous_bytes()
     {
         await using var app = await WasmApp.LoadTextAsync(Echo, "echo");
         var first = new Piece("hel"u8.ToArray());
@@ -41,7 +41,7 @@ public sealed class InvocationTests
     }
 
     [Fact]
-    public async Task An_empty_payload_has_an_address_and_no_payload_has_none()
+    public async Task An_empty_payload_has_an_address_and_a_missing_payload_has_address_zero()
     {
         await using var app = await WasmApp.LoadTextAsync(
             Guests.With(
@@ -61,7 +61,7 @@ public sealed class InvocationTests
     }
 
     [Fact]
-    public async Task What_a_guest_said_before_it_trapped_is_part_of_the_error()
+    public async Task Output_written_before_a_trap_is_included_in_the_error()
     {
         await using var app = await WasmApp.LoadTextAsync(
             Guests.With(
@@ -95,7 +95,7 @@ public sealed class InvocationTests
     }
 
     [Fact]
-    public async Task What_a_function_returns_is_ignored()
+    public async Task The_return_value_of_a_function_is_ignored()
     {
         await using var app = await WasmApp.LoadTextAsync(Echo, "answers");
         Assert.True((await app.InvokeAsync("answers", Payload.FromText("x"))).IsCompleted);
@@ -110,7 +110,7 @@ public sealed class InvocationTests
     }
 
     [Fact]
-    public async Task A_reused_instance_keeps_its_memory_until_it_fails()
+    public async Task A_reused_instance_keeps_its_memory_until_a_call_fails()
     {
         var function = WasmApp.Function("count", instance: Apps.InstanceMode.Reuse);
         await using var app = await WasmApp.LoadAsync(Wat.Assemble(Counter), [function]);
@@ -122,7 +122,7 @@ public sealed class InvocationTests
     }
 
     [Fact]
-    public async Task A_dry_run_leaves_nothing_in_a_memory_that_is_kept()
+    public async Task A_dry_run_does_not_change_the_memory_of_a_reused_instance()
     {
         var function = WasmApp.Function("count", instance: Apps.InstanceMode.Reuse);
         await using var app = await WasmApp.LoadAsync(Wat.Assemble(Counter), [function]);
@@ -133,7 +133,7 @@ public sealed class InvocationTests
     }
 
     [Fact]
-    public async Task Trimming_lets_go_of_idle_instances_beyond_what_is_kept()
+    public async Task Trimming_releases_idle_instances_above_the_given_count()
     {
         var function = WasmApp.Function("count", instance: Apps.InstanceMode.Reuse);
         await using var app = await WasmApp.LoadAsync(Wat.Assemble(Counter), [function]);
@@ -177,7 +177,7 @@ public sealed class InvocationTests
     }
 
     [Fact]
-    public async Task Invocations_on_many_threads_do_not_see_each_other()
+    public async Task Concurrent_invocations_are_isolated()
     {
         await using var app = await WasmApp.LoadTextAsync(Echo, "echo");
         await Parallel.ForEachAsync(
@@ -201,7 +201,7 @@ public sealed class InvocationTests
     }
 
     [Fact]
-    public async Task Warming_a_module_whose_start_never_ends_ends()
+    public async Task Warming_completes_even_if_the_start_function_loops_forever()
     {
         await using var app = await WasmApp.LoadTextAsync(
             Guests.With(

@@ -50,7 +50,7 @@ public sealed class LimitTests
         InvocationStatus.OutOfMemory,
         "67108864 of 67108864 bytes (limits: memory)"
     )]
-    public async Task A_bad_guest_ends_its_invocation_and_the_next_one_runs(
+    public async Task A_faulty_guest_fails_its_invocation_and_the_next_invocation_succeeds(
         string function,
         InvocationStatus status,
         string error
@@ -66,7 +66,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task Memory_beyond_the_limit_is_refused_and_a_guest_may_live_with_that()
+    public async Task Growing_memory_past_the_limit_fails_without_trapping_the_guest()
     {
         await using var app = await WasmApp.LoadTextAsync(Bad, Functions);
         Assert.Equal("no", (await app.InvokeAsync("refused")).Text);
@@ -92,7 +92,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task A_payload_that_the_guest_has_no_room_for_is_out_of_memory()
+    public async Task A_failed_payload_allocation_returns_OutOfMemory()
     {
         await using var app = await WasmApp.LoadTextAsync(
             """
@@ -108,7 +108,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task An_allocator_that_points_outside_is_a_trap()
+    public async Task An_allocator_that_returns_an_out_of_bounds_pointer_traps()
     {
         await using var app = await WasmApp.LoadTextAsync(
             """
@@ -134,7 +134,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task An_endless_loop_ends_when_its_caller_goes_away()
+    public async Task Cancelling_a_call_to_an_endless_loop_returns_Cancelled()
     {
         await using var app = await WasmApp.LoadTextAsync(Bad, Functions);
         using var caller = new CancellationTokenSource();
@@ -144,7 +144,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task A_deadline_that_has_passed_starts_nothing()
+    public async Task A_call_with_an_expired_deadline_returns_TimedOut()
     {
         var time = new FakeTimeProvider();
         var wasm = Wat.Assemble(Bad);
@@ -157,7 +157,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task A_caller_that_is_gone_starts_nothing()
+    public async Task An_already_cancelled_call_does_not_run_the_guest()
     {
         await using var app = await WasmApp.LoadTextAsync(Bad, Functions);
         var result = await app.InvokeAsync("trap", ct: new CancellationToken(canceled: true));
@@ -181,7 +181,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task Initialization_that_never_ends_is_ended()
+    public async Task An_endless_initializer_times_out()
     {
         await using var app = await WasmApp.LoadTextAsync(
             Guests.With(

@@ -124,7 +124,7 @@ public sealed class PointerTests
     }
 
     [Fact]
-    public async Task A_function_that_takes_a_payload_keeps_it_apart_from_its_data()
+    public async Task Writing_a_result_with_zero_address_and_length_succeeds()
     {
         await using var app = await WasmApp.LoadTextAsync(Caller, Functions);
         var result = await app.InvokeAsync("result", Payload.From(new byte[20]));

@@ -17,7 +17,7 @@ public sealed class ProgressTests
         """;
 
     [Fact]
-    public async Task Done_and_total_become_a_fraction()
+    public async Task Progress_is_reported_as_done_divided_by_total()
     {
         await using var app = await WasmApp.LoadTextAsync(Command, "import");
         var host = new TestHost();

@@ -22,7 +22,7 @@ public sealed class ReasonTests
     private static readonly FunctionLimits Small = new() { Memory = 1 << 20 };
 
     [Fact]
-    public async Task A_trap_quotes_the_last_lines()
+    public async Task A_trap_error_includes_the_last_lines_of_standard_error()
     {
         var result = await RunAsync("(func (export \"_start\") (call $say) unreachable)");
         Assert.Equal(InvocationStatus.Trapped, result.Status);
@@ -34,7 +34,7 @@ public sealed class ReasonTests
     }
 
     [Fact]
-    public async Task An_exit_for_want_of_memory_is_told_as_that()
+    public async Task An_error_exit_at_the_memory_limit_returns_OutOfMemory()
     {
         var result = await RunAsync(
             """
@@ -49,7 +49,7 @@ public sealed class ReasonTests
     }
 
     [Fact]
-    public async Task An_exit_with_room_left_is_an_ordinary_failure()
+    public async Task An_error_exit_below_the_memory_limit_returns_Failed()
     {
         var result = await RunAsync(
             "(func (export \"_start\") (call $say) (call $exit (i32.const 2)))"

@@ -20,7 +20,7 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public async Task A_component_is_refused_as_such()
+    public async Task A_component_is_rejected_with_a_hint_to_build_for_wasip1()
     {
         var e = await RefuseAsync([0, 0x61, 0x73, 0x6d, 0x0d, 0, 1, 0], "f");
         Assert.Contains("build it for wasm32-wasip1", e.Message, StringComparison.Ordinal);
@@ -36,7 +36,7 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public void Random_damage_to_a_module_is_refused_or_loads()
+    public void A_randomly_damaged_module_either_loads_or_is_rejected()
     {
         var wasm = Wat.Assemble(Guests.With("(func (export \"f\"))"));
         Gen.Select(Gen.Int[8, wasm.Length - 1], Gen.Byte)
@@ -67,7 +67,7 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public async Task An_import_that_nobody_provides_is_named_with_what_is_provided()
+    public async Task An_unknown_import_is_rejected_with_the_list_of_available_imports()
     {
         var e = await RefuseTextAsync(
             """
@@ -105,7 +105,7 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public async Task A_declared_function_that_is_not_exported_is_named()
+    public async Task A_missing_function_export_is_rejected_with_the_list_of_exports()
     {
         var e = await RefuseTextAsync(
             "(module (memory (export \"memory\") 1) (func (export \"g\")) (func (export \"h\")))"
@@ -119,7 +119,7 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public async Task A_global_of_the_functions_name_is_no_function()
+    public async Task A_global_with_the_name_of_a_function_counts_as_a_missing_export()
     {
         var e = await RefuseTextAsync(
             "(module (memory (export \"memory\") 1) (global (export \"f\") i32 (i32.const 0)))"
@@ -128,7 +128,7 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public async Task Every_reason_is_told_at_once()
+    public async Task A_rejection_lists_all_reasons()
     {
         var e = await RefuseTextAsync("(module (func (export \"f\") (param i32 i32)))");
         Assert.Equal(2, e.Reasons.Length);
@@ -189,7 +189,7 @@ public sealed class RejectionTests
     [InlineData("(memory (export \"memory\") 1) (memory 1)", "more than one memory")]
     [InlineData("(memory (export \"memory\") 1) (type $s (struct))", "garbage-collected types")]
     [InlineData("(memory (export \"memory\") 1) (tag $e)", "exceptions")]
-    public async Task A_valid_module_is_told_which_feature_guests_may_not_use(
+    public async Task A_module_that_uses_an_unsupported_feature_is_rejected_with_the_feature_name(
         string module,
         string feature
     )
@@ -200,7 +200,7 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public async Task A_table_beyond_the_pool_is_refused()
+    public async Task A_table_larger_than_the_pool_allows_is_rejected()
     {
         var e = await RefuseTextAsync(
             "(module (memory (export \"memory\") 1) (table 30000 funcref) (func (export \"f\")))"

@@ -50,7 +50,7 @@ public sealed class RequestTests
         """;
 
     [Fact]
-    public async Task Method_path_query_and_headers_are_variables()
+    public async Task Method_path_query_and_headers_are_passed_as_environment_variables()
     {
         await using var app = await WasmApp.LoadTextAsync(Program, "hook");
         Assert.True(app.Loaded.Traits.ReadsRequests);
@@ -82,7 +82,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public async Task A_call_that_is_no_request_has_none_of_them()
+    public async Task A_call_without_an_HTTP_request_has_no_request_variables()
     {
         await using var app = await WasmApp.LoadTextAsync(Program, "hook");
         var result = await app.InvokeAsync("hook");
@@ -95,7 +95,10 @@ public sealed class RequestTests
     [InlineData("WAVERLESS_TRIGGER", "http")]
     [InlineData("HTTP_X_EMPTY", "")]
     [InlineData("HTTP_X_OTHER", null)]
-    public async Task A_module_with_functions_reads_single_variables(string name, string? value)
+    public async Task An_exported_function_reads_request_variables_by_name(
+        string name,
+        string? value
+    )
     {
         await using var app = await WasmApp.LoadTextAsync(Reader, "read");
         Assert.True(app.Loaded.Traits.ReadsRequests);
@@ -122,7 +125,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public async Task Events_describe_themselves()
+    public async Task Key_and_timer_event_details_are_passed_as_environment_variables()
     {
         await using var app = await WasmApp.LoadTextAsync(Program, "hook");
         var id = new EventId(new PartitionId("app", 0), 17, 2);

@@ -74,7 +74,7 @@ public sealed class WasiFileTests : IDisposable
     }
 
     [Fact]
-    public async Task The_folder_is_open_from_the_start_under_two_names()
+    public async Task The_files_folder_is_preopened_under_two_names()
     {
         var result = await RunAsync(
             """
@@ -96,7 +96,7 @@ public sealed class WasiFileTests : IDisposable
     }
 
     [Fact]
-    public async Task A_file_is_read_from_any_place()
+    public async Task A_file_can_be_read_at_any_offset()
     {
         var result = await RunAsync(
             $"""
@@ -151,7 +151,7 @@ public sealed class WasiFileTests : IDisposable
     )]
     [InlineData("(call $open (i32.const 3) (i32.const 0) (i32.const 288) (i32.const 10)", 2, 0, 54)]
     [InlineData("(call $open (i32.const 9) (i32.const 0) (i32.const 288) (i32.const 10)", 0, 0, 8)]
-    public async Task What_is_not_there_to_read_is_refused(
+    public async Task Invalid_paths_and_write_access_return_an_errno(
         string open,
         int flags,
         int rights,

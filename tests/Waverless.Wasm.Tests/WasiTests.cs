@@ -43,7 +43,7 @@ public sealed class WasiTests
         """;
 
     [Fact]
-    public async Task What_a_function_prints_goes_to_its_log_line_by_line()
+    public async Task Standard_output_of_a_function_is_logged_line_by_line()
     {
         await using var app = await LoadAsync(Print("hello world\\nand more", 20));
         var result = await app.InvokeAsync("run");
@@ -56,7 +56,7 @@ public sealed class WasiTests
     }
 
     [Fact]
-    public async Task A_guest_that_prints_without_end_is_cut_off_at_the_bound()
+    public async Task Logged_guest_output_is_truncated_at_LogBytesMax()
     {
         await using var app = await LoadAsync(
             """
@@ -105,7 +105,7 @@ public sealed class WasiTests
     [InlineData("(call $poll (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 0))", 28)]
     [InlineData("(call $poll (i32.const 65500) (i32.const 0) (i32.const 1) (i32.const 0))", 21)]
     [InlineData("(call $poll (i32.const 0) (i32.const 0) (i32.const -1) (i32.const 0))", 28)]
-    public async Task What_is_denied_or_wrong_is_an_error_number(string call, int errno)
+    public async Task A_denied_or_invalid_WASI_call_returns_an_errno(string call, int errno)
     {
         await using var app = await LoadAsync(
             $"""
@@ -119,7 +119,7 @@ public sealed class WasiTests
     }
 
     [Fact]
-    public async Task Clock_and_random_bytes_are_granted()
+    public async Task A_guest_can_read_the_clock_and_random_bytes()
     {
         var time = new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(1_000));
         await using var app = await LoadAsync(
@@ -137,7 +137,7 @@ public sealed class WasiTests
     }
 
     [Fact]
-    public async Task A_command_reads_the_payload_and_writes_the_answer()
+    public async Task A_command_reads_the_payload_and_writes_the_response()
     {
         await using var app = await LoadAsync(Buffer + CommandThatEchoes, "any", "other");
         var text = string.Concat(Enumerable.Range(0, 500).Select(n => $"{n},"));
@@ -148,7 +148,10 @@ public sealed class WasiTests
     [Theory]
     [InlineData(0, InvocationStatus.Completed)]
     [InlineData(3, InvocationStatus.Failed)]
-    public async Task The_exit_status_of_a_command_decides(int status, InvocationStatus expected)
+    public async Task The_exit_code_of_a_command_determines_the_invocation_status(
+        int status,
+        InvocationStatus expected
+    )
     {
         await using var app = await LoadAsync(
             $"(func (export \"_start\") (call $exit (i32.const {status})) unreachable)",
@@ -160,7 +163,7 @@ public sealed class WasiTests
     }
 
     [Fact]
-    public async Task A_command_sees_what_started_it_and_what_is_granted_and_nothing_else()
+    public async Task A_command_gets_only_invocation_details_and_declared_environment_variables()
     {
         var function = WasmApp.Function("any") with
         {
@@ -187,7 +190,7 @@ public sealed class WasiTests
     }
 
     [Fact]
-    public async Task A_function_of_the_original_abi_sees_only_what_is_granted()
+    public async Task A_function_of_the_original_ABI_gets_no_environment_variables_by_default()
     {
         await using var app = await LoadAsync(
             """
@@ -200,7 +203,7 @@ public sealed class WasiTests
     }
 
     [Fact]
-    public async Task An_answer_beyond_the_bound_is_too_large()
+    public async Task A_response_over_the_size_limit_returns_TooLarge()
     {
         await using var app = await LoadAsync(
             """
@@ -218,7 +221,7 @@ public sealed class WasiTests
     }
 
     [Fact]
-    public async Task A_sleep_ends_at_the_deadline_and_when_the_caller_goes_away()
+    public async Task A_sleep_ends_at_the_deadline_or_on_cancellation()
     {
         await using var app = await LoadAsync(Sleep(3_600_000_000_000));
         var late = await app.InvokeAsync("run", timeout: TimeSpan.FromMilliseconds(20));

@@ -22,7 +22,7 @@ public sealed class ShopTests
     }
 
     [Fact]
-    public async Task An_order_that_is_not_paid_is_forgotten_after_3_days()
+    public async Task An_unpaid_order_expires_after_3_days()
     {
         await using var host = await StartAsync();
         await host.Invoke("shop/order", Tea);

@@ -29,7 +29,7 @@ public sealed class PageAddressTests
     }
 
     [Fact]
-    public async Task A_problem_names_the_request_as_a_reference_with_the_path_base()
+    public async Task A_problem_instance_is_the_escaped_request_path_with_the_path_base()
     {
         await using var node = await WebNode.StartAsync(
             w => w.AddFunction("app/it", () => "it"),

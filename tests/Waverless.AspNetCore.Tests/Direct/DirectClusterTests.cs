@@ -9,7 +9,7 @@ public sealed class DirectClusterTests
 {
     [Fact]
     [ExpectsLog(LogId.ProcessEnded)]
-    public async Task A_node_that_runs_nothing_hands_requests_to_one_that_does()
+    public async Task A_node_without_the_worker_role_forwards_direct_requests_to_a_worker()
     {
         await using var cluster = await WebCluster.StartAsync(
             2,

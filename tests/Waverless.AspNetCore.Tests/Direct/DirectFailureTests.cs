@@ -11,7 +11,7 @@ public sealed class DirectFailureTests
 {
     [Fact]
     [ExpectsLog(LogId.ProcessEnded)]
-    public async Task A_process_that_dies_breaks_its_answers_and_is_started_again()
+    public async Task A_crashed_process_aborts_its_open_responses_and_is_restarted()
     {
         await using var node = await DirectNode.StartAsync();
         await DirectNode.DeployAsync(node, "tested");
@@ -32,7 +32,7 @@ public sealed class DirectFailureTests
     }
 
     [Fact]
-    public async Task A_process_whose_endpoint_takes_no_connections_is_unavailable()
+    public async Task A_process_that_accepts_no_connections_causes_a_503()
     {
         await using var node = await DirectNode.StartAsync();
         var package = DirectNode.Package("http://127.0.0.1:1");
@@ -48,7 +48,9 @@ public sealed class DirectFailureTests
     [InlineData("http://0.0.0.0:1")]
     [InlineData("https://127.0.0.1:1")]
     [ExpectsLog(LogId.UploadRejected)]
-    public async Task A_process_that_names_a_foreign_endpoint_is_refused_at_deploy(string http)
+    public async Task A_process_whose_endpoint_is_not_loopback_http_is_rejected_at_deployment(
+        string http
+    )
     {
         await using var node = await DirectNode.StartAsync();
         using var form = Zip.Form(("tested", DirectNode.Package(http)));
@@ -65,7 +67,7 @@ public sealed class DirectFailureTests
     }
 
     [Fact]
-    public async Task The_timeout_is_for_the_beginning_of_an_answer()
+    public async Task The_timeout_applies_only_until_the_response_starts()
     {
         var time = new FakeTimeProvider();
         await using var node = await DirectNode.StartAsync(time);
@@ -87,7 +89,7 @@ public sealed class DirectFailureTests
     }
 
     [Fact]
-    public async Task Of_a_function_that_runs_once_at_a_time_the_second_call_is_refused()
+    public async Task A_call_above_the_concurrency_limit_gets_429_while_a_response_is_streaming()
     {
         const string Manifest = """
             fns:
@@ -105,7 +107,7 @@ public sealed class DirectFailureTests
     }
 
     [Fact]
-    public async Task An_answer_that_is_silent_for_too_long_is_cut()
+    public async Task A_response_that_is_idle_for_too_long_is_aborted()
     {
         const string Manifest = """
             fns:
@@ -131,7 +133,7 @@ public sealed class DirectFailureTests
 
     [Fact]
     [ExpectsLog(LogId.UploadRejected)]
-    public async Task Writes_that_depend_on_the_end_of_a_function_are_refused_at_deploy()
+    public async Task A_direct_function_that_writes_without_immediate_commit_is_rejected_at_deployment()
     {
         const string Manifest = """
             fns:

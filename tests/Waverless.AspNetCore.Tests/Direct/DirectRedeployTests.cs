@@ -7,7 +7,7 @@ namespace Waverless.AspNetCore.Direct;
 public sealed class DirectRedeployTests
 {
     [Fact]
-    public async Task Under_traffic_no_request_fails()
+    public async Task Redeploying_under_traffic_fails_no_request()
     {
         await using var node = await DirectNode.StartAsync();
         await DirectNode.DeployAsync(node, "tested");
@@ -27,7 +27,7 @@ public sealed class DirectRedeployTests
 
     [Fact]
     [ExpectsLog(LogId.DrainTimedOut)]
-    public async Task An_answer_without_an_end_gets_one_when_its_version_is_replaced()
+    public async Task An_endless_response_is_aborted_at_the_drain_timeout_after_a_redeployment()
     {
         var time = new FakeTimeProvider();
         await using var node = await DirectNode.StartAsync(time);

@@ -15,7 +15,7 @@ public sealed class DirectRequestTests(DirectNode direct) : IClassFixture<Direct
     [InlineData("/tested/shown?wait=cascade&b=%20c")]
     [InlineData("/tested/shown/more/of%20it/a%2Fb?q=1")]
     [InlineData("/tested/shown/100%25/%C3%A4/+&=")]
-    public async Task The_app_sees_the_target_as_the_caller_wrote_it(string target) =>
+    public async Task The_app_receives_the_path_and_query_unchanged(string target) =>
         Assert.Equal($"GET {target}", (await ShowAsync(HttpMethod.Get, target))[0]);
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class DirectRequestTests(DirectNode direct) : IClassFixture<Direct
     }
 
     [Fact]
-    public async Task Nobody_outside_can_name_a_call_or_another_address()
+    public async Task A_client_cannot_forge_the_call_id_or_the_forwarded_headers()
     {
         var lines = await ShowAsync(
             HttpMethod.Get,
@@ -77,7 +77,7 @@ public sealed class DirectRequestTests(DirectNode direct) : IClassFixture<Direct
     }
 
     [Fact]
-    public async Task The_app_may_use_the_platform_while_it_answers()
+    public async Task The_app_can_access_only_its_declared_keys_while_handling_a_request()
     {
         await Client.GetStringAsync("/tested/store?set=item_a&to=7");
 
@@ -86,7 +86,7 @@ public sealed class DirectRequestTests(DirectNode direct) : IClassFixture<Direct
     }
 
     [Fact]
-    public async Task A_call_that_has_ended_cannot_be_used_any_more()
+    public async Task Using_the_id_of_a_finished_call_returns_Cancelled()
     {
         var lines = await ShowAsync(HttpMethod.Get, "/tested/shown");
         var call = lines.Single(line =>
@@ -100,7 +100,7 @@ public sealed class DirectRequestTests(DirectNode direct) : IClassFixture<Direct
     }
 
     [Fact]
-    public async Task What_the_app_answers_is_passed_on_also_when_it_is_a_failure()
+    public async Task An_error_response_of_the_app_is_forwarded_unchanged()
     {
         using var answer = await Client.GetAsync("/tested/teapot");
 
@@ -110,7 +110,7 @@ public sealed class DirectRequestTests(DirectNode direct) : IClassFixture<Direct
     }
 
     [Fact]
-    public async Task Other_functions_of_the_app_are_called_by_the_protocol()
+    public async Task An_indirect_function_of_the_same_app_is_served_without_subpaths()
     {
         using var answer = await Client.PostAsync("/tested/echo", new StringContent("said"));
         using var deeper = await Client.PostAsync("/tested/echo/more", new StringContent("said"));

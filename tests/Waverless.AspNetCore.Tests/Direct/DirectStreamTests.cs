@@ -16,7 +16,7 @@ public sealed class DirectStreamTests(DirectNode direct) : IClassFixture<DirectN
     private HttpClient Client => direct.Client;
 
     [Fact]
-    public async Task Events_arrive_one_by_one()
+    public async Task Server_sent_events_are_forwarded_without_buffering()
     {
         using var answer = await DirectNode.OpenAsync(direct.Node, "/tested/events");
         using var events = new StreamReader(await answer.Content.ReadAsStreamAsync());
@@ -31,7 +31,7 @@ public sealed class DirectStreamTests(DirectNode direct) : IClassFixture<DirectN
     }
 
     [Fact]
-    public async Task An_upload_arrives_while_it_is_still_being_sent()
+    public async Task An_upload_reaches_the_app_before_the_client_finishes_sending()
     {
         using var first = new SemaphoreSlim(0);
         using var content = new SlowContent(1 << 20, first.WaitAsync);
@@ -77,7 +77,7 @@ public sealed class DirectStreamTests(DirectNode direct) : IClassFixture<DirectN
     [Theory]
     [InlineData("1.1")]
     [InlineData("2.0")]
-    public async Task A_websocket_speaks_both_ways(string version)
+    public async Task A_websocket_carries_messages_in_both_directions(string version)
     {
         using var handler = new SocketsHttpHandler();
         using var invoker = new HttpMessageInvoker(handler);

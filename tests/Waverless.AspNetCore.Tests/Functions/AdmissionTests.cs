@@ -10,7 +10,7 @@ namespace Waverless.AspNetCore.Functions;
 public sealed class AdmissionTests
 {
     [Fact]
-    public async Task A_full_queue_is_told_with_when_to_come_back()
+    public async Task A_full_queue_returns_429_with_retry_after()
     {
         var entered = new TaskCompletionSource();
         var leave = new TaskCompletionSource();
@@ -38,7 +38,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public async Task A_function_that_does_not_end_is_a_gateway_timeout()
+    public async Task A_function_that_exceeds_its_timeout_returns_504()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction(
@@ -60,7 +60,7 @@ public sealed class AdmissionTests
     [InlineData("GET /app/wait HTTP/1.1\r\nHost: x\r\n\r\n")]
     [InlineData("POST /app/wait HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\nab")]
     [InlineData("GET /app/wait?wait=cascade HTTP/1.1\r\nHost: x\r\n\r\n")]
-    public async Task A_caller_that_goes_away_ends_the_invocation(string request)
+    public async Task A_client_disconnect_cancels_the_invocation(string request)
     {
         var entered = new TaskCompletionSource();
         var ended = new TaskCompletionSource();
@@ -93,7 +93,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public async Task A_caller_that_goes_away_ends_also_a_function_that_is_usually_quick()
+    public async Task A_client_disconnect_also_cancels_a_function_that_is_usually_fast()
     {
         var entered = new TaskCompletionSource();
         var ended = new TaskCompletionSource<bool>();
@@ -135,7 +135,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public async Task A_caller_that_goes_away_in_the_middle_of_its_body_harms_nobody()
+    public async Task A_client_disconnect_during_the_body_neither_runs_nor_blocks_the_function()
     {
         var calls = 0;
         await using var node = await WebNode.StartAsync(w =>

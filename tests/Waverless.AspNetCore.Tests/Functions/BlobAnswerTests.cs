@@ -99,7 +99,7 @@ public sealed class BlobAnswerTests
     }
 
     [Fact]
-    public async Task Clients_that_have_the_content_get_304_until_it_changes()
+    public async Task A_conditional_request_gets_304_until_the_blob_changes()
     {
         await using var node = await StartAsync();
         using var first = await node.Client.GetAsync("/films/7");

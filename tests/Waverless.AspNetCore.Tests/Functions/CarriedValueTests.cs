@@ -55,7 +55,7 @@ public sealed class CarriedValueTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task A_function_that_replaces_the_value_cannot_send_with_the_old_one()
+    public async Task A_function_that_changes_a_carried_value_fails_when_sending()
     {
         await using var node = await WebNode.StartAsync(Add);
         node.Client.DefaultRequestHeaders.Add("Tenant", "north");
@@ -70,7 +70,7 @@ public sealed class CarriedValueTests
     }
 
     [Fact]
-    public async Task A_value_above_the_limit_is_refused()
+    public async Task A_carried_value_above_the_length_limit_throws()
     {
         await using var node = await WebNode.StartAsync(Add);
         using var scope = node.Services.CreateScope();
@@ -87,7 +87,7 @@ public sealed class CarriedValueTests
     }
 
     [Fact]
-    public void A_singleton_is_refused()
+    public void Registering_a_singleton_as_a_carried_service_throws()
     {
         var services = new ServiceCollection().AddSingleton(new Tenant());
 
@@ -97,7 +97,7 @@ public sealed class CarriedValueTests
     }
 
     [Fact]
-    public void A_trace_state_cannot_contain_a_value()
+    public void A_carried_value_is_neither_read_from_nor_written_to_the_trace_state()
     {
         Assert.Null(new TraceRef(1, 1, 1, 0) { State = "a=1\ntenant=forged" }.Carried);
         Assert.Equal(

@@ -12,7 +12,7 @@ namespace Waverless.AspNetCore.Functions;
 public sealed class CascadeAnswerTests
 {
     [Fact]
-    public async Task Waiting_answers_when_everything_has_ended_with_the_counts()
+    public async Task Waiting_for_a_cascade_returns_its_counts_after_all_invocations_finish()
     {
         var ran = 0;
         await using var node = await WebNode.StartAsync(w =>
@@ -45,7 +45,7 @@ public sealed class CascadeAnswerTests
     [InlineData("{not json", null, JsonValueKind.String)]
     [InlineData("{} {}", null, JsonValueKind.String)]
     [InlineData("", null, JsonValueKind.Null)]
-    public async Task The_functions_own_answer_is_in_it_as_json_or_text(
+    public async Task The_cascade_report_contains_the_function_response_as_json_or_text(
         string body,
         string? type,
         JsonValueKind expected
@@ -72,7 +72,7 @@ public sealed class CascadeAnswerTests
     }
 
     [Fact]
-    public async Task Bytes_that_are_no_text_do_not_break_the_answer()
+    public async Task A_binary_response_is_a_string_in_the_cascade_report()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/it", () => new byte[] { 0xff, 0xfe, 0x00 })
@@ -84,7 +84,7 @@ public sealed class CascadeAnswerTests
     }
 
     [Fact]
-    public async Task A_refusal_by_the_function_keeps_its_status()
+    public async Task An_error_response_of_the_function_keeps_its_status_and_body()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/it", () => FunctionResponse.Problem(409, "It exists."))
@@ -125,7 +125,7 @@ public sealed class CascadeAnswerTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task A_failed_call_is_the_usual_problem()
+    public async Task A_failed_call_returns_problem_details_instead_of_a_cascade_report()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/it", string () => throw new InvalidOperationException("no"))
@@ -137,7 +137,7 @@ public sealed class CascadeAnswerTests
     }
 
     [Fact]
-    public async Task A_deadline_that_comes_first_answers_with_the_counts_so_far()
+    public async Task A_cascade_that_outlasts_the_deadline_returns_202_with_the_counts_so_far()
     {
         var end = new TaskCompletionSource();
         await using var node = await WebNode.StartAsync(w =>

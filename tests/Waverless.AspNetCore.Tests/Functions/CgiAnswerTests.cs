@@ -14,7 +14,7 @@ public sealed class CgiAnswerTests
     [InlineData("\nbody: 1\n\nrest", 200, "body: 1\n\nrest")]
     [InlineData("Location: /shop\n\n", 302, "")]
     [InlineData("Location: /shop\nStatus: 201\n\n", 201, "")]
-    public async Task Status_and_body_are_those_of_the_program(
+    public async Task The_response_has_the_status_and_body_that_the_program_wrote(
         string answer,
         int status,
         string body
@@ -25,7 +25,7 @@ public sealed class CgiAnswerTests
     }
 
     [Fact]
-    public async Task Headers_are_taken_over_but_for_the_framing()
+    public async Task Headers_are_copied_except_for_content_length_and_transfer_encoding()
     {
         var (response, _) = await WriteAsync(
             "Content-Type: image/png\nSet-Cookie: a=1\nSet-Cookie: b=2\nContent-Length: 900\n"
@@ -45,7 +45,7 @@ public sealed class CgiAnswerTests
     [InlineData("X-A: 1\nbad name: 2\n\n")]
     [InlineData("X-A: a\0b\n\n")]
     [InlineData("")]
-    public async Task An_answer_without_headers_is_an_error_that_says_so(string answer)
+    public async Task Output_without_valid_headers_returns_500_with_an_example_header(string answer)
     {
         var (response, text) = await WriteAsync(answer);
         Assert.Equal(500, response.StatusCode);
@@ -56,7 +56,7 @@ public sealed class CgiAnswerTests
     [Theory]
     [InlineData("Set-Cookie: a=1\nContent-Type: text/html\n\ntea", 200, "\"result\":\"tea\"")]
     [InlineData("Set-Cookie: a=1\nStatus: 404\n\nnothing", 404, "nothing")]
-    public async Task A_caller_that_waits_for_everything_gets_the_headers_too(
+    public async Task A_caller_that_waits_for_the_cascade_also_gets_the_headers(
         string answer,
         int status,
         string body

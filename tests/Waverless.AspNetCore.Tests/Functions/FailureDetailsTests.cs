@@ -17,7 +17,7 @@ public sealed class FailureDetailsTests
     [InlineData("/shop/order", "Authorization", "Bearer right", true)]
     [InlineData("/shop/order?wait=cascade", "X-Api-Key", "right", true)]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task In_production_only_callers_with_a_key_see_it(
+    public async Task In_production_only_callers_with_an_api_key_see_error_details(
         string path,
         string? header,
         string? value,
@@ -40,7 +40,7 @@ public sealed class FailureDetailsTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task In_development_every_caller_sees_it()
+    public async Task In_development_every_caller_sees_error_details()
     {
         await using var node = await FailingAsync("Development");
 
@@ -52,7 +52,7 @@ public sealed class FailureDetailsTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task Tokens_of_the_hosts_own_users_do_not_lock_management()
+    public async Task Bearer_tokens_on_function_calls_do_not_count_as_wrong_api_keys()
     {
         await using var node = await FailingAsync("Production");
         for (var i = 0; i <= Management.FailedKeyThrottle.PerMinuteMax; i++)
@@ -71,7 +71,7 @@ public sealed class FailureDetailsTests
     }
 
     [Fact]
-    public async Task A_caller_is_told_what_does_not_fit_without_the_text_of_the_exception()
+    public async Task A_bad_payload_error_names_the_json_path_without_the_exception_text()
     {
         await using var node = await WebNode.StartAsync(
             w => w.AddFunction("shop/count", (Dictionary<string, int> stock) => stock.Count),

@@ -9,7 +9,7 @@ namespace Waverless.AspNetCore.Functions;
 public sealed class ForwardedKeyTests
 {
     [Fact]
-    public async Task The_method_belongs_to_the_key_on_every_node()
+    public async Task Reusing_an_idempotency_key_with_another_method_returns_422_on_every_node()
     {
         var runs = 0;
         await using var cluster = await WebCluster.StartAsync(

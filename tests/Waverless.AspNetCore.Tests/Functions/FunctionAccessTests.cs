@@ -22,7 +22,11 @@ public sealed class FunctionAccessTests
     [InlineData("/hr/all", "ada", 200)]
     [InlineData("/hr/employees/7", null, 401)]
     [InlineData("/hr/employees/7", "ada", 200)]
-    public async Task Callers_need_what_the_function_requires(string path, string? user, int status)
+    public async Task Callers_must_meet_the_authorization_requirement_of_the_function(
+        string path,
+        string? user,
+        int status
+    )
     {
         await using var node = await StartAsync(Add);
 
@@ -62,7 +66,7 @@ public sealed class FunctionAccessTests
     }
 
     [Fact]
-    public async Task The_host_decides_how_rejections_look()
+    public async Task A_custom_authorization_result_handler_controls_the_rejection_response()
     {
         await using var node = await StartAsync(
             Add,
@@ -94,7 +98,10 @@ public sealed class FunctionAccessTests
     [Theory]
     [InlineData("nobody", "the policy 'nobody', which does not exist")]
     [InlineData(null, "AddAuthorization()")]
-    public async Task A_requirement_that_the_host_cannot_check_stops_it(string? policy, string why)
+    public async Task An_unknown_policy_or_missing_authorization_services_fail_the_host_start(
+        string? policy,
+        string why
+    )
     {
         Action<IWaverlessBuilder> add = w =>
             w.AddFunction("hr/mine", () => "mine", f => f.Get().RequireAuthorization(policy));

@@ -22,7 +22,7 @@ public sealed class FunctionAnswerTests
     [InlineData("%PDF-1.7", null, "application/pdf")]
     [InlineData("GIF89a.", null, "image/gif")]
     [InlineData("a\0b", null, "application/octet-stream")]
-    public async Task The_media_type_is_the_functions_or_follows_from_the_body(
+    public async Task The_media_type_is_set_by_the_function_or_inferred_from_the_body(
         string body,
         string? named,
         string expected
@@ -69,13 +69,11 @@ public sealed class FunctionAnswerTests
     [InlineData("FFD8FFE0", "image/jpeg")]
     [InlineData("4DFC6C6C6572", "application/octet-stream")]
     [InlineData("4DC3BC6C6C6572", "text/plain; charset=utf-8")]
-    public void Bytes_without_a_media_type_have_that_of_their_content(
-        string hex,
-        string expected
-    ) => Assert.Equal(expected, MediaType.Of(null, Convert.FromHexString(hex)));
+    public void A_missing_media_type_is_detected_from_the_bytes(string hex, string expected) =>
+        Assert.Equal(expected, MediaType.Of(null, Convert.FromHexString(hex)));
 
     [Fact]
-    public async Task A_media_type_that_no_header_can_hold_does_not_break_the_answer()
+    public async Task An_invalid_media_type_is_replaced_by_octet_stream()
     {
         await using var node = await AnsweringAsync(
             InvocationResult.Completed("x"u8.ToArray(), "text/html\r\nSet-Cookie: a=b")
@@ -89,7 +87,7 @@ public sealed class FunctionAnswerTests
     }
 
     [Fact]
-    public async Task An_empty_answer_is_a_success_without_media_type()
+    public async Task An_empty_response_returns_200_without_a_media_type()
     {
         await using var node = await AnsweringAsync(InvocationResult.Completed());
 
@@ -141,7 +139,7 @@ public sealed class FunctionAnswerTests
     }
 
     [Fact]
-    public void Every_failure_is_in_the_table()
+    public void Every_failure_status_has_a_distinct_problem_code()
     {
         var codes = Enum.GetValues<InvocationStatus>()
             .Where(status => status != InvocationStatus.Completed)
@@ -152,7 +150,7 @@ public sealed class FunctionAnswerTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task A_function_that_throws_is_a_problem_without_stack_trace()
+    public async Task A_function_that_throws_returns_500_with_the_message_and_no_stack_trace()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/it", string () => throw new InvalidOperationException("the reason"))
@@ -164,7 +162,7 @@ public sealed class FunctionAnswerTests
     }
 
     [Fact]
-    public async Task A_payload_that_cannot_be_read_is_the_callers_fault()
+    public async Task A_malformed_payload_returns_400()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/add", (int[] numbers) => numbers.Sum())

@@ -12,7 +12,7 @@ public sealed class FunctionMethodsTests
     [InlineData("DELETE")]
     [InlineData("PATCH")]
     [InlineData("BREW")]
-    public async Task A_method_without_trigger_is_refused_with_those_that_are_allowed(string method)
+    public async Task A_method_without_a_trigger_returns_405_with_the_allowed_methods(string method)
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/both", () => "x", f => f.Get().Post())
@@ -25,7 +25,7 @@ public sealed class FunctionMethodsTests
     }
 
     [Fact]
-    public async Task A_get_of_a_function_for_post_only_is_refused()
+    public async Task A_GET_request_to_a_POST_only_function_returns_405()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/post", () => "x", f => f.Post())
@@ -38,7 +38,7 @@ public sealed class FunctionMethodsTests
     }
 
     [Fact]
-    public async Task Options_tells_what_is_allowed()
+    public async Task An_OPTIONS_request_returns_the_allowed_methods()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/put", () => "x", f => f.Http(HttpVerb.Put))
@@ -51,7 +51,7 @@ public sealed class FunctionMethodsTests
     }
 
     [Fact]
-    public async Task Head_answers_the_headers_of_a_get_without_its_body()
+    public async Task A_HEAD_request_returns_the_GET_headers_without_a_body()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/get", (string q) => "answer " + q, f => f.Get())
@@ -66,7 +66,7 @@ public sealed class FunctionMethodsTests
     }
 
     [Fact]
-    public async Task Head_of_a_function_for_post_only_is_refused()
+    public async Task A_HEAD_request_to_a_POST_only_function_returns_405()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/post", () => "x", f => f.Post())
@@ -81,7 +81,7 @@ public sealed class FunctionMethodsTests
     [InlineData(HttpVerb.Put)]
     [InlineData(HttpVerb.Patch)]
     [InlineData(HttpVerb.Delete)]
-    public async Task Other_methods_carry_their_body(HttpVerb verb)
+    public async Task PUT_PATCH_and_DELETE_pass_their_body_to_the_function(HttpVerb verb)
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/it", (string body) => "got " + body, f => f.Http(verb))
@@ -96,7 +96,7 @@ public sealed class FunctionMethodsTests
     }
 
     [Fact]
-    public async Task Http_calls_say_that_they_are()
+    public async Task An_http_call_has_the_trigger_kind_Http()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction(

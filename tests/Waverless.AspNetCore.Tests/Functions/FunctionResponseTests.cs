@@ -26,7 +26,7 @@ public sealed class FunctionResponseTests
     }
 
     [Fact]
-    public async Task A_response_of_another_node_is_the_same()
+    public async Task A_response_from_another_node_keeps_its_status_headers_and_body()
     {
         await using var cluster = await WebCluster.StartAsync(2, Add);
 
@@ -118,7 +118,7 @@ public sealed class FunctionResponseTests
     }
 
     [Fact]
-    public async Task Invalid_input_is_rejected_with_every_field()
+    public async Task Invalid_input_returns_400_listing_every_invalid_field()
     {
         await using var node = await WebNode.StartAsync(Add);
         var body = new
@@ -149,7 +149,7 @@ public sealed class FunctionResponseTests
     }
 
     [Fact]
-    public async Task A_function_that_calls_another_one_sees_its_status()
+    public async Task A_calling_function_sees_the_status_of_the_called_function()
     {
         await using var node = await WebNode.StartAsync(Add);
 

@@ -9,7 +9,7 @@ namespace Waverless.AspNetCore.Functions;
 public sealed class FunctionRoutesTests
 {
     [Fact]
-    public async Task A_post_carries_its_body_into_the_function_and_the_answer_out()
+    public async Task A_POST_passes_its_body_to_the_function_and_returns_the_response()
     {
         await using var node = await GreeterAsync();
 
@@ -30,7 +30,7 @@ public sealed class FunctionRoutesTests
     }
 
     [Fact]
-    public async Task An_unknown_function_of_an_app_is_a_problem_that_lists_the_known_ones()
+    public async Task An_unknown_function_returns_404_listing_the_functions_of_the_app()
     {
         await using var node = await GreeterAsync();
 
@@ -43,7 +43,7 @@ public sealed class FunctionRoutesTests
     }
 
     [Fact]
-    public async Task An_app_without_a_default_function_says_so()
+    public async Task The_path_of_an_app_without_a_default_function_returns_404_with_the_reason()
     {
         await using var node = await GreeterAsync();
 
@@ -91,7 +91,7 @@ public sealed class FunctionRoutesTests
     [InlineData("/other")]
     [InlineData("/")]
     [InlineData("/hello/greet/more")]
-    public async Task What_is_no_deployed_app_is_left_to_the_hosts_fallback(string path)
+    public async Task A_path_that_matches_no_function_reaches_the_host_fallback(string path)
     {
         await using var node = await WebNode.StartAsync(
             w => w.AddFunction("hello/greet", () => "hello"),
@@ -103,7 +103,7 @@ public sealed class FunctionRoutesTests
     }
 
     [Fact]
-    public async Task The_hosts_own_endpoints_win_over_functions_and_parameters_do_not()
+    public async Task Literal_host_routes_take_precedence_over_functions_and_parameter_routes_do_not()
     {
         await using var node = await WebNode.StartAsync(
             w => w.AddFunction("hello/greet", () => "function").AddFunction("hello/two", () => "2"),
@@ -124,7 +124,7 @@ public sealed class FunctionRoutesTests
     [InlineData("/other")]
     [InlineData("/")]
     [InlineData("/a/b/c/d")]
-    public async Task A_node_that_owns_the_root_answers_unknown_paths_with_its_problem(string path)
+    public async Task A_node_that_owns_the_root_returns_a_404_problem_for_unknown_paths(string path)
     {
         await using var node = await WebNode.StartAsync(
             w => w.AddFunction("hello/greet", () => "hello"),
@@ -138,7 +138,7 @@ public sealed class FunctionRoutesTests
     }
 
     [Fact]
-    public async Task Routes_take_conventions_of_the_host()
+    public async Task Endpoint_conventions_of_the_host_apply_to_the_mapped_routes()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Services.AddWaverless(w => w.UseMemory().AddFunction("a/b", () => "x"));
@@ -155,7 +155,7 @@ public sealed class FunctionRoutesTests
     }
 
     [Fact]
-    public async Task Mapping_without_adding_says_what_is_missing()
+    public async Task MapWaverless_without_AddWaverless_throws_and_names_the_missing_call()
     {
         var builder = WebApplication.CreateSlimBuilder();
         await using var app = builder.Build();

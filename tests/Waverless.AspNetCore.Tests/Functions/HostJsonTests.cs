@@ -26,7 +26,7 @@ public sealed class HostJsonTests
     }
 
     [Fact]
-    public async Task A_caller_that_does_not_wait_writes_the_same_json()
+    public async Task A_respond_async_request_is_read_with_the_json_options_of_the_host()
     {
         var made = new TaskCompletionSource<Cup>();
         await using var node = await StartAsync(made);
@@ -43,7 +43,7 @@ public sealed class HostJsonTests
     }
 
     [Fact]
-    public async Task Functions_among_themselves_keep_the_web_defaults()
+    public async Task A_call_through_the_invoker_uses_the_default_web_json_options()
     {
         await using var node = await StartAsync();
 

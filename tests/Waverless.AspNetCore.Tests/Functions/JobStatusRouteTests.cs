@@ -14,7 +14,7 @@ namespace Waverless.AspNetCore.Functions;
 public sealed class JobStatusRouteTests
 {
     [Fact]
-    public async Task The_location_of_a_request_has_its_status_and_response()
+    public async Task The_location_of_an_accepted_request_returns_the_job_state_and_result()
     {
         await using var node = await WebNode.StartAsync(Add);
         using var accepted = await EnqueueAsync(node, "/shop/pay", "7");
@@ -49,7 +49,7 @@ public sealed class JobStatusRouteTests
     }
 
     [Fact]
-    public async Task Only_the_user_who_sent_the_request_finds_its_job()
+    public async Task A_job_is_visible_only_to_the_user_that_sent_the_request()
     {
         await using var node = await WebNode.StartAsync(Add, host: SignIn);
         using var accepted = await EnqueueAsync(node, "/shop/pay", "7", "ada");

@@ -25,7 +25,7 @@ public sealed class OwnRoutesTests
     [InlineData("GET", "/hr/find/5", null, "5")]
     [InlineData("GET", "/hr/find?id=6", null, "6")]
     [InlineData("PUT", "/hr/notes/7?text=query", "body", "7 body")]
-    public async Task Route_query_and_body_have_their_parameters(
+    public async Task Route_values_query_and_body_bind_to_their_parameters(
         string method,
         string path,
         string? body,
@@ -56,7 +56,7 @@ public sealed class OwnRoutesTests
     }
 
     [Fact]
-    public async Task What_a_function_needs_travels_to_another_node()
+    public async Task Route_values_query_headers_and_body_are_forwarded_to_another_node()
     {
         await using var cluster = await WebCluster.StartAsync(2, Add);
         using var request = Request("POST", "/hr/everything/7?page=3", "text");
@@ -68,7 +68,7 @@ public sealed class OwnRoutesTests
     }
 
     [Fact]
-    public async Task A_caller_that_does_not_wait_sends_the_same_values()
+    public async Task A_respond_async_request_binds_route_query_user_and_body()
     {
         var seen = new TaskCompletionSource<string>();
         await using var node = await WebNode.StartAsync(
@@ -96,7 +96,7 @@ public sealed class OwnRoutesTests
     [InlineData("PUT", "/hr/employees/7/claims", 405, "method_not_allowed", "GET, HEAD, ")]
     [InlineData("GET", "/hr/claims", 404, "not_found", "GET /hr/employees/{id:int}/claims")]
     [InlineData("GET", "/people/ada/retired", 400, "bad_payload", "one of Active, Left")]
-    public async Task A_wrong_request_gets_a_clear_error(
+    public async Task An_invalid_request_returns_a_problem_with_status_code_and_detail(
         string method,
         string path,
         int status,
@@ -152,7 +152,7 @@ public sealed class OwnRoutesTests
     }
 
     [Fact]
-    public async Task The_host_can_answer_other_methods_of_the_same_path()
+    public async Task The_host_can_serve_other_methods_on_the_path_of_a_function()
     {
         await using var node = await WebNode.StartAsync(
             Add,

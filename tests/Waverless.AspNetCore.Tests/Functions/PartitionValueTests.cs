@@ -7,7 +7,7 @@ namespace Waverless.AspNetCore.Functions;
 public sealed class PartitionValueTests
 {
     [Fact]
-    public async Task A_header_decides_where_the_call_is_at_home()
+    public async Task A_header_selects_the_partition_of_the_call()
     {
         await using var node = await NodeAsync("{header: X-Customer}");
 
@@ -34,7 +34,7 @@ public sealed class PartitionValueTests
     }
 
     [Fact]
-    public async Task A_path_segment_decides_where_the_call_is_at_home()
+    public async Task A_path_segment_selects_the_partition_of_the_call()
     {
         await using var node = await NodeAsync("{route: 1}");
 

@@ -45,7 +45,10 @@ public sealed class QueryParametersTests
 
     [Theory]
     [MemberData(nameof(Values))]
-    public async Task A_parameter_is_what_an_endpoint_of_the_host_gets(string name, string value)
+    public async Task A_query_parameter_binds_as_in_an_endpoint_of_the_host(
+        string name,
+        string value
+    )
     {
         await using var node = await WebNode.StartAsync(
             w =>
@@ -90,7 +93,10 @@ public sealed class QueryParametersTests
     )]
     [InlineData("/shop/page?from=1&size=Huge", "'size' of 'shop/page' is 'Huge'; expected one of")]
     [InlineData("/shop/page?size=Small", "needs the parameter 'from'")]
-    public async Task A_wrong_parameter_is_named_with_its_value(string path, string expected)
+    public async Task An_invalid_parameter_returns_400_with_its_name_and_value(
+        string path,
+        string expected
+    )
     {
         await using var node = await ShopAsync();
 
@@ -112,7 +118,7 @@ public sealed class QueryParametersTests
     [InlineData("PUT", "/shop/change?id=7", """{"item":"tea"}""", "7 tea")]
     [InlineData("PUT", "/shop/change?id=7", null, "7 nothing")]
     [InlineData("GET", "/shop/seen?id=7", null, "7 0")]
-    public async Task Parameters_and_payload_have_their_places(
+    public async Task Parameters_bind_from_the_query_or_the_body(
         string method,
         string path,
         string? body,
@@ -135,7 +141,7 @@ public sealed class QueryParametersTests
     [InlineData("POST", "/shop/order?id=7", null, "7")]
     [InlineData("GET", "/shop/page?from=3&size=large", null, "3 Large")]
     [InlineData("PUT", "/shop/change?id=7", """{"item":"tea"}""", "7 tea")]
-    public async Task A_caller_that_does_not_wait_sends_the_same_parameters(
+    public async Task A_respond_async_request_binds_the_same_parameters(
         string method,
         string path,
         string? body,
@@ -157,7 +163,7 @@ public sealed class QueryParametersTests
     }
 
     [Fact]
-    public async Task The_event_of_a_caller_that_does_not_wait_has_the_body_only()
+    public async Task The_event_payload_of_a_respond_async_request_contains_only_the_body()
     {
         var seen = new TaskCompletionSource<string>();
         await using var node = await WebNode.StartAsync(w =>
@@ -215,7 +221,7 @@ public sealed class QueryParametersTests
     }
 
     [Fact]
-    public async Task Another_query_is_another_request()
+    public async Task Reusing_an_idempotency_key_with_another_query_returns_422()
     {
         await using var node = await ShopAsync();
 

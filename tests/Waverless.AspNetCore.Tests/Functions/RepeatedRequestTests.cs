@@ -12,7 +12,9 @@ public sealed class RepeatedRequestTests
     [Theory]
     [InlineData(null)]
     [InlineData("respond-async")]
-    public async Task Json_that_says_the_same_is_the_same_request(string? preference)
+    public async Task Equivalent_json_bodies_count_as_the_same_idempotent_request(
+        string? preference
+    )
     {
         var charges = 0;
         await using var node = await WebNode.StartAsync(w =>

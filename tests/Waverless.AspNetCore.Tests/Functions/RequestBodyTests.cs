@@ -14,7 +14,7 @@ namespace Waverless.AspNetCore.Functions;
 public sealed class RequestBodyTests
 {
     [Fact]
-    public async Task A_post_without_body_is_a_payload_that_is_present_and_empty()
+    public async Task A_POST_without_a_body_has_an_empty_payload()
     {
         await using var node = await WebNode.StartAsync(Describe());
 
@@ -29,7 +29,7 @@ public sealed class RequestBodyTests
     [InlineData("/app/describe", "none")]
     [InlineData("/app/describe?wait=cascade", "none")]
     [InlineData("/app/describe?abc", "3 bytes")]
-    public async Task A_get_carries_its_query_or_nothing(string path, string expected)
+    public async Task The_payload_of_a_GET_is_its_query_if_present(string path, string expected)
     {
         await using var node = await WebNode.StartAsync(Describe());
 
@@ -39,7 +39,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task A_post_is_not_told_its_query()
+    public async Task The_payload_of_a_POST_does_not_include_its_query()
     {
         await using var node = await WebNode.StartAsync(Describe());
 
@@ -49,7 +49,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task A_wait_of_the_functions_own_reaches_it()
+    public async Task A_wait_parameter_other_than_cascade_reaches_the_function()
     {
         await using var node = await WebNode.StartAsync(Describe());
 
@@ -76,7 +76,7 @@ public sealed class RequestBodyTests
     [InlineData(65_536)]
     [InlineData(65_537)]
     [InlineData(3_000_000)]
-    public async Task Bytes_of_any_length_come_back_whole(int length)
+    public async Task A_body_of_any_length_is_echoed_unchanged(int length)
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/echo", (byte[] body) => body)
@@ -90,7 +90,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task An_owned_instance_may_answer_with_the_very_bytes_that_it_was_given()
+    public async Task An_owned_instance_can_return_its_input_buffer_as_the_response()
     {
         const string Manifest = """
             fns:
@@ -114,7 +114,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task A_body_that_arrives_in_pieces_arrives_whole()
+    public async Task A_body_sent_in_pieces_is_received_completely()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/echo", (string body) => body)
@@ -140,7 +140,10 @@ public sealed class RequestBodyTests
     [Theory]
     [InlineData(100, HttpStatusCode.OK)]
     [InlineData(101, HttpStatusCode.RequestEntityTooLarge)]
-    public async Task The_limit_of_the_function_counts_a_length(int length, HttpStatusCode expected)
+    public async Task The_body_limit_applies_to_a_request_with_a_content_length(
+        int length,
+        HttpStatusCode expected
+    )
     {
         await using var node = await WebNode.StartAsync(Describe(bodyMax: 100));
 
@@ -174,7 +177,10 @@ public sealed class RequestBodyTests
     [InlineData(100, HttpStatusCode.OK)]
     [InlineData(101, HttpStatusCode.RequestEntityTooLarge)]
     [InlineData(5_000_000, HttpStatusCode.RequestEntityTooLarge)]
-    public async Task The_limit_of_the_function_counts_chunks(int length, HttpStatusCode expected)
+    public async Task The_body_limit_applies_to_a_chunked_request(
+        int length,
+        HttpStatusCode expected
+    )
     {
         await using var node = await WebNode.StartAsync(Describe(bodyMax: 100));
 
@@ -193,7 +199,7 @@ public sealed class RequestBodyTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_limit_above_the_servers_own_is_kept(bool chunked)
+    public async Task A_function_body_limit_above_the_server_limit_takes_precedence(bool chunked)
     {
         const int Length = 64 << 20;
         await using var node = await WebNode.StartAsync(Describe(bodyMax: Length));
@@ -206,7 +212,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task A_delegate_that_ignores_its_deadline_keeps_its_own_bytes()
+    public async Task The_body_buffer_of_a_timed_out_delegate_is_not_reused_by_later_requests()
     {
         var seen = new TaskCompletionSource<string>();
         var go = new TaskCompletionSource();

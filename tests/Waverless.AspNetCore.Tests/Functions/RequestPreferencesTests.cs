@@ -11,7 +11,7 @@ public sealed class RequestPreferencesTests
     [InlineData("\"", "\"")]
     [InlineData("\"\"", "")]
     [InlineData("\"abc", "\"abc")]
-    public void A_key_is_taken_without_the_marks_around_it(string? header, string? key)
+    public void Quotes_around_an_idempotency_key_are_removed(string? header, string? key)
     {
         var request = new DefaultHttpContext().Request;
         request.Headers.Append("Prefer", "handling=lenient");
@@ -33,7 +33,7 @@ public sealed class RequestPreferencesTests
     [InlineData("respond-async-not", false)]
     [InlineData("", false)]
     [InlineData(",;,", false)]
-    public void A_preference_is_found_among_others(string header, bool asked)
+    public void Respond_async_is_found_among_other_preferences(string header, bool asked)
     {
         var request = new DefaultHttpContext().Request;
         request.Headers.Append("Prefer", header);
@@ -44,7 +44,7 @@ public sealed class RequestPreferencesTests
     }
 
     [Fact]
-    public void Preferences_may_stand_in_several_lines_but_keys_may_not()
+    public void Repeated_prefer_headers_are_accepted_and_repeated_idempotency_keys_are_rejected()
     {
         var request = new DefaultHttpContext().Request;
         request.Headers.Append("Prefer", "wait=10");
@@ -58,7 +58,7 @@ public sealed class RequestPreferencesTests
     }
 
     [Fact]
-    public void Without_such_headers_nothing_is_wished()
+    public void A_request_without_the_headers_has_default_preferences()
     {
         Assert.True(RequestPreferences.TryRead(new DefaultHttpContext().Request, out var wishes));
         Assert.Equal(default, wishes);

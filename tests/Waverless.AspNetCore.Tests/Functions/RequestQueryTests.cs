@@ -11,7 +11,7 @@ public sealed class RequestQueryTests
     [InlineData("?")]
     [InlineData("?wait=cascade")]
     [InlineData("?wait=cascade&wait=cascade")]
-    public void Nothing_but_our_own_parameter_is_no_payload(string query)
+    public void A_query_that_is_empty_apart_from_wait_cascade_has_no_payload(string query)
     {
         Assert.False(RequestQuery.Parse(new QueryString(query)).ToPayload().IsPresent);
     }
@@ -27,7 +27,7 @@ public sealed class RequestQueryTests
     [InlineData("?a&&b", "a&&b")]
     [InlineData("?table=7&wait=20", "table=7&wait=20")]
     [InlineData("?wait=cascade&wait=no&wait", "wait=no&wait")]
-    public void The_rest_arrives_as_it_was_sent(string query, string expected)
+    public void Other_query_parameters_reach_the_payload_unchanged(string query, string expected)
     {
         var payload = RequestQuery.Parse(new QueryString(query)).ToPayload();
 
@@ -41,11 +41,11 @@ public sealed class RequestQueryTests
     [InlineData("?wait=", false)]
     [InlineData("?wait=cascade&wait=no", true)]
     [InlineData("?x=1", false)]
-    public void Waiting_is_asked_for_by_one_value(string query, bool waits) =>
+    public void Only_the_value_cascade_enables_waiting(string query, bool waits) =>
         Assert.Equal(waits, RequestQuery.Parse(new QueryString(query)).WaitForCascade);
 
     [Fact]
-    public void Any_query_keeps_its_parts_in_order_without_ours()
+    public void Removing_wait_cascade_keeps_the_order_of_the_other_parameters()
     {
         string[] all = ["wait=cascade", "wait=no", "wait", "a=1", "waits=2", "b", "c=%26", "="];
         Gen.Int[0, all.Length - 1]

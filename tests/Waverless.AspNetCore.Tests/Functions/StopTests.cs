@@ -8,7 +8,7 @@ namespace Waverless.AspNetCore.Functions;
 public sealed class StopTests
 {
     [Fact]
-    public async Task A_call_that_outlasts_the_drain_is_answered_with_503()
+    public async Task A_call_that_outlasts_the_drain_returns_503()
     {
         var entered = new TaskCompletionSource();
         await using var node = await WebNode.StartAsync(w =>
@@ -34,7 +34,7 @@ public sealed class StopTests
     }
 
     [Fact]
-    public async Task A_call_that_ends_within_the_drain_gets_its_answer()
+    public async Task A_call_that_ends_within_the_drain_returns_its_response()
     {
         var entered = new TaskCompletionSource();
         var leave = new TaskCompletionSource();

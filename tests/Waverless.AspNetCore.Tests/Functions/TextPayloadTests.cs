@@ -21,7 +21,11 @@ public sealed class TextPayloadTests
     [InlineData("text/plain", "\"tea\"", "\"tea\"")]
     [InlineData("text/plain", "tea", "tea")]
     [InlineData(null, "tea", "tea")]
-    public async Task The_media_type_says_what_a_body_is(string? type, string body, string expected)
+    public async Task The_media_type_determines_how_a_body_is_read_as_text(
+        string? type,
+        string body,
+        string expected
+    )
     {
         await using var node = await EchoAsync();
 
@@ -29,7 +33,7 @@ public sealed class TextPayloadTests
     }
 
     [Fact]
-    public async Task Another_function_passes_text_as_it_is()
+    public async Task Text_from_a_calling_function_arrives_unchanged()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("text/count", (string text) => text.Length)
@@ -87,7 +91,7 @@ public sealed class TextPayloadTests
     [InlineData("?item=tea", "item=tea")]
     [InlineData("?tea", "tea")]
     [InlineData("?table=7&wait=20", "table=7&wait=20")]
-    public async Task A_member_of_the_query_with_its_name_is_the_parameter(
+    public async Task A_string_parameter_binds_to_the_query_value_of_the_same_name(
         string query,
         string expected
     )
@@ -115,7 +119,7 @@ public sealed class TextPayloadTests
     [InlineData("/text/echo", "text/plain; charset=klingon", "klingon")]
     [InlineData("/text/order", "application/json", "utf-8")]
     [InlineData("/text/tree", "application/json", "utf-8")]
-    public async Task Text_that_is_not_of_its_charset_is_refused_by_name(
+    public async Task Text_that_cannot_be_decoded_returns_400_naming_the_charset(
         string path,
         string type,
         string named
@@ -146,7 +150,7 @@ public sealed class TextPayloadTests
     [InlineData("br")]
     [InlineData("deflate")]
     [InlineData("identity")]
-    public async Task A_packed_body_is_unpacked(string encoding)
+    public async Task A_compressed_body_is_decompressed(string encoding)
     {
         await using var node = await EchoAsync();
         var packed = Pack(encoding, "green tea"u8);
@@ -157,7 +161,7 @@ public sealed class TextPayloadTests
     }
 
     [Fact]
-    public async Task An_unpacked_body_is_within_the_limit_of_the_function()
+    public async Task The_body_limit_applies_to_the_decompressed_size()
     {
         await using var node = await EchoAsync();
         var packed = Pack("gzip", new byte[1_000_000]);
@@ -168,7 +172,7 @@ public sealed class TextPayloadTests
     }
 
     [Fact]
-    public async Task A_packed_body_may_be_longer_than_the_server_takes_by_default()
+    public async Task A_compressed_body_may_exceed_the_default_server_limit()
     {
         await using var node = await EchoAsync();
         var body = new byte[31_000_000];
@@ -181,7 +185,7 @@ public sealed class TextPayloadTests
     }
 
     [Fact]
-    public async Task An_unknown_packing_is_415_and_names_those_that_are_known()
+    public async Task An_unknown_content_encoding_returns_415_with_the_supported_encodings()
     {
         await using var node = await EchoAsync();
 
@@ -193,7 +197,7 @@ public sealed class TextPayloadTests
     }
 
     [Fact]
-    public async Task A_body_that_is_not_packed_as_it_says_is_refused()
+    public async Task A_body_that_does_not_match_its_content_encoding_returns_400()
     {
         await using var node = await EchoAsync();
 
@@ -207,7 +211,7 @@ public sealed class TextPayloadTests
     [InlineData("gzip")]
     [InlineData("br")]
     [InlineData("deflate")]
-    public async Task A_packed_body_that_is_cut_short_is_refused(string encoding)
+    public async Task A_truncated_compressed_body_returns_400(string encoding)
     {
         await using var node = await EchoAsync();
         var packed = Pack(encoding, "green tea, black tea, white tea"u8);

@@ -16,7 +16,9 @@ public sealed class TraceHeadersTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_callers_trace_goes_on_with_and_without_a_listener(bool logs)
+    public async Task A_function_continues_the_trace_of_the_caller_with_or_without_a_log_provider(
+        bool logs
+    )
     {
         using var listener = new ActivityListener
         {

@@ -10,7 +10,7 @@ public sealed class AuditTests
     private const string Api = "/_waverless/api/v1/";
 
     [Fact]
-    public async Task Changes_are_written_down_with_who_made_them_and_reads_are_not()
+    public async Task The_audit_log_records_changes_with_their_caller_and_omits_reads()
     {
         await using var node = await WebNode.StartAsync(
             w => w.AddFunction("app/x", () => "x"),

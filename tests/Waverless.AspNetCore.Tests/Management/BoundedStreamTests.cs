@@ -5,7 +5,7 @@ namespace Waverless.AspNetCore.Management;
 public sealed class BoundedStreamTests
 {
     [Fact]
-    public void What_fits_is_read_and_one_byte_more_is_refused()
+    public void Content_within_the_limit_is_read_and_longer_content_throws()
     {
         Gen.Select(Gen.Byte.Array[0, 300], Gen.Int[0, 300], Gen.Int[1, 64])
             .Sample(

@@ -18,7 +18,7 @@ public sealed class ClusterDeadLetterRoutesTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public async Task A_dead_letter_is_listed_and_dropped_once_whoever_is_asked()
+    public async Task Any_node_lists_and_drops_each_dead_letter_exactly_once()
     {
         await using var cluster = await StartAsync();
         foreach (var client in cluster.Clients)
@@ -60,7 +60,7 @@ public sealed class ClusterDeadLetterRoutesTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public async Task Views_that_nodes_of_the_previous_version_request_are_answered()
+    public async Task Dead_letter_views_requested_by_nodes_of_the_previous_version_are_still_served()
     {
         await using var cluster = await StartAsync();
         var home = (await ListAsync(cluster.Clients[0], ""))[0].GetProperty("node").GetUInt32();

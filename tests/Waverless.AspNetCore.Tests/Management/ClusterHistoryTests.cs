@@ -9,7 +9,7 @@ public sealed class ClusterHistoryTests
     private const string Invocations = "/_waverless/api/v1/invocations";
 
     [Fact]
-    public async Task An_invocation_is_found_and_run_again_through_any_node()
+    public async Task An_invocation_can_be_listed_and_replayed_through_any_node()
     {
         const string Manifest = "fns: {echo: {http.post: {call: indirect}}}";
         await using var cluster = await WebCluster.StartAsync(2);

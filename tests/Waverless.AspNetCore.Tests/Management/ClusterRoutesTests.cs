@@ -9,7 +9,7 @@ public sealed class ClusterRoutesTests
     private const string Api = "/_waverless/api/v1";
 
     [Fact]
-    public async Task Members_are_told_as_the_node_sees_them()
+    public async Task The_members_route_returns_the_roles_tags_and_addresses_of_each_node()
     {
         await using var cluster = await WebCluster.StartAsync(
             2,
@@ -39,7 +39,7 @@ public sealed class ClusterRoutesTests
     }
 
     [Fact]
-    public async Task Placement_names_the_home_of_every_partition()
+    public async Task Placement_names_the_owner_of_every_partition()
     {
         await using var cluster = await WebCluster.StartAsync(3);
         foreach (var app in (string[])["one", "two", "three"])
@@ -73,7 +73,7 @@ public sealed class ClusterRoutesTests
     [Theory]
     [InlineData("members")]
     [InlineData("placement")]
-    public async Task A_node_by_itself_says_so(string what)
+    public async Task Cluster_routes_return_404_on_a_standalone_node(string what)
     {
         await using var node = await WebNode.StartAsync(_ => { });
         using var answer = await node.Client.GetAsync($"{Api}/cluster/{what}");
@@ -87,7 +87,10 @@ public sealed class ClusterRoutesTests
     [InlineData("GET", "/apps/app/versions")]
     [InlineData("POST", "/apps/app/rollback")]
     [ExpectsLog(LogId.ManagementRefused)]
-    public async Task They_are_not_for_other_sites(string method, string path)
+    public async Task Cluster_and_version_routes_reject_cross_site_requests(
+        string method,
+        string path
+    )
     {
         await using var node = await WebNode.StartAsync(_ => { });
         using var request = new HttpRequestMessage(new HttpMethod(method), Api + path);

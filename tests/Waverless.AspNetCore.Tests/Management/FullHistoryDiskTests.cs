@@ -13,7 +13,7 @@ public sealed class FullHistoryDiskTests
 
     [Fact]
     [ExpectsLog(LogId.HistoryNotWritten)]
-    public async Task Calls_are_answered_and_the_loss_is_counted_and_logged_once()
+    public async Task A_full_history_disk_fails_no_calls_and_the_loss_is_counted_and_logged_once()
     {
         using var disk = TmpfsMount.OrSkip(mebibytes: 1);
         var full = new byte[new DriveInfo(disk.Folder).AvailableFreeSpace];

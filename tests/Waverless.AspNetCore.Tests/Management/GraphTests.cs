@@ -6,7 +6,7 @@ namespace Waverless.AspNetCore.Management;
 public sealed class GraphTests
 {
     [Fact]
-    public async Task The_graph_tells_which_function_sets_off_which()
+    public async Task The_graph_has_an_edge_from_a_writer_to_the_triggered_function()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/write", () => "x", f => f.Post().Writes("key_{}"))
@@ -23,7 +23,7 @@ public sealed class GraphTests
 
     [Fact]
     [ExpectsLog(LogId.ManagementRefused)]
-    public async Task The_graph_is_not_for_other_sites()
+    public async Task The_graph_route_rejects_cross_site_requests()
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/x", () => "x"));
         using var request = new HttpRequestMessage(HttpMethod.Get, "/_waverless/api/v1/graph");

@@ -62,7 +62,7 @@ public sealed class HistoryRoutesTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
-    public async Task A_failure_is_found_with_what_set_it_off()
+    public async Task A_failed_invocation_is_listed_with_its_cause_and_trace()
     {
         await using var node = await StartAsync();
         await BuyAsync(node, "tea");
@@ -84,7 +84,7 @@ public sealed class HistoryRoutesTests
     }
 
     [Fact]
-    public async Task One_invocation_shows_input_output_and_log()
+    public async Task Invocation_details_include_input_output_and_log()
     {
         await using var node = await StartAsync();
         await BuyAsync(node, "tea");
@@ -117,7 +117,7 @@ public sealed class HistoryRoutesTests
     [InlineData("?since=2999-01-01", 0)]
     [InlineData("?until=1999-01-01", 0)]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
-    public async Task Filters_select(string query, int count)
+    public async Task Filters_return_only_matching_invocations(string query, int count)
     {
         await using var node = await StartAsync();
         await BuyAsync(node, "tea");
@@ -127,7 +127,7 @@ public sealed class HistoryRoutesTests
     }
 
     [Fact]
-    public async Task Pages_go_on_where_the_last_one_ended()
+    public async Task Paging_returns_every_invocation_once_in_order()
     {
         await using var node = await StartAsync();
         for (var i = 0; i < 4; i++)
@@ -152,7 +152,7 @@ public sealed class HistoryRoutesTests
     }
 
     [Fact]
-    public async Task What_is_not_understood_or_not_there_is_a_problem()
+    public async Task An_invalid_argument_returns_400_and_an_unknown_id_returns_404()
     {
         await using var node = await StartAsync();
         var client = node.Client;

@@ -8,7 +8,7 @@ public sealed class JoinRouteTests
     private const string Api = "/_waverless/api/v1/cluster";
 
     [Fact]
-    public async Task A_host_that_joined_gets_apps_and_partitions_and_needs_no_token_again()
+    public async Task A_joined_node_gets_apps_and_partitions_and_restarts_without_a_token()
     {
         await using var cluster = await StartAsync(2);
         using var form = Zip.Form(("app", Zip.App("x")));
@@ -39,7 +39,7 @@ public sealed class JoinRouteTests
 
     [Fact]
     [ExpectsLog(LogId.JoinRefused)]
-    public async Task A_token_is_good_after_a_restart_of_the_node_that_gave_it_and_only_once()
+    public async Task A_token_survives_a_restart_of_the_issuing_node_and_works_only_once()
     {
         await using var cluster = await StartAsync(2, (WebCluster.KeepsData, "yes"));
         var (address, token) = await InviteAsync(cluster);
@@ -64,7 +64,7 @@ public sealed class JoinRouteTests
 
     [Fact]
     [ExpectsLog(LogId.JoinRefused)]
-    public async Task Tokens_that_are_wrong_or_too_old_or_for_others_are_refused_by_their_names()
+    public async Task An_invalid_token_or_join_setting_is_rejected_with_a_specific_reason()
     {
         await using var cluster = await StartAsync(2);
         var (address, token) = await InviteAsync(cluster);
@@ -114,7 +114,7 @@ public sealed class JoinRouteTests
     [InlineData("x")]
     [InlineData("00:00:00")]
     [InlineData("7.00:00:01")]
-    public async Task A_lifetime_has_bounds(string lifetime)
+    public async Task An_invalid_or_out_of_range_token_lifetime_returns_400(string lifetime)
     {
         await using var node = await WebNode.StartAsync(_ => { });
         using var answer = await node.Client.PostAsync($"{Api}/tokens?lifetime={lifetime}", null);
@@ -123,7 +123,7 @@ public sealed class JoinRouteTests
     }
 
     [Fact]
-    public async Task A_node_without_the_key_of_the_authority_says_so()
+    public async Task Requesting_a_token_from_a_node_without_the_authority_key_returns_409()
     {
         await using var cluster = await StartAsync(2);
         var (address, token) = await InviteAsync(cluster);
@@ -134,7 +134,7 @@ public sealed class JoinRouteTests
     }
 
     [Fact]
-    public async Task A_node_by_itself_gives_no_tokens()
+    public async Task Requesting_a_token_from_a_standalone_node_returns_404()
     {
         await using var node = await WebNode.StartAsync(_ => { });
         using var answer = await node.Client.PostAsync($"{Api}/tokens", null);

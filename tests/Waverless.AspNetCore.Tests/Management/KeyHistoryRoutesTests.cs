@@ -23,7 +23,7 @@ public sealed class KeyHistoryRoutesTests
     }
 
     [Fact]
-    public async Task Changes_are_listed_with_what_they_have_set_off()
+    public async Task Key_changes_are_listed_with_their_triggered_functions()
     {
         var (node, store) = await StartAsync();
         await using var _ = node;
@@ -56,7 +56,7 @@ public sealed class KeyHistoryRoutesTests
     }
 
     [Fact]
-    public async Task The_last_change_is_undone_unless_there_is_a_newer_one()
+    public async Task Only_the_latest_change_of_a_key_can_be_undone()
     {
         var (node, store) = await StartAsync();
         await using var _ = node;
@@ -85,7 +85,7 @@ public sealed class KeyHistoryRoutesTests
     }
 
     [Fact]
-    public async Task The_first_write_of_a_key_is_undone_by_its_deletion_and_that_by_the_value()
+    public async Task Undoing_the_first_write_deletes_the_key_and_undoing_again_restores_the_value()
     {
         var (node, store) = await StartAsync();
         await using var _ = node;
@@ -107,7 +107,7 @@ public sealed class KeyHistoryRoutesTests
     }
 
     [Fact]
-    public async Task A_change_names_the_invocation_that_made_it()
+    public async Task A_key_change_names_the_writing_invocation()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction(

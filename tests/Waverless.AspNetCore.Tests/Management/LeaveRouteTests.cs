@@ -11,7 +11,7 @@ public sealed class LeaveRouteTests
     [Theory]
     [InlineData(0, "?node=3")]
     [InlineData(2, "")]
-    public async Task A_node_that_leaves_has_no_partitions_any_more_and_no_app_is_away(
+    public async Task A_leaving_node_hands_over_its_partitions_and_all_apps_stay_available(
         int asked,
         string query
     )
@@ -46,7 +46,7 @@ public sealed class LeaveRouteTests
     }
 
     [Fact]
-    public async Task The_last_worker_and_the_keeper_of_the_metadata_stay()
+    public async Task The_last_worker_and_the_metadata_owner_cannot_leave()
     {
         await using var cluster = await WebCluster.StartAsync(2);
         await RefusedAsync(cluster, "leave", 409, "holds_metadata", "Node 1");
@@ -57,7 +57,7 @@ public sealed class LeaveRouteTests
     }
 
     [Fact]
-    public async Task A_node_that_is_away_with_its_partitions_cannot_leave()
+    public async Task A_node_that_is_down_and_owns_partitions_cannot_leave()
     {
         await using var cluster = await WebCluster.StartAsync(3);
         await StopAsync(cluster, 3);
@@ -66,7 +66,7 @@ public sealed class LeaveRouteTests
     }
 
     [Fact]
-    public async Task Restarts_one_after_the_other_move_nothing()
+    public async Task A_rolling_restart_moves_no_partitions()
     {
         await using var cluster = await WebCluster.StartAsync(3, (WebCluster.KeepsData, "yes"));
         var before = await PlacementAsync(cluster.Clients[0]);
@@ -83,7 +83,7 @@ public sealed class LeaveRouteTests
     }
 
     [Fact]
-    public async Task A_node_that_has_left_is_in_service_again_when_it_starts()
+    public async Task A_node_that_has_left_gets_partitions_again_after_a_restart()
     {
         await using var cluster = await WebCluster.StartAsync(3, (WebCluster.KeepsData, "yes"));
         await PostAsync(cluster.Clients[0], "leave?node=3");
@@ -92,7 +92,7 @@ public sealed class LeaveRouteTests
     }
 
     [Fact]
-    public async Task Of_two_workers_that_leave_at_once_one_stays()
+    public async Task When_the_last_two_workers_leave_concurrently_only_one_request_succeeds()
     {
         await using var cluster = await WebCluster.StartAsync(3);
         var answers = await Task.WhenAll(
@@ -108,7 +108,7 @@ public sealed class LeaveRouteTests
     }
 
     [Fact]
-    public async Task A_node_by_itself_cannot_leave()
+    public async Task A_standalone_node_cannot_leave()
     {
         await using var node = await WebNode.StartAsync(_ => { });
         using var answer = await node.Client.PostAsync($"{Api}/leave", null);
@@ -117,7 +117,7 @@ public sealed class LeaveRouteTests
 
     [Fact]
     [ExpectsLog(LogId.ManagementRefused)]
-    public async Task It_is_not_for_other_sites()
+    public async Task The_leave_route_rejects_cross_site_requests()
     {
         await using var node = await WebNode.StartAsync(_ => { });
         using var request = new HttpRequestMessage(HttpMethod.Post, $"{Api}/leave");

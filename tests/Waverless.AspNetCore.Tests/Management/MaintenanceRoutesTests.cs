@@ -19,7 +19,7 @@ public sealed class MaintenanceRoutesTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task A_store_is_checked()
+    public async Task Checking_a_healthy_store_reports_no_defects()
     {
         await using var node = await StartAsync();
         await node
@@ -79,7 +79,7 @@ public sealed class MaintenanceRoutesTests : IDisposable
     [InlineData("x.partial")]
     [InlineData("nul\0")]
     [InlineData("LONG")]
-    public async Task A_name_that_leads_elsewhere_is_refused(string name)
+    public async Task An_unsafe_backup_name_returns_400(string name)
     {
         name = name == "LONG" ? new string('x', BackupName.CharsMax + 1) : name;
         await using var node = await StartAsync();
@@ -89,7 +89,7 @@ public sealed class MaintenanceRoutesTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_a_folder_and_in_memory_there_are_no_backups()
+    public async Task Backups_return_404_without_a_backup_folder_or_with_an_in_memory_store()
     {
         await using var closed = await WebNode.StartAsync(w => w.AddFunction("app/x", () => "x"));
         await (await closed.Client.PostAsync(Backups, null)).ProblemAsync(404, "backups_off");
@@ -101,7 +101,7 @@ public sealed class MaintenanceRoutesTests : IDisposable
     }
 
     [Fact]
-    public async Task A_folder_that_cannot_be_made_is_a_problem()
+    public async Task A_backup_returns_409_if_its_folder_cannot_be_created()
     {
         await File.WriteAllTextAsync(BackupFolder, "a file");
         await using var node = await StartAsync();
@@ -111,7 +111,7 @@ public sealed class MaintenanceRoutesTests : IDisposable
     [Theory]
     [InlineData(Check)]
     [InlineData(Backups)]
-    public async Task One_runs_at_a_time_and_the_next_is_told_to_come_back(string path)
+    public async Task A_concurrent_maintenance_request_returns_503_with_retry_after(string path)
     {
         var slow = new SlowMaintenance();
         await using var node = await WebNode.StartAsync(
@@ -134,7 +134,7 @@ public sealed class MaintenanceRoutesTests : IDisposable
     [InlineData(Check)]
     [InlineData(Backups)]
     [ExpectsLog(LogId.ManagementRefused)]
-    public async Task They_are_not_for_other_sites(string path)
+    public async Task Maintenance_routes_reject_cross_site_requests(string path)
     {
         await using var node = await StartAsync();
         using var request = new HttpRequestMessage(HttpMethod.Post, path);

@@ -13,14 +13,14 @@ public sealed class ManagementGuardTests
     [InlineData("127.0.0.1:5000")]
     [InlineData("127.8.9.10")]
     [InlineData("[::1]:5000")]
-    public async Task This_machine_needs_no_key(string host) =>
+    public async Task A_loopback_caller_needs_no_key(string host) =>
         Assert.Equal(
             200,
             await StatusAsync(context => context.Request.Host = new HostString(host))
         );
 
     [Fact]
-    public async Task Without_a_key_this_machine_may_only_look() =>
+    public async Task A_loopback_caller_without_a_key_cannot_make_changes() =>
         Assert.Equal(403, await StatusAsync(context => context.Request.Method = "POST"));
 
     [Theory]
@@ -29,7 +29,7 @@ public sealed class ManagementGuardTests
     [InlineData("127.0.0.1.evil.example")]
     [InlineData("192.168.1.5:5000")]
     [InlineData("")]
-    public async Task A_host_that_is_not_this_machine_is_refused(string host) =>
+    public async Task A_host_header_that_is_not_loopback_returns_403(string host) =>
         Assert.Equal(
             403,
             await StatusAsync(context => context.Request.Host = new HostString(host))
@@ -95,7 +95,7 @@ public sealed class ManagementGuardTests
     }
 
     [Fact]
-    public async Task Behind_a_proxy_this_machine_needs_a_key_as_well()
+    public async Task Loopback_callers_need_a_key_when_RequireApiKeyOnLoopback_is_set()
     {
         static void Demand(WaverlessHttpOptions options)
         {
@@ -111,7 +111,7 @@ public sealed class ManagementGuardTests
     }
 
     [Fact]
-    public async Task A_wrong_key_is_refused_on_this_machine_too() =>
+    public async Task A_wrong_key_is_also_rejected_on_loopback() =>
         Assert.Equal(
             401,
             await StatusAsync(
@@ -121,7 +121,7 @@ public sealed class ManagementGuardTests
         );
 
     [Fact]
-    public async Task After_too_many_wrong_keys_none_is_looked_at_for_a_minute()
+    public async Task Too_many_wrong_keys_block_the_network_of_the_caller_for_a_minute()
     {
         var time = new FakeTimeProvider();
         var options = new WaverlessHttpOptions { ApiKeys = { "right" } };
@@ -149,7 +149,7 @@ public sealed class ManagementGuardTests
     }
 
     [Fact]
-    public void Beyond_the_bound_addresses_are_counted_as_one()
+    public void Addresses_above_the_tracking_limit_share_one_failure_counter()
     {
         var keys = new ApiKeys(["right"], []);
         var wrong = new FailedKeyThrottle(new FakeTimeProvider());
@@ -164,7 +164,7 @@ public sealed class ManagementGuardTests
     }
 
     [Fact]
-    public void However_many_wrong_keys_come_at_once_no_more_are_tried()
+    public void Concurrent_wrong_keys_cannot_exceed_the_attempt_limit()
     {
         var keys = new ApiKeys(["right"], []);
         var wrong = new FailedKeyThrottle(new FakeTimeProvider());
@@ -193,7 +193,7 @@ public sealed class ManagementGuardTests
     [InlineData("X-Forwarded-Proto", "https")]
     [InlineData("x-forwarded-port", "443")]
     [InlineData("X-Original-Proto", "http")]
-    public async Task What_comes_through_a_proxy_is_not_from_this_machine(
+    public async Task A_request_with_proxy_headers_is_not_treated_as_loopback(
         string header,
         string value
     )
@@ -213,7 +213,7 @@ public sealed class ManagementGuardTests
     [Theory]
     [InlineData("shop.example", "HTTP/1.1")]
     [InlineData("localhost:5000", "HTTP/1.0")]
-    public async Task A_proxy_on_this_machine_without_headers_of_its_own_is_seen_as_one(
+    public async Task A_local_proxy_without_proxy_headers_is_detected_by_host_or_protocol(
         string host,
         string protocol
     ) =>

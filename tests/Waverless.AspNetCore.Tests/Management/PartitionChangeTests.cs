@@ -7,7 +7,7 @@ public sealed class PartitionChangeTests
 {
     [Fact]
     [ExpectsLog(LogId.UploadRejected)]
-    public async Task A_cluster_rejects_an_upload_that_would_miss_data_on_any_of_its_nodes()
+    public async Task A_cluster_rejects_changing_the_partition_count_of_an_app_that_has_data()
     {
         await using var cluster = await WebCluster.StartAsync(3);
         await UploadAsync(cluster.Clients[0], 16, HttpStatusCode.OK);

@@ -9,7 +9,7 @@ namespace Waverless.AspNetCore.Management;
 public sealed class RedeployTests
 {
     [Fact]
-    public async Task Under_traffic_no_request_fails_and_versions_only_go_forward()
+    public async Task Redeploying_under_traffic_fails_no_request_and_never_serves_an_older_version()
     {
         const int Deploys = 20;
         const int Callers = 4;

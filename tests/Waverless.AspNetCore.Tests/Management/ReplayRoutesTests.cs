@@ -108,7 +108,7 @@ public sealed class ReplayRoutesTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
-    public async Task A_dry_run_tells_what_it_would_commit_and_has_no_effect()
+    public async Task A_dry_run_returns_its_writes_and_messages_without_committing()
     {
         await using var node = await StartAsync();
         await CallAsync(node, "shop/buy", "tea");
@@ -147,7 +147,7 @@ public sealed class ReplayRoutesTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
-    public async Task An_invocation_runs_again_with_another_input()
+    public async Task An_invocation_can_be_replayed_with_another_input()
     {
         await using var node = await StartAsync();
         await CallAsync(node, "shop/buy", "nothing");
@@ -166,7 +166,7 @@ public sealed class ReplayRoutesTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
-    public async Task All_failures_of_a_function_run_again_once_it_is_mended()
+    public async Task All_failed_invocations_of_a_function_can_be_replayed_after_a_fix()
     {
         await using var node = await StartAsync();
         await CallAsync(node, "shop/buy", "tea");
@@ -183,7 +183,10 @@ public sealed class ReplayRoutesTests
     [Theory]
     [InlineData("shop/direct", "commit: immediate")]
     [InlineData("shop/asks", "calls another function")]
-    public async Task What_would_have_effects_is_not_run_dry(string function, string why)
+    public async Task A_dry_run_fails_for_a_function_that_commits_immediately_or_calls_a_function(
+        string function,
+        string why
+    )
     {
         await using var node = await StartAsync();
         await CallAsync(node, function, "");
@@ -197,7 +200,7 @@ public sealed class ReplayRoutesTests
     }
 
     [Fact]
-    public async Task What_the_manifest_keeps_secret_is_not_in_the_history()
+    public async Task Redacted_input_is_absent_from_the_history_and_must_be_supplied_for_a_replay()
     {
         await using var node = await StartAsync();
         await CallAsync(node, "shop/secret", "swordfish");
@@ -218,7 +221,7 @@ public sealed class ReplayRoutesTests
     [Theory]
     [InlineData("return=minimal")]
     [InlineData("respond-async")]
-    public async Task An_invocation_runs_again_with_its_query(string preference)
+    public async Task A_replay_has_the_original_query(string preference)
     {
         await using var node = await StartAsync();
         using var request = new HttpRequestMessage(HttpMethod.Post, "/shop/count?id=7")
@@ -236,7 +239,7 @@ public sealed class ReplayRoutesTests
     }
 
     [Fact]
-    public async Task An_invocation_does_not_run_again_without_its_query()
+    public async Task A_replay_fails_if_the_function_reads_a_query_that_was_not_recorded()
     {
         await using var node = await StartAsync();
         using var answer = await node.Client.PostAsync("/shop/page?from=3&wait=cascade", null);
@@ -248,7 +251,7 @@ public sealed class ReplayRoutesTests
     }
 
     [Fact]
-    public async Task All_of_them_at_once_are_not_run_again_by_a_forgotten_filter()
+    public async Task A_bulk_replay_without_a_filter_returns_400()
     {
         await using var node = await StartAsync();
         using var answer = await node.Client.PostAsync(Api + "/replay?limit=5", null);

@@ -80,7 +80,7 @@ public sealed class SensitiveDataTests
     }
 
     [Fact]
-    public async Task Erased_values_cannot_be_read_as_they_were()
+    public async Task Past_values_of_an_erased_key_cannot_be_read()
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/f", () => { }));
         var store = node.Services.GetRequiredKeyedService<IKvStore>("app");

@@ -35,7 +35,7 @@ public sealed class SignInTests
     }
 
     [Fact]
-    public async Task Users_of_the_fallback_policy_call_functions_and_look_from_this_machine()
+    public async Task A_user_that_meets_the_fallback_policy_can_call_functions_and_view_on_loopback()
     {
         await using var node = await StartAsync(options =>
             options.FallbackPolicy = options.DefaultPolicy
@@ -67,7 +67,7 @@ public sealed class SignInTests
     }
 
     [Fact]
-    public async Task A_user_has_the_role_and_the_name_that_the_sign_in_gives()
+    public async Task The_session_has_the_name_and_role_of_the_signed_in_user()
     {
         await using var node = await OwnPoliciesAsync();
         using var request = Request(Session, "operator", null, isRemote: true);
@@ -99,7 +99,7 @@ public sealed class SignInTests
     }
 
     [Fact]
-    public async Task A_policy_that_the_host_does_not_have_is_named_at_the_start()
+    public async Task An_unknown_policy_fails_the_host_start_with_its_name()
     {
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
             StartAsync(_ => { }, http => http.ManagementPolicies[ManagementRole.View] = "typo")

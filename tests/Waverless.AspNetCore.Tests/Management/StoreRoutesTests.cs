@@ -31,7 +31,7 @@ public sealed class StoreRoutesTests
     }
 
     [Fact]
-    public async Task Statistics_tell_keys_events_and_history_of_each_partition()
+    public async Task Statistics_report_the_keys_events_and_revision_of_a_partition()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/react", () => { }, f => f.OnSet("key_{}"))
@@ -58,7 +58,10 @@ public sealed class StoreRoutesTests
     [InlineData("POST", "/triggers/resume")]
     [InlineData("GET", "/statistics")]
     [ExpectsLog(LogId.ManagementRefused)]
-    public async Task They_are_not_for_other_sites(string method, string path)
+    public async Task Trigger_and_statistics_routes_reject_cross_site_requests(
+        string method,
+        string path
+    )
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/x", () => "x"));
         using var request = new HttpRequestMessage(new HttpMethod(method), Api + path);

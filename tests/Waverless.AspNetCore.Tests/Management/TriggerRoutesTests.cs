@@ -14,7 +14,7 @@ public sealed class TriggerRoutesTests
 
     [Fact]
     [ExpectsLog(LogId.TriggersPaused)]
-    public async Task All_nodes_wait_also_those_that_were_away_or_join_later()
+    public async Task Pausing_triggers_also_applies_to_nodes_that_were_down_or_join_later()
     {
         await using var cluster = await WebCluster.StartAsync(
             3,
@@ -74,7 +74,7 @@ public sealed class TriggerRoutesTests
 
     [Fact]
     [ExpectsLog(LogId.TriggersPaused)]
-    public async Task One_node_can_wait_alone_until_the_cluster_is_told_something()
+    public async Task A_single_node_stays_paused_across_a_restart_until_the_cluster_resumes()
     {
         await using var cluster = await WebCluster.StartAsync(2, (WebCluster.KeepsData, "yes"));
         var (one, two) = (cluster.Clients[0], cluster.Clients[1]);

@@ -22,7 +22,7 @@ public sealed class UploadReaderTests
     }
 
     [Fact]
-    public async Task A_form_that_was_cut_or_changed_anywhere_is_read_or_refused_with_a_problem()
+    public async Task A_truncated_or_corrupted_form_is_read_or_rejected_with_a_problem()
     {
         using var form = Zip.Form(("one", Zip.App("1")), ("two", Zip.App("2")));
         var whole = await form.ReadAsByteArrayAsync();
@@ -44,7 +44,7 @@ public sealed class UploadReaderTests
     }
 
     [Fact]
-    public async Task Any_text_is_refused_with_a_problem()
+    public async Task Random_multipart_text_is_read_or_rejected_with_a_problem()
     {
         string[] pieces =
         [

@@ -12,7 +12,7 @@ public sealed class UploadTests
     private const string Path = "/appmgmt/upload_app";
 
     [Fact]
-    public async Task An_upload_deploys_its_apps_and_answers_their_versions()
+    public async Task An_upload_deploys_its_apps_and_returns_their_versions()
     {
         await using var node = await NodeAsync();
 
@@ -30,7 +30,7 @@ public sealed class UploadTests
     }
 
     [Fact]
-    public async Task An_upload_replaces_the_version_before_it()
+    public async Task An_upload_replaces_the_previous_version()
     {
         await using var node = await NodeAsync();
 
@@ -78,7 +78,7 @@ public sealed class UploadTests
 
     [Fact]
     [ExpectsLog(LogId.UploadRejected)]
-    public async Task Each_defect_of_a_manifest_is_named_with_its_place()
+    public async Task Each_manifest_error_is_listed_with_its_location()
     {
         await using var node = await NodeAsync();
 
@@ -95,7 +95,7 @@ public sealed class UploadTests
 
     [Fact]
     [ExpectsLog(LogId.UploadRejected)]
-    public async Task What_no_runtime_runs_is_refused()
+    public async Task A_package_without_a_matching_runtime_returns_422()
     {
         await using var node = await NodeAsync();
 
@@ -117,7 +117,7 @@ public sealed class UploadTests
 
     [Fact]
     [ExpectsLog(LogId.UploadRejected)]
-    public async Task Of_several_apps_none_is_deployed_when_one_cannot_be_read()
+    public async Task An_upload_with_an_unreadable_package_deploys_none_of_its_apps()
     {
         await using var node = await NodeAsync();
 
@@ -135,7 +135,7 @@ public sealed class UploadTests
 
     [Fact]
     [ExpectsLog(LogId.UploadRejected)]
-    public async Task Of_several_apps_those_before_a_rejected_one_are_named()
+    public async Task A_rejected_upload_lists_the_apps_deployed_before_the_failure()
     {
         await using var node = await NodeAsync();
 
@@ -155,7 +155,7 @@ public sealed class UploadTests
 
     [Fact]
     [ExpectsLog(LogId.UploadRejected)]
-    public async Task An_upload_above_the_limit_is_too_large_with_and_without_a_length()
+    public async Task An_upload_above_the_limit_returns_413_with_or_without_a_content_length()
     {
         await using var node = await NodeAsync(http => http.UploadBytesMax = 10_000);
         using var form = Zip.Form(("app", new byte[20_000]));
@@ -175,7 +175,7 @@ public sealed class UploadTests
 
     [Fact]
     [ExpectsLog(LogId.UploadRejected)]
-    public async Task A_zip_above_its_own_limit_is_too_large()
+    public async Task A_zip_above_the_archive_limit_returns_413()
     {
         await using var node = await NodeAsync(http =>
             http.Packages = new() { ArchiveBytesMax = 100 }
@@ -212,7 +212,11 @@ public sealed class UploadTests
     [InlineData(null, 415, "not_multipart")]
     [InlineData("multipart/form-data", 400, "upload_invalid")]
     [ExpectsLog(LogId.UploadRejected)]
-    public async Task Another_media_type_is_refused(string? type, int status, string code)
+    public async Task An_upload_that_is_not_multipart_form_data_returns_415(
+        string? type,
+        int status,
+        string code
+    )
     {
         await using var node = await NodeAsync();
 
@@ -259,7 +263,7 @@ public sealed class UploadTests
 
     [Fact]
     [ExpectsLog(LogId.ManagementRefused)]
-    public async Task A_page_whose_host_name_was_given_this_address_deploys_nothing()
+    public async Task An_upload_with_a_DNS_rebinding_host_name_returns_403()
     {
         await using var node = await NodeAsync();
         using var request = new HttpRequestMessage(HttpMethod.Post, Path)
@@ -272,7 +276,7 @@ public sealed class UploadTests
     }
 
     [Fact]
-    public async Task Management_can_be_left_out()
+    public async Task Uploads_return_404_when_management_is_not_mapped()
     {
         await using var node = await NodeAsync(http => http.MapManagement = false);
 
@@ -282,7 +286,7 @@ public sealed class UploadTests
     }
 
     [Fact]
-    public async Task More_uploads_at_once_than_allowed_are_told_to_come_back()
+    public async Task An_upload_above_the_concurrency_limit_returns_503()
     {
         await using var node = await NodeAsync(http => http.UploadsMax = 0);
 

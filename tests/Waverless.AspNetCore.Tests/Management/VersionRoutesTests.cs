@@ -10,7 +10,7 @@ public sealed class VersionRoutesTests
     private const string Apps = "/_waverless/api/v1/apps/";
 
     [Fact]
-    public async Task A_rollback_at_one_node_is_one_of_all()
+    public async Task A_rollback_on_one_node_applies_to_all_nodes()
     {
         await using var cluster = await WebCluster.StartAsync(2);
         var (one, two) = (cluster.Clients[0], cluster.Clients[1]);
@@ -40,7 +40,7 @@ public sealed class VersionRoutesTests
     }
 
     [Fact]
-    public async Task The_last_five_versions_are_kept_and_others_are_named_as_gone()
+    public async Task The_last_five_versions_are_kept_and_rolling_back_further_returns_404()
     {
         await using var cluster = await WebCluster.StartAsync(1);
         var client = cluster.Clients[0];
@@ -62,7 +62,7 @@ public sealed class VersionRoutesTests
     }
 
     [Fact]
-    public async Task Of_an_app_that_was_never_uploaded_there_is_no_earlier_version()
+    public async Task An_app_that_was_never_uploaded_cannot_be_rolled_back()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/hello", () => "x", f => f.Get())
@@ -76,7 +76,7 @@ public sealed class VersionRoutesTests
     [Theory]
     [InlineData("GET", "versions")]
     [InlineData("POST", "rollback")]
-    public async Task An_unknown_app_is_named(string method, string what)
+    public async Task An_unknown_app_returns_404_with_its_name(string method, string what)
     {
         await using var node = await WebNode.StartAsync(_ => { });
         using var request = new HttpRequestMessage(new HttpMethod(method), $"{Apps}ghost/{what}");

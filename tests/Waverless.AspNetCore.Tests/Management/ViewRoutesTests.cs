@@ -14,7 +14,7 @@ public sealed class ViewRoutesTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task The_overview_tells_how_everything_is()
+    public async Task The_overview_returns_counts_latencies_nodes_and_alerts()
     {
         await using var node = await StartAsync();
         await CallAsync(node, "shop/greet", 3);
@@ -40,7 +40,7 @@ public sealed class ViewRoutesTests
     }
 
     [Fact]
-    public async Task Apps_and_functions_are_listed_in_pages_and_told_in_full()
+    public async Task Apps_and_functions_have_paged_lists_and_app_details()
     {
         await using var node = await StartAsync();
         await CallAsync(node, "shop/greet", 2);
@@ -70,7 +70,7 @@ public sealed class ViewRoutesTests
     }
 
     [Fact]
-    public async Task A_cluster_answers_as_one_through_any_node()
+    public async Task Every_node_returns_views_of_the_whole_cluster()
     {
         await using var cluster = await WebCluster.StartAsync(3);
         using (var form = Zip.Form(("app", Zip.App("x"))))
@@ -110,7 +110,7 @@ public sealed class ViewRoutesTests
     }
 
     [Fact]
-    public async Task The_graph_is_told_with_what_goes_over_it()
+    public async Task The_live_graph_shows_the_edges_that_carry_traffic()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction(
@@ -142,7 +142,7 @@ public sealed class ViewRoutesTests
     }
 
     [Fact]
-    public async Task The_course_has_no_holes()
+    public async Task The_time_series_has_no_gaps()
     {
         await using var node = await StartAsync();
         var series = await GetAsync(node.Client, "overview/series?minutes=5");
@@ -168,7 +168,11 @@ public sealed class ViewRoutesTests
     [InlineData("overview/series?minutes=9999", 400, "bad_request")]
     [InlineData("nodes?node=7", 400, "bad_request")]
     [InlineData("nothing", 404, "not_found")]
-    public async Task What_cannot_be_answered_is_a_problem(string path, int status, string code)
+    public async Task An_invalid_view_request_returns_problem_details(
+        string path,
+        int status,
+        string code
+    )
     {
         await using var node = await StartAsync();
         using var answer = await node.Client.GetAsync(Api + path);
@@ -177,7 +181,7 @@ public sealed class ViewRoutesTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task Any_function_can_be_tried_and_its_failure_is_an_answer()
+    public async Task The_invoke_route_returns_the_outcome_of_successful_and_failed_calls()
     {
         await using var node = await StartAsync();
         var answer = await TryAsync(node, "shop/greet", "you");

@@ -8,7 +8,7 @@ namespace Waverless.AspNetCore.Telemetry;
 public sealed class DocumentedMetricsTests
 {
     [Fact]
-    public async Task Names_units_and_kinds_are_those_of_a_running_node()
+    public async Task Documented_metric_names_units_and_kinds_match_a_running_node()
     {
         var coarse = new ConcurrentQueue<string>();
         var published = new ConcurrentDictionary<(string, string, string, string), bool>();

@@ -12,7 +12,7 @@ namespace Waverless.AspNetCore.Telemetry;
 public sealed class HostTelemetryTests
 {
     [Fact]
-    public async Task A_worker_without_the_web_sends_as_well()
+    public async Task A_host_without_a_web_server_exports_traces_and_metrics()
     {
         await using var receiver = await Receiver.StartAsync();
         var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "worker" });
@@ -47,7 +47,7 @@ public sealed class HostTelemetryTests
     }
 
     [Fact]
-    public async Task A_run_without_a_span_leaves_the_activity_around_it_alone()
+    public async Task An_invocation_without_a_span_leaves_the_current_activity_unchanged()
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/say", () => "hi"));
         using var around = new Activity("around").Start();
@@ -61,7 +61,7 @@ public sealed class HostTelemetryTests
     }
 
     [Fact]
-    public async Task Where_programs_read_the_logs_triggered_functions_have_the_trace_as_well()
+    public async Task With_json_console_logs_a_triggered_function_has_the_trace_id_of_the_caller()
     {
         var seen = new TaskCompletionSource<string?>();
         await using var node = await WebNode.StartAsync(

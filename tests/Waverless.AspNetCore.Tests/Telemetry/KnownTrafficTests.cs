@@ -11,7 +11,7 @@ public sealed class KnownTrafficTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task Each_call_is_counted_once_by_how_it_ended()
+    public async Task Each_call_is_counted_once_by_its_outcome()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/say", () => "hi")
@@ -37,7 +37,7 @@ public sealed class KnownTrafficTests
     }
 
     [Fact]
-    public async Task What_waits_while_triggers_are_paused_is_the_backlog()
+    public async Task Events_waiting_while_triggers_are_paused_count_as_backlog()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction(
@@ -71,7 +71,7 @@ public sealed class KnownTrafficTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
-    public async Task Dead_letters_that_went_are_not_reported_any_more()
+    public async Task Dropping_dead_letters_resets_their_gauges()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction(
@@ -101,7 +101,7 @@ public sealed class KnownTrafficTests
     }
 
     [Fact]
-    public async Task Of_300_apps_100_have_series_of_their_own_and_nothing_is_lost()
+    public async Task Apps_above_the_limit_of_100_share_one_series_and_every_call_is_counted()
     {
         const int Apps = 300;
         await using var node = await WebNode.StartAsync(w =>

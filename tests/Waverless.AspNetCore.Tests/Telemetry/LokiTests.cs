@@ -45,7 +45,7 @@ public sealed class LokiTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionOutput)]
-    public async Task While_Loki_has_too_much_to_do_lines_wait_and_then_arrive_once()
+    public async Task Lines_are_retried_after_a_429_from_Loki_and_arrive_once()
     {
         await using var loki = await Receiver.StartAsync();
         var refusals = 0;
@@ -66,7 +66,7 @@ public sealed class LokiTests
     }
 
     [Fact]
-    public async Task The_cluster_file_can_name_the_Loki_of_all_nodes()
+    public async Task The_cluster_file_can_set_the_Loki_address()
     {
         await using var loki = await Receiver.StartAsync();
         var folder = Directory.CreateTempSubdirectory("waverless-loki-");
@@ -121,7 +121,7 @@ public sealed class LokiTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionOutput)]
-    public async Task Words_are_found_in_the_line_as_they_were_said()
+    public async Task Non_ascii_letters_and_markup_are_sent_unescaped()
     {
         const string Said = "Zürich can't <wait> 😀";
         await using var loki = await Receiver.StartAsync();
@@ -140,7 +140,7 @@ public sealed class LokiTests
     }
 
     [Fact]
-    public async Task A_long_message_is_cut()
+    public async Task A_long_message_is_truncated()
     {
         // The limit falls in the middle of an emoji.
         var text = "x" + string.Concat(Enumerable.Repeat("😀", LokiLogger.TextCharsMax));
@@ -161,7 +161,7 @@ public sealed class LokiTests
     [Theory]
     [InlineData(StatusCodes.Status503ServiceUnavailable, LokiSender.AttemptsMax)]
     [InlineData(StatusCodes.Status400BadRequest, 1)]
-    public async Task Lines_that_Loki_does_not_take_are_given_up_and_counted(int status, int tries)
+    public async Task Lines_that_Loki_keeps_rejecting_are_dropped_and_counted(int status, int tries)
     {
         var asked = 0;
         await using var loki = await Receiver.StartAsync();
@@ -216,7 +216,7 @@ public sealed class LokiTests
     }
 
     [Fact]
-    public void What_finds_no_room_is_dropped_and_the_rest_keeps_its_order()
+    public void A_full_queue_drops_new_entries_and_keeps_the_order_of_queued_entries()
     {
         var queue = new LokiQueue();
         var taken = 0;

@@ -40,7 +40,7 @@ public sealed class MetricsRouteTests
     }
 
     [Fact]
-    public async Task Of_two_nodes_in_a_process_each_tells_of_itself()
+    public async Task Two_nodes_in_one_process_each_report_only_their_own_metrics()
     {
         await using var one = await StartAsync();
         await using var other = await StartAsync();
@@ -52,7 +52,7 @@ public sealed class MetricsRouteTests
 
     [Fact]
     [ExpectsLog(LogId.ManagementRefused)]
-    public async Task Who_may_not_view_the_node_is_refused_unless_everybody_may()
+    public async Task Metrics_need_a_key_unless_anonymous_access_is_allowed_or_the_route_is_off()
     {
         static void Demand(WaverlessHttpOptions options)
         {
@@ -76,7 +76,7 @@ public sealed class MetricsRouteTests
     }
 
     [Fact]
-    public async Task Who_asks_for_OpenMetrics_gets_the_traces_of_some_calls()
+    public async Task An_OpenMetrics_response_contains_trace_exemplars()
     {
         using var listener = new ActivityListener
         {
@@ -107,7 +107,7 @@ public sealed class MetricsRouteTests
     }
 
     [Fact]
-    public async Task A_host_with_OpenTelemetry_of_its_own_keeps_it()
+    public async Task A_meter_provider_of_the_host_works_alongside_the_metrics_route()
     {
         var exported = new List<Metric>();
         using var own = Sdk.CreateMeterProviderBuilder()

@@ -17,7 +17,7 @@ public sealed partial class MonitoringTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("waverless-prom-").FullName;
 
     [Fact]
-    public async Task Every_alert_and_every_panel_is_answered()
+    public async Task Every_alert_and_panel_query_runs_and_uses_only_known_metrics()
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/say", () => "hi"));
         await using var prometheus = Prometheus.Start(ConfigFor(node), _folder);
@@ -44,7 +44,7 @@ public sealed partial class MonitoringTests : IDisposable
 
     [Fact]
     [ExpectsLog(Faults.Functions)]
-    public async Task Each_panel_shows_what_a_busy_node_does()
+    public async Task Panel_queries_return_data_for_a_busy_node()
     {
         // Metrics that this node does not report: it has no cluster, no disk, no guests and no
         // rejected calls.
@@ -100,7 +100,7 @@ public sealed partial class MonitoringTests : IDisposable
     }
 
     [Fact]
-    public async Task Promtool_finds_nothing_wrong()
+    public async Task Promtool_accepts_the_rules_the_configuration_and_the_metrics()
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/say", () => "hi"));
         await node.Client.GetStringAsync("/app/say");
@@ -121,7 +121,7 @@ public sealed partial class MonitoringTests : IDisposable
     }
 
     [Fact]
-    public async Task Each_alert_is_set_off_by_what_it_warns_of()
+    public async Task Each_alert_fires_in_a_promtool_rule_test()
     {
         var alerts = Alert().Matches(await File.ReadAllTextAsync(Rules)).Select(NameOf).Order();
         var tested = FiredAlert().Matches(await File.ReadAllTextAsync(RuleTests)).Select(NameOf);

@@ -11,7 +11,7 @@ namespace Waverless.AspNetCore.Telemetry;
 public sealed class NodeMetersTests
 {
     [Fact]
-    public async Task Beyond_the_bound_series_are_reported_as_one()
+    public async Task Series_above_the_limit_are_merged_into_one()
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/say", () => "hi"));
         var exported = new List<MetricSnapshot>();

@@ -84,7 +84,7 @@ public sealed class OtlpExportTests
     }
 
     [Fact]
-    public async Task A_setting_that_cannot_be_read_is_named()
+    public async Task An_invalid_endpoint_throws_an_error_that_names_the_setting()
     {
         var failure = await Assert.ThrowsAsync<FormatException>(() =>
             StartAsync("OTEL_EXPORTER_OTLP_LOGS_ENDPOINT", "collector")
@@ -98,7 +98,10 @@ public sealed class OtlpExportTests
     [Theory]
     [InlineData("OTEL_SDK_DISABLED", "true")]
     [InlineData("OTEL_TRACES_EXPORTER", "none")]
-    public async Task What_is_switched_off_is_not_sent(string variable, string value)
+    public async Task Traces_are_not_exported_when_disabled_by_an_OTEL_variable(
+        string variable,
+        string value
+    )
     {
         await using var receiver = await Receiver.StartAsync();
         await using (

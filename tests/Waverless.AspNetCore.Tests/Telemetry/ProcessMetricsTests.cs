@@ -5,7 +5,7 @@ namespace Waverless.AspNetCore.Telemetry;
 public sealed class ProcessMetricsTests
 {
     [Fact]
-    public async Task Starts_are_measured_and_those_that_a_call_waits_for_are_cold()
+    public async Task Process_starts_are_measured_and_count_as_cold_when_a_call_waits()
     {
         var idle = TimeSpan.FromMilliseconds(200);
         await using var node = await DirectNode.StartAsync(idle: idle);

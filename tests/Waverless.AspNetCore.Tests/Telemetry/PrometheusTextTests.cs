@@ -62,7 +62,7 @@ public sealed partial class PrometheusTextTests : IDisposable
     }
 
     [Fact]
-    public void Buckets_of_a_histogram_add_up()
+    public void Histogram_buckets_are_cumulative()
     {
         var advice = new InstrumentAdvice<double>
         {
@@ -106,7 +106,7 @@ public sealed partial class PrometheusTextTests : IDisposable
     }
 
     [Fact]
-    public void Labels_and_families_come_once()
+    public void Colliding_labels_and_metric_families_are_written_once()
     {
         _meter.CreateCounter<long>("same").Add(1, new("a.b", 1), new("a_b", 2), new("node", 7));
         _other.CreateCounter<long>("same").Add(4);
@@ -132,15 +132,17 @@ public sealed partial class PrometheusTextTests : IDisposable
     [InlineData("1", "")]
     [InlineData("a b-c", "a_b_c")]
     [InlineData(null, "")]
-    public void Units_are_words(string? unit, string expected) =>
-        Assert.Equal(expected, PrometheusNames.UnitOf(unit));
+    public void Unit_symbols_are_converted_to_Prometheus_unit_names(
+        string? unit,
+        string expected
+    ) => Assert.Equal(expected, PrometheusNames.UnitOf(unit));
 
     [Theory]
     [InlineData(double.NaN, "NaN")]
     [InlineData(double.NegativeInfinity, "-Inf")]
     [InlineData(1e21, "1E+21")]
     [InlineData(0.1 + 0.2, "0.30000000000000004")]
-    public void Numbers_are_exact(double value, string expected) =>
+    public void Numbers_are_written_without_loss_of_precision(double value, string expected) =>
         Assert.Equal(expected, PrometheusNumbers.Of(value));
 
     /// <summary>

@@ -8,7 +8,7 @@ public sealed class BenchCommandTests(ToolNode node) : IClassFixture<ToolNode>
     private static readonly string[] Short = ["--for", "300ms", "--warm-up", "0s"];
 
     [Fact]
-    public async Task Results_are_files_for_the_dashboard_and_for_people()
+    public async Task Bench_writes_a_json_result_file_and_a_self_contained_html_page()
     {
         string[] line = ["bench", "shop/greet", "Ada", "--rate", "50,100", "--out", "steps.json"];
         (await node.Tool.RunAsync([.. line, .. Short])).Ends(ExitCode.Ok);
@@ -36,7 +36,7 @@ public sealed class BenchCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task A_function_that_never_answers_well_fails_the_command_and_is_told()
+    public async Task Bench_fails_and_reports_the_status_codes_when_every_call_fails()
     {
         string[] line = ["bench", "fn2/fn2", "--header", "Host: ", "--json"];
         var answer = await node.Tool.RunAsync([.. line, .. Short]);
@@ -47,7 +47,7 @@ public sealed class BenchCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task What_there_is_not_is_told_before_any_load()
+    public async Task An_unknown_unreachable_or_invalid_target_fails_before_any_load()
     {
         var answer = (await node.Tool.RunAsync("bench", "shop/nowhere")).Ends(ExitCode.NotFound);
         Assert.Contains("shop/nowhere", answer.Error, StringComparison.Ordinal);
@@ -56,7 +56,7 @@ public sealed class BenchCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task A_host_and_a_port_are_an_address()
+    public async Task A_target_can_be_a_host_port_and_path_without_a_scheme()
     {
         var target = $"{node.Tool.Node!.Authority}/fn2/fn2";
         (await new ToolSession().RunAsync(["bench", target, .. Short])).Ends(ExitCode.Ok);
@@ -73,6 +73,6 @@ public sealed class BenchCommandTests(ToolNode node) : IClassFixture<ToolNode>
     [InlineData("--label", "high")]
     [InlineData("--header", "none")]
     [InlineData("--for", "1ms")]
-    public async Task What_cannot_be_meant_is_refused(string option, string value) =>
+    public async Task An_invalid_option_value_is_a_usage_error(string option, string value) =>
         (await node.Tool.RunAsync("bench", "fn2/fn2", option, value)).Ends(ExitCode.Usage);
 }

@@ -8,7 +8,7 @@ public sealed class OpenLoopTests
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
-    public async Task A_target_that_stands_still_shows_in_all_calls_that_fall_due_meanwhile()
+    public async Task A_stalled_target_adds_latency_to_every_call_due_during_the_stall()
     {
         var ct = TestContext.Current.CancellationToken;
         var from = _time.GetTimestamp();
@@ -30,7 +30,7 @@ public sealed class OpenLoopTests
     }
 
     [Fact]
-    public async Task Calls_beyond_the_bound_are_counted_and_not_sent()
+    public async Task Calls_above_the_pending_limit_are_counted_as_dropped()
     {
         var ct = TestContext.Current.CancellationToken;
         var from = _time.GetTimestamp();

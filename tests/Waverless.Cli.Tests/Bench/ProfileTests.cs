@@ -60,7 +60,7 @@ public sealed class ProfileTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
-    public async Task A_profile_replaces_the_target()
+    public async Task Bench_requires_either_a_profile_or_a_target()
     {
         (await node.Tool.RunAsync("bench", "fn2/fn2", "--profile", "users.json")).Ends(
             ExitCode.Usage

@@ -7,7 +7,7 @@ namespace Waverless.Cli.Dev;
 public sealed class DevClusterTests
 {
     [FullRunFact]
-    public async Task A_cluster_can_be_disturbed_and_ends_with_the_tool_whatever_ends_that()
+    public async Task Dev_nodes_can_be_partitioned_and_paused_and_exit_when_the_tool_is_killed()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "This test needs /proc.");
         using var text = new LiveText();

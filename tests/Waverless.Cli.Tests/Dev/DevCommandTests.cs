@@ -32,7 +32,7 @@ public sealed class DevCommandTests
     }
 
     [Fact]
-    public async Task A_bad_manifest_is_told_with_its_line_and_the_old_version_stays()
+    public async Task An_invalid_manifest_is_logged_with_its_line_and_the_old_version_keeps_serving()
     {
         await using var dev = await DevSession.StartAsync();
 
@@ -47,7 +47,7 @@ public sealed class DevCommandTests
     }
 
     [Fact]
-    public async Task A_build_that_fails_shows_what_it_said_and_the_old_version_stays()
+    public async Task A_failed_build_logs_its_output_and_the_old_version_keeps_serving()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "The script needs a shell.");
         await using var dev = await DevSession.StartAsync();
@@ -69,7 +69,7 @@ public sealed class DevCommandTests
 
     [Fact]
     [ExpectsLog(LogId.ProcessOutput)]
-    public async Task A_program_that_does_not_start_is_told_with_its_file_and_the_old_version_stays()
+    public async Task A_failed_start_is_logged_with_the_source_file_and_the_old_version_keeps_serving()
     {
         var python = Terminal.OfProcess().FindProgram("python3");
         Assert.SkipWhen(python is null, "It needs Python.");
@@ -107,7 +107,7 @@ public sealed class DevCommandTests
     }
 
     [Fact]
-    public async Task An_app_whose_folder_goes_is_told_of_and_served()
+    public async Task Deleting_an_app_folder_logs_a_warning_and_keeps_serving()
     {
         await using var dev = await DevSession.StartAsync();
         Directory.Delete(dev.App, recursive: true);
@@ -116,7 +116,7 @@ public sealed class DevCommandTests
     }
 
     [Fact]
-    public async Task It_is_ready_when_all_apps_are_served_and_a_long_build_holds_up_no_other()
+    public async Task A_slow_build_delays_readiness_but_not_other_apps()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "The script needs a shell.");
         using var port = new TcpListener(IPAddress.Loopback, 0);
@@ -150,7 +150,7 @@ public sealed class DevCommandTests
     }
 
     [Fact]
-    public async Task An_address_in_use_is_told_with_what_helps()
+    public async Task Dev_fails_with_an_explanation_when_its_address_is_in_use()
     {
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();

@@ -11,7 +11,7 @@ public sealed class LiveLogTests
     private readonly StringWriter _error = new();
 
     [Fact]
-    public async Task A_flood_hides_no_failure()
+    public async Task A_failure_is_still_shown_during_a_flood_of_log_lines()
     {
         await using (var log = Open())
         {
@@ -37,7 +37,7 @@ public sealed class LiveLogTests
     }
 
     [Fact]
-    public async Task What_happens_again_and_again_is_one_line_with_a_count()
+    public async Task Repeated_calls_are_combined_into_one_line_with_a_count()
     {
         await using (var log = Open())
         {
@@ -52,7 +52,7 @@ public sealed class LiveLogTests
     }
 
     [Fact]
-    public async Task What_a_failure_quotes_is_not_shown_a_second_time_and_the_failure_is_first()
+    public async Task A_failure_is_printed_first_and_its_quoted_lines_are_not_repeated()
     {
         await using (var log = Open())
         {

@@ -18,7 +18,7 @@ public sealed class ReloadFigures(ITestOutputHelper output)
     [InlineData("python", "app.py")]
     [InlineData("c", "hello.c")]
     [InlineData("java", "Hello.java")]
-    public async Task From_a_save_to_the_first_answer_of_what_was_saved(
+    public async Task The_time_from_saving_a_file_to_the_first_updated_response_is_measured(
         string language,
         string file
     )

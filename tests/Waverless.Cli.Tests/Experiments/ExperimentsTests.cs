@@ -16,7 +16,7 @@ public sealed class ExperimentsTests
     [InlineData(FunctionKind.Wasm)]
     [InlineData(FunctionKind.Delegate)]
     [InlineData(FunctionKind.Process)]
-    internal async Task Every_workload_answers_right_in_every_runtime(FunctionKind kind)
+    internal async Task Every_workload_runs_without_errors_in_every_runtime(FunctionKind kind)
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Function processes need a UNIX system.");
         var (log, ct) = (new Nowhere(), TestContext.Current.CancellationToken);

@@ -25,7 +25,7 @@ public sealed class RelayTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_request_and_its_response_each_take_the_delay_and_the_time_of_their_bytes()
+    public async Task Each_direction_takes_the_link_delay_plus_the_transmission_time()
     {
         var (client, server) = await ConnectAsync();
         foreach (var (from, to, bytes) in new[] { (client, server, 1_000), (server, client, 500) })

@@ -15,11 +15,14 @@ public sealed class ShownOutputTests
     [InlineData("one\ntwo", "two\none\n", false)]
     [InlineData("shop/bill ... Failed", "shop/bill  set   3 ms  Failed  4", true)]
     [InlineData("shop/bill ... Failed", "shop/bill  set   3 ms  completed  4", false)]
-    public void Lines_come_as_they_are_shown(string shown, string came, bool isRight) =>
-        Assert.Equal(isRight, _output.Matches(shown, came));
+    public void Output_matches_only_if_the_documented_lines_appear_in_order(
+        string shown,
+        string came,
+        bool isRight
+    ) => Assert.Equal(isRight, _output.Matches(shown, came));
 
     [Fact]
-    public void An_identity_that_came_stays_the_same_from_then_on()
+    public void A_documented_id_stays_mapped_to_the_first_actual_id()
     {
         Assert.True(_output.Matches(Shown, Came));
         Assert.Equal($"get bill_{Came}", _output.Translate($"get bill_{Shown}"));

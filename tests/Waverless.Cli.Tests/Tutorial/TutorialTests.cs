@@ -9,7 +9,7 @@ public sealed class TutorialTests(PackedTool packed)
     private readonly ShownOutput _output = new();
 
     [FullRunFact]
-    public async Task All_that_the_tutorial_says_comes_about()
+    public async Task Every_tutorial_command_produces_the_documented_output()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "The commands need a UNIX shell.");
         Assert.SkipUnless(HasPython(), "python3 is not installed.");

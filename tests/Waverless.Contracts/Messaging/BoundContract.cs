@@ -22,7 +22,7 @@ public abstract class BoundContract : TransportContract
     }
 
     [Fact]
-    public async Task An_answer_that_is_too_large_is_the_handlers_failure()
+    public async Task A_response_over_the_size_limit_returns_HandlerFailed()
     {
         Handler.Request = (_, _, _) =>
             ValueTask.FromResult(new TransportReply(new ReadOnlySequence<byte>(new byte[100_001])));
@@ -31,7 +31,7 @@ public abstract class BoundContract : TransportContract
     }
 
     [Fact]
-    public async Task Ten_thousand_requests_meet_the_bound_and_none_is_lost()
+    public async Task Requests_beyond_PeerRequestsMax_return_Overloaded_and_the_rest_succeed()
     {
         const int Asked = 10_000;
         (await AskAsync(1)).Dispose();

@@ -6,7 +6,7 @@ namespace Waverless.Contracts.Messaging;
 public abstract class LossContract : TransportContract
 {
     [Fact]
-    public async Task A_request_to_nobody_has_reached_nobody()
+    public async Task A_request_to_an_absent_node_returns_Unreachable_and_has_not_begun()
     {
         var nobody = Place.Nowhere(new(5));
         using var reply = await One.SendAsync(nobody, Message([1]), default);
@@ -18,7 +18,7 @@ public abstract class LossContract : TransportContract
     }
 
     [Fact]
-    public async Task A_node_that_stops_fails_what_was_in_flight_and_nothing_else()
+    public async Task Stopping_a_node_fails_only_the_pending_requests_to_that_node()
     {
         var three = await StartAsync(3, new TestHandler());
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -39,7 +39,7 @@ public abstract class LossContract : TransportContract
     }
 
     [Fact]
-    public async Task A_node_that_comes_again_is_reached_again()
+    public async Task A_restarted_node_is_reachable_again()
     {
         (await AskAsync(1)).Dispose();
         var address = Two.Local;
@@ -54,7 +54,7 @@ public abstract class LossContract : TransportContract
     }
 
     [Fact]
-    public async Task A_node_that_comes_again_elsewhere_is_reached_there()
+    public async Task A_node_restarted_at_another_address_is_reachable()
     {
         (await AskAsync(1)).Dispose();
         await Two.DisposeAsync();
@@ -63,7 +63,7 @@ public abstract class LossContract : TransportContract
     }
 
     [Fact]
-    public async Task Posts_reach_a_node_that_comes_again()
+    public async Task Posts_reach_a_restarted_node()
     {
         await One.PostAsync(Two.Local, Message([1]), default);
         var address = Two.Local;
@@ -87,7 +87,7 @@ public abstract class LossContract : TransportContract
     }
 
     [Fact]
-    public async Task Stopping_ends_own_requests_as_lost_and_refuses_later_ones()
+    public async Task Stopping_the_sender_fails_pending_requests_and_rejects_new_requests()
     {
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var cancelled = new TaskCompletionSource(
@@ -147,7 +147,7 @@ public abstract class LossContract : TransportContract
     }
 
     [Fact]
-    public async Task Stopping_with_a_thousand_requests_in_flight_answers_all_of_them()
+    public async Task Stopping_the_receiver_fails_all_of_a_thousand_pending_requests()
     {
         Handler.Request = async (_, message, ct) =>
         {

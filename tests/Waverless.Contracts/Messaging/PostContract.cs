@@ -37,7 +37,7 @@ public abstract class PostContract : TransportContract
     }
 
     [Fact]
-    public async Task A_post_handler_that_fails_does_not_stop_the_next_one()
+    public async Task A_handler_exception_does_not_block_the_next_post()
     {
         var arrived = new TaskCompletionSource<long>(
             TaskCreationOptions.RunContinuationsAsynchronously
@@ -59,7 +59,7 @@ public abstract class PostContract : TransportContract
     }
 
     [Fact]
-    public async Task A_post_handler_that_is_behind_holds_up_no_request()
+    public async Task A_blocked_post_handler_does_not_block_requests()
     {
         var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Handler.Post = async (_, _) => await release.Task;
@@ -74,7 +74,7 @@ public abstract class PostContract : TransportContract
     }
 
     [Fact]
-    public async Task A_post_to_nobody_says_so()
+    public async Task A_post_to_an_absent_node_returns_Unreachable()
     {
         var message = new TransportMessage(Kind, Bytes.Of(0));
         var error = await One.PostAsync(Place.Nowhere(new(5)), message, default);

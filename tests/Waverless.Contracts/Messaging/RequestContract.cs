@@ -15,7 +15,7 @@ public abstract class RequestContract : TransportContract
     [InlineData(100)]
     [InlineData(70_000)]
     [InlineData(1024 * 1024)]
-    public async Task A_request_of_any_length_is_answered(int length)
+    public async Task A_request_of_any_length_gets_a_response(int length)
     {
         var body = Bytes.Pattern(length);
         using var reply = await One.SendAsync(Two.Local, Message(body), default);
@@ -24,7 +24,7 @@ public abstract class RequestContract : TransportContract
     }
 
     [Fact]
-    public async Task A_handler_that_reads_at_once_gets_each_body_whole()
+    public async Task A_handler_that_reads_requests_synchronously_receives_each_body_intact()
     {
         Handler.ReadsRequestsAtOnce = true;
         Handler.Request = async (_, message, _) =>
@@ -44,7 +44,7 @@ public abstract class RequestContract : TransportContract
     }
 
     [Fact]
-    public async Task A_body_in_pieces_arrives_whole()
+    public async Task A_multi_segment_body_arrives_intact()
     {
         var body = Bytes.Pattern(1000);
         var message = new TransportMessage(Kind, Bytes.InPieces(body));
@@ -53,7 +53,7 @@ public abstract class RequestContract : TransportContract
     }
 
     [Fact]
-    public async Task The_handler_sees_who_asks_what_and_for_how_long()
+    public async Task The_handler_receives_the_sender_kind_timeout_and_trace_context()
     {
         var trace = new ActivityContext(
             ActivityTraceId.CreateRandom(),
@@ -86,7 +86,7 @@ public abstract class RequestContract : TransportContract
     [Theory]
     [InlineData(-12)]
     [InlineData(12)]
-    public async Task Clocks_that_differ_by_hours_change_no_deadline_and_no_trust(int hours)
+    public async Task Clock_skew_of_hours_affects_neither_timeouts_nor_authentication(int hours)
     {
         var (allowed, cancelled) = (default(TimeSpan?), new TaskCompletionSource());
         var handler = new TestHandler
@@ -126,7 +126,7 @@ public abstract class RequestContract : TransportContract
     }
 
     [Fact]
-    public async Task Many_at_once_get_each_their_own_answer()
+    public async Task Concurrent_requests_each_get_their_own_response()
     {
         Handler.Request = async (_, message, _) =>
         {
@@ -152,7 +152,7 @@ public abstract class RequestContract : TransportContract
     }
 
     [Fact]
-    public async Task Both_sides_ask_each_other_at_the_same_time()
+    public async Task Two_nodes_can_send_requests_to_each_other_concurrently()
     {
         await Parallel.ForAsync(
             0,
@@ -193,7 +193,7 @@ public abstract class RequestContract : TransportContract
     }
 
     [Fact]
-    public async Task A_request_ends_with_its_timeout_and_so_does_the_handlers_token()
+    public async Task A_timeout_fails_the_request_and_cancels_the_handler_token()
     {
         (await AskAsync(0)).Dispose();
         var cancelled = new TaskCompletionSource(
@@ -213,7 +213,7 @@ public abstract class RequestContract : TransportContract
     }
 
     [Fact]
-    public async Task A_caller_that_gives_up_cancels_the_handlers_token()
+    public async Task Cancelling_a_request_cancels_the_handler_token()
     {
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var cancelled = new TaskCompletionSource(
@@ -236,7 +236,7 @@ public abstract class RequestContract : TransportContract
     }
 
     [Fact]
-    public async Task A_token_that_is_cancelled_already_sends_nothing()
+    public async Task An_already_cancelled_request_is_not_sent()
     {
         var handled = 0;
         Handler.Request = (_, message, _) =>
@@ -252,7 +252,7 @@ public abstract class RequestContract : TransportContract
     }
 
     [Fact]
-    public async Task A_cancelled_request_does_not_cancel_a_later_one()
+    public async Task Cancelling_a_request_does_not_cancel_a_later_request()
     {
         var tokens = new ConcurrentBag<bool>();
         Handler.Request = async (_, message, ct) =>
@@ -277,7 +277,7 @@ public abstract class RequestContract : TransportContract
     }
 
     [Fact]
-    public async Task A_handler_that_throws_is_a_typed_error_of_the_other_node()
+    public async Task A_handler_exception_returns_HandlerFailed_without_the_exception_message()
     {
         Handler.Request = (_, message, _) =>
             Bytes.Number(message.Body) == 0
@@ -293,7 +293,7 @@ public abstract class RequestContract : TransportContract
     }
 
     [Fact]
-    public async Task A_handler_that_throws_later_is_a_typed_error_too()
+    public async Task An_asynchronous_handler_exception_returns_HandlerFailed()
     {
         Handler.Request = async (_, _, _) =>
         {
@@ -305,7 +305,7 @@ public abstract class RequestContract : TransportContract
     }
 
     [Fact]
-    public async Task An_error_that_a_handler_answers_arrives_as_it_is()
+    public async Task An_error_returned_by_a_handler_reaches_the_caller_unchanged()
     {
         var sent = new TransportError(TransportErrorCode.Overloaded, new NodeId(9), "no room");
         Handler.Request = (_, _, _) => ValueTask.FromResult(new TransportReply(sent));
@@ -317,7 +317,7 @@ public abstract class RequestContract : TransportContract
     }
 
     [Fact]
-    public async Task A_body_that_is_kept_until_the_handler_completes_stays_what_it_was()
+    public async Task A_request_body_stays_valid_until_the_handler_completes()
     {
         var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Handler.Request = async (_, message, _) =>

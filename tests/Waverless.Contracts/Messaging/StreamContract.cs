@@ -14,7 +14,7 @@ public abstract class StreamContract : TransportContract
     [InlineData(1)]
     [InlineData(100_000)]
     [InlineData(5_000_000)]
-    public async Task What_is_written_comes_back_and_ends(int length)
+    public async Task An_echo_stream_returns_all_written_bytes_and_completes(int length)
     {
         var sent = Bytes.Pattern(length);
         await using var stream = await One.ConnectAsync(Two.Local, 3, default);
@@ -25,7 +25,7 @@ public abstract class StreamContract : TransportContract
     }
 
     [Fact]
-    public async Task Both_sides_know_what_for_and_with_whom()
+    public async Task Both_ends_of_a_stream_expose_the_kind_and_the_peer()
     {
         var seen = new TaskCompletionSource<(ushort, uint)>(
             TaskCreationOptions.RunContinuationsAsynchronously
@@ -41,7 +41,7 @@ public abstract class StreamContract : TransportContract
     }
 
     [Fact]
-    public async Task The_other_side_can_answer_after_the_end_of_what_it_reads()
+    public async Task A_handler_can_respond_after_its_input_has_completed()
     {
         Handler.Stream = async (stream, ct) =>
         {
@@ -94,7 +94,7 @@ public abstract class StreamContract : TransportContract
     }
 
     [Fact]
-    public async Task A_reset_within_a_body_is_no_end()
+    public async Task A_reset_in_the_middle_of_a_body_makes_the_reader_throw()
     {
         Handler.Stream = async (stream, ct) =>
         {
@@ -122,7 +122,7 @@ public abstract class StreamContract : TransportContract
     }
 
     [Fact]
-    public async Task A_reset_reaches_a_writer()
+    public async Task A_remote_reset_makes_the_writer_throw()
     {
         Handler.Stream = async (stream, ct) =>
         {
@@ -141,7 +141,7 @@ public abstract class StreamContract : TransportContract
     }
 
     [Fact]
-    public async Task An_own_reset_ends_an_own_read()
+    public async Task Aborting_a_stream_fails_its_pending_local_read()
     {
         Handler.Stream = async (_, ct) => await Task.Delay(Timeout.Infinite, ct);
         await using var stream = await One.ConnectAsync(Two.Local, 3, default);
@@ -152,7 +152,7 @@ public abstract class StreamContract : TransportContract
     }
 
     [Fact]
-    public async Task A_read_can_be_given_up_and_taken_up_again()
+    public async Task Reading_can_continue_after_a_cancelled_read()
     {
         await using var stream = await One.ConnectAsync(Two.Local, 3, default);
         using var stop = new CancellationTokenSource();
@@ -164,7 +164,7 @@ public abstract class StreamContract : TransportContract
     }
 
     [Fact]
-    public async Task Streams_are_used_at_the_same_time_without_mixing()
+    public async Task Concurrent_streams_do_not_mix_their_data()
     {
         await Parallel.ForAsync(
             0,
@@ -181,7 +181,7 @@ public abstract class StreamContract : TransportContract
     }
 
     [Fact]
-    public async Task A_stream_after_another_begins_at_its_own_beginning()
+    public async Task A_new_stream_contains_no_data_of_the_previous_stream()
     {
         for (var round = 0; round < 20; round++)
         {
@@ -194,7 +194,7 @@ public abstract class StreamContract : TransportContract
     }
 
     [Fact]
-    public async Task A_stream_to_nobody_is_refused()
+    public async Task Opening_a_stream_to_an_absent_node_throws_an_Unreachable_error()
     {
         var thrown = await Assert.ThrowsAsync<TransportStreamException>(() =>
             One.ConnectAsync(Place.Nowhere(new(5)), 3, default).AsTask()

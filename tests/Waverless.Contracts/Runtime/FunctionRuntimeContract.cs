@@ -14,7 +14,7 @@ namespace Waverless.Contracts.Runtime;
 public abstract class FunctionRuntimeContract
 {
     [Fact]
-    public async Task A_runtime_recognizes_its_own_packages_and_no_empty_one()
+    public async Task A_runtime_recognizes_its_own_package_but_not_an_empty_package()
     {
         var (runtime, version) = Create();
         await using var loaded = await runtime.LoadAsync(version, default);
@@ -26,7 +26,7 @@ public abstract class FunctionRuntimeContract
     }
 
     [Fact]
-    public async Task What_goes_in_comes_out()
+    public async Task An_echo_function_returns_its_payload()
     {
         await using var app = await LoadAsync();
         var result = await app.InvokeAsync("echo", Payload.FromText("hello"));
@@ -34,7 +34,7 @@ public abstract class FunctionRuntimeContract
     }
 
     [Fact]
-    public async Task A_failure_is_a_result_and_the_next_invocation_runs()
+    public async Task A_failure_is_returned_as_a_result_and_the_next_invocation_succeeds()
     {
         await using var app = await LoadAsync();
         var result = await app.InvokeAsync("fail");
@@ -52,7 +52,7 @@ public abstract class FunctionRuntimeContract
     }
 
     [Fact]
-    public async Task A_caller_that_goes_away_ends_its_invocation()
+    public async Task Cancelling_a_running_invocation_returns_Cancelled()
     {
         await using var app = await LoadAsync();
         using var caller = new CancellationTokenSource();
@@ -62,7 +62,7 @@ public abstract class FunctionRuntimeContract
     }
 
     [Fact]
-    public async Task Draining_waits_for_what_runs()
+    public async Task Draining_waits_for_running_invocations()
     {
         await using var app = await LoadAsync();
         using var caller = new CancellationTokenSource();
@@ -75,7 +75,7 @@ public abstract class FunctionRuntimeContract
     }
 
     [Fact]
-    public async Task Warming_changes_no_answer()
+    public async Task Warming_does_not_change_the_response()
     {
         await using var app = await LoadAsync();
         await app.Loaded.WarmAsync(3, default);
@@ -83,7 +83,7 @@ public abstract class FunctionRuntimeContract
     }
 
     [Fact]
-    public async Task Trimming_changes_no_answer()
+    public async Task Trimming_does_not_change_the_response()
     {
         await using var app = await LoadAsync();
         await app.InvokeAsync("echo", Payload.FromText("x"));
@@ -92,7 +92,7 @@ public abstract class FunctionRuntimeContract
     }
 
     [Fact]
-    public async Task Invocations_may_run_at_once()
+    public async Task Concurrent_invocations_each_return_their_own_result()
     {
         await using var app = await LoadAsync();
         var results = await Task.WhenAll(

@@ -6,7 +6,7 @@ namespace Waverless.Contracts.Storage;
 public abstract class CommandContract : StorageContract
 {
     [Fact]
-    public async Task A_repeated_command_gets_the_first_answer_and_changes_nothing()
+    public async Task A_repeated_command_returns_the_first_result_and_changes_nothing()
     {
         var first = await IncrementAsync(new CommandId(7, 1), "1");
         await PutAsync("k", "2");
@@ -24,7 +24,7 @@ public abstract class CommandContract : StorageContract
     }
 
     [Fact]
-    public async Task Clients_do_not_answer_for_each_other()
+    public async Task Commands_of_different_clients_with_the_same_number_are_both_applied()
     {
         await IncrementAsync(new CommandId(7, 1), "1");
         await IncrementAsync(new CommandId(8, 1), "2");
@@ -32,7 +32,7 @@ public abstract class CommandContract : StorageContract
     }
 
     [Fact]
-    public async Task A_failed_command_may_be_repeated_until_it_takes_effect()
+    public async Task A_command_whose_condition_failed_can_be_retried()
     {
         var commit = new Commit();
         commit.RequirePresent("k"u8);
@@ -56,7 +56,7 @@ public abstract class CommandContract : StorageContract
     }
 
     [Fact]
-    public async Task A_command_that_fell_out_of_the_window_is_never_applied_again()
+    public async Task A_command_too_old_to_deduplicate_returns_Unknown_and_is_not_applied()
     {
         for (ulong i = 1; i <= 200; i++)
         {
@@ -69,7 +69,7 @@ public abstract class CommandContract : StorageContract
     }
 
     [Fact]
-    public async Task The_window_is_bounded_over_many_clients_and_survives_a_restart()
+    public async Task The_latest_of_many_clients_is_still_deduplicated_after_a_restart()
     {
         for (ulong client = 1; client <= 600; client++)
         {

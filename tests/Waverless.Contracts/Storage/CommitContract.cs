@@ -16,7 +16,7 @@ public abstract class CommitContract : StorageContract
     }
 
     [Fact]
-    public async Task Partitions_count_their_revisions_apart_and_do_not_see_each_other()
+    public async Task Partitions_have_separate_revisions_and_keys()
     {
         var other = new PartitionId("shop", 1);
         await PutAsync("a", "here");
@@ -52,7 +52,7 @@ public abstract class CommitContract : StorageContract
     }
 
     [Fact]
-    public async Task A_commit_without_operations_takes_a_revision_that_is_not_used_again()
+    public async Task An_empty_commit_consumes_a_revision_even_across_a_restart()
     {
         Assert.Equal(1u, await CommittedAsync(_ => { }));
         await ReopenAsync();
@@ -77,7 +77,7 @@ public abstract class CommitContract : StorageContract
     }
 
     [Fact]
-    public async Task Keys_are_any_bytes()
+    public async Task Keys_can_contain_any_bytes()
     {
         byte[] key = [0, 255, 0, 1];
         await CommittedAsync(c => c.Put(key, "v"u8));
@@ -102,7 +102,7 @@ public abstract class CommitContract : StorageContract
     }
 
     [Fact]
-    public async Task Absent_and_present_are_decided_by_what_was_before_the_commit()
+    public async Task Absent_and_present_conditions_check_the_state_before_the_commit()
     {
         Assert.True((await CommitAsync(c => Replace(c, absent: true))).IsCommitted);
         Assert.Equal(
@@ -152,7 +152,7 @@ public abstract class CommitContract : StorageContract
     }
 
     [Fact]
-    public async Task A_range_condition_sees_writes_deletes_and_new_keys_in_the_range_only()
+    public async Task A_range_condition_fails_only_for_changes_inside_the_range()
     {
         await PutAsync("b1", "1");
         var since = await PutAsync("b2", "1");
@@ -192,7 +192,7 @@ public abstract class CommitContract : StorageContract
     }
 
     [Fact]
-    public async Task What_is_too_large_is_refused_with_the_bound()
+    public async Task An_oversized_key_value_or_commit_is_rejected_as_TooLarge()
     {
         var kv = Limits.Kv;
         var key = await CommitAsync(c => c.Put(new byte[kv.KeyBytesMax + 1], "v"u8));
@@ -215,7 +215,7 @@ public abstract class CommitContract : StorageContract
     }
 
     [Fact]
-    public async Task The_largest_key_is_taken()
+    public async Task A_key_of_KeyBytesMax_is_accepted()
     {
         var key = new string('k', Limits.Kv.KeyBytesMax);
         await PutAsync(key, "v");

@@ -40,7 +40,7 @@ public abstract class ConcurrencyContract : StorageContract
     }
 
     [Fact]
-    public async Task Only_one_of_many_creators_wins()
+    public async Task Exactly_one_of_several_concurrent_creates_of_a_key_commits()
     {
         for (var round = 0; round < 20; round++)
         {
@@ -61,7 +61,7 @@ public abstract class ConcurrencyContract : StorageContract
     }
 
     [Fact]
-    public async Task Only_one_of_many_phantoms_passes_a_range_condition()
+    public async Task Exactly_one_of_several_concurrent_inserts_passes_a_range_condition()
     {
         for (ulong round = 0; round < 20; round++)
         {
@@ -80,7 +80,7 @@ public abstract class ConcurrencyContract : StorageContract
     }
 
     [Fact]
-    public async Task Every_acknowledged_commit_has_a_revision_of_its_own_and_is_read_at_once()
+    public async Task Every_acknowledged_commit_has_a_unique_revision_and_is_immediately_readable()
     {
         var revisions = await Task.WhenAll(
             ForEachWriter(async writer =>
@@ -104,7 +104,7 @@ public abstract class ConcurrencyContract : StorageContract
     }
 
     [Fact]
-    public async Task A_command_that_is_sent_by_many_at_once_is_applied_once()
+    public async Task A_command_sent_several_times_concurrently_is_applied_once()
     {
         var results = await Task.WhenAll(
             ForEachWriter(async writer =>
@@ -121,7 +121,7 @@ public abstract class ConcurrencyContract : StorageContract
     }
 
     [Fact]
-    public async Task A_page_is_one_snapshot_while_pairs_are_written()
+    public async Task A_scan_page_is_a_consistent_snapshot_during_concurrent_writes()
     {
         await PairAsync(0);
         using var stop = new CancellationTokenSource();

@@ -11,7 +11,7 @@ namespace Waverless.Contracts.Storage;
 public abstract class DeadlineContract : StorageContract
 {
     [Fact]
-    public async Task A_value_is_there_up_to_its_deadline_and_absent_at_it()
+    public async Task A_value_is_readable_until_just_before_its_deadline()
     {
         await PutForAsync("k", "v", 1_000);
         Clock.NowMs += 999;
@@ -23,7 +23,7 @@ public abstract class DeadlineContract : StorageContract
     }
 
     [Fact]
-    public async Task A_read_tells_the_deadline()
+    public async Task Get_and_scan_return_the_deadline()
     {
         await PutForAsync("k", "v", 1_000);
         await PutAsync("forever", "v");
@@ -35,7 +35,7 @@ public abstract class DeadlineContract : StorageContract
     }
 
     [Fact]
-    public async Task Conditions_take_an_expired_value_for_absent()
+    public async Task Conditions_treat_an_expired_value_as_absent()
     {
         var number = await PutForAsync("k", "v", 10);
         Assert.True((await AtAsync(9, c => c.RequirePresent("k"u8))).IsCommitted);
@@ -45,7 +45,7 @@ public abstract class DeadlineContract : StorageContract
     }
 
     [Fact]
-    public async Task Store_time_never_goes_back_whatever_a_commit_says()
+    public async Task A_commit_with_an_earlier_timestamp_does_not_move_store_time_back()
     {
         await PutForAsync("k", "v", 10);
         Assert.True((await AtAsync(10, _ => { })).IsCommitted);
@@ -72,7 +72,7 @@ public abstract class DeadlineContract : StorageContract
     }
 
     [Fact]
-    public async Task A_lifetime_beyond_all_time_ends_never()
+    public async Task A_value_with_the_maximum_lifetime_does_not_expire()
     {
         Assert.True((await AtAsync(0, c => c.PutFor("k"u8, "v"u8, long.MaxValue))).IsCommitted);
         Clock.NowMs += 100_000_000_000;
@@ -102,7 +102,7 @@ public abstract class DeadlineContract : StorageContract
     }
 
     [Fact]
-    public async Task Expiry_deletes_for_good_and_watch_says_so()
+    public async Task Expiry_deletes_a_key_permanently_and_a_watch_reports_the_expiry()
     {
         var number = await PutForAsync("k", "v", 10);
         var deadline = Clock.NowMs + 10;
@@ -125,7 +125,7 @@ public abstract class DeadlineContract : StorageContract
     }
 
     [Fact]
-    public async Task Expiry_of_a_value_that_was_written_anew_with_its_deadline_leaves_it_listed()
+    public async Task A_stale_expiry_keeps_a_rewritten_value_with_the_same_deadline_in_the_index()
     {
         var number = await PutForAsync("k", "old", 10);
         var deadline = Clock.NowMs + 10;
@@ -137,7 +137,7 @@ public abstract class DeadlineContract : StorageContract
     }
 
     [Fact]
-    public async Task Expiry_of_a_value_that_was_replaced_leaves_the_new_one()
+    public async Task Expiry_of_a_replaced_value_keeps_the_new_value()
     {
         var number = await PutForAsync("k", "old", 10);
         var deadline = Clock.NowMs + 10;
@@ -148,7 +148,7 @@ public abstract class DeadlineContract : StorageContract
     }
 
     [Fact]
-    public async Task An_event_of_expiry_is_stored_only_if_it_happens()
+    public async Task An_expiry_event_is_stored_only_if_the_commit_expires_the_key()
     {
         var number = await PutForAsync("k", "v", 10);
         var deadline = Clock.NowMs + 10;

@@ -20,7 +20,7 @@ public abstract class DeferredContract : StorageContract
     private DeferredCounts Counts => ((IDeferredWork)Engine).DeferredIn(P);
 
     [Fact]
-    public async Task A_timer_above_the_bound_is_refused_and_one_that_replaces_another_is_not()
+    public async Task At_the_timer_limit_a_new_timer_is_rejected_but_a_replacement_is_accepted()
     {
         await CommittedAsync(c => Set(c, "a", timers: 2));
         await CommittedAsync(c => Set(c, "b", timers: 2));
@@ -49,7 +49,7 @@ public abstract class DeferredContract : StorageContract
     }
 
     [Fact]
-    public async Task A_delayed_message_above_the_bound_is_refused_until_one_has_ended()
+    public async Task A_delayed_message_over_the_limit_is_rejected_until_another_message_completes()
     {
         var first = await CommittedAsync(c => Delay(c, messages: 1));
         var refused = await CommitAsync(c =>
@@ -65,7 +65,7 @@ public abstract class DeferredContract : StorageContract
     }
 
     [Fact]
-    public async Task The_end_of_the_reserve_is_the_disks_to_refuse()
+    public async Task Exceeding_the_reserve_for_timers_or_delayed_messages_returns_StorageFull()
     {
         await CommittedAsync(c => Delay(c, messages: 1, isReserve: true));
         var refused = await CommitAsync(c => Delay(c, messages: 1, isReserve: true));
@@ -75,7 +75,7 @@ public abstract class DeferredContract : StorageContract
     }
 
     [Fact]
-    public async Task A_message_that_ends_twice_is_counted_once()
+    public async Task Completing_a_delayed_message_twice_decrements_the_count_once()
     {
         var first = await CommittedAsync(c => Delay(c, messages: 9));
         await CommittedAsync(c => Delay(c, messages: 9));
@@ -85,7 +85,7 @@ public abstract class DeferredContract : StorageContract
     }
 
     [Fact]
-    public async Task What_comes_from_another_partition_counts_and_goes_no_further_than_the_bound()
+    public async Task Delayed_messages_from_another_partition_count_toward_the_limit()
     {
         await CommittedAsync(c => Accept(c, revision: 1, messages: 1));
         var refused = await CommitAsync(c => Accept(c, revision: 2, messages: 1));
@@ -97,7 +97,7 @@ public abstract class DeferredContract : StorageContract
     }
 
     [Fact]
-    public async Task A_retry_and_a_dead_letter_are_no_delayed_messages_any_more()
+    public async Task Retries_and_dead_letters_do_not_count_as_delayed_messages()
     {
         var one = await CommittedAsync(c => Delay(c, messages: 9));
         var two = await CommittedAsync(c => Delay(c, messages: 9));
@@ -149,7 +149,7 @@ public abstract class DeferredContract : StorageContract
     }
 
     [Fact]
-    public async Task Watches_are_counted_while_they_go_on()
+    public async Task Watches_are_counted_while_active()
     {
         await PutAsync("k", "v");
         Assert.Equal(0, ((IDeferredWork)Engine).Watches);
@@ -163,7 +163,7 @@ public abstract class DeferredContract : StorageContract
     }
 
     [Fact]
-    public async Task The_bound_is_exact_when_many_write_at_once()
+    public async Task The_timer_limit_is_exact_under_concurrent_commits()
     {
         const int Room = 20;
         var results = await Task.WhenAll(
@@ -176,7 +176,7 @@ public abstract class DeferredContract : StorageContract
     }
 
     [Fact]
-    public async Task The_count_is_that_of_a_walk_whatever_is_written_and_survives_a_restart() =>
+    public async Task Counts_match_the_stored_records_after_random_commits_and_a_restart() =>
         await GenOperation
             .Array[1, 5]
             .Array[1, 30]

@@ -10,7 +10,7 @@ namespace Waverless.Contracts.Storage;
 public abstract class EventContract : StorageContract
 {
     [Fact]
-    public async Task A_page_ends_with_the_record_that_fills_its_bytes_and_goes_on_behind_it()
+    public async Task An_event_page_ends_after_reaching_BytesMax_and_the_next_page_continues()
     {
         for (var i = 0; i < 10; i++)
         {
@@ -73,7 +73,7 @@ public abstract class EventContract : StorageContract
     }
 
     [Fact]
-    public async Task An_event_can_be_ended_by_one_of_several_that_try()
+    public async Task Exactly_one_of_several_concurrent_completions_of_an_event_commits()
     {
         await CommittedAsync(c => AddReady(c, "f", "one"));
         var position = Assert.Single(await EventsAsync("f", EventState.Ready)).Position;
@@ -101,7 +101,7 @@ public abstract class EventContract : StorageContract
     }
 
     [Fact]
-    public async Task An_event_that_has_moved_is_not_the_one_that_was_there()
+    public async Task A_condition_on_the_old_position_of_a_rescheduled_event_fails()
     {
         await CommittedAsync(c => AddReady(c, "f", "one"));
         var stored = Assert.Single(await EventsAsync("f", EventState.Ready));
@@ -188,7 +188,7 @@ public abstract class EventContract : StorageContract
     }
 
     [Fact]
-    public async Task An_event_that_asks_for_it_carries_the_value_that_its_commit_removed()
+    public async Task An_event_with_WantsOldValue_carries_the_replaced_or_deleted_value()
     {
         await PutAsync("k", "old");
         await CommittedAsync(c =>
@@ -292,7 +292,7 @@ public abstract class EventContract : StorageContract
     }
 
     [Fact]
-    public async Task A_dead_letter_keeps_its_last_record_until_it_is_completed()
+    public async Task A_dead_letter_keeps_its_last_record_until_completed()
     {
         await CommittedAsync(c => Due(c, 1000, "one"));
         var due = (await EventsAsync("f", EventState.Due))[0].Position;
@@ -310,7 +310,7 @@ public abstract class EventContract : StorageContract
     }
 
     [Fact]
-    public async Task Functions_with_records_are_named_by_state()
+    public async Task Functions_with_stored_events_are_listed_by_event_state()
     {
         await CommittedAsync(c =>
         {
@@ -329,7 +329,7 @@ public abstract class EventContract : StorageContract
     }
 
     [Fact]
-    public async Task A_cursor_hides_what_is_below_it_and_nothing_that_comes_later()
+    public async Task A_cursor_does_not_hide_later_events_of_any_priority()
     {
         await CommittedAsync(c =>
         {
@@ -355,7 +355,7 @@ public abstract class EventContract : StorageContract
     }
 
     [Fact]
-    public async Task A_cursor_never_goes_back()
+    public async Task A_cursor_never_moves_backward()
     {
         await CommittedAsync(c =>
         {
@@ -369,7 +369,7 @@ public abstract class EventContract : StorageContract
     }
 
     [Fact]
-    public async Task The_listener_hears_each_commit_with_events_in_revision_order()
+    public async Task The_listener_is_called_for_each_commit_with_events_in_revision_order()
     {
         await PutAsync("k", "v");
         await Task.WhenAll(

@@ -16,7 +16,7 @@ public abstract class MaintenanceContract : StorageContract
     private ITriggerPause Pause => (ITriggerPause)Engine;
 
     [Fact]
-    public async Task A_pause_of_triggers_is_remembered_over_restarts()
+    public async Task The_paused_state_of_triggers_survives_restarts()
     {
         Assert.False(Pause.TriggersPaused);
         await Pause.SetTriggersPausedAsync(true, Ct);
@@ -30,7 +30,7 @@ public abstract class MaintenanceContract : StorageContract
     }
 
     [Fact]
-    public async Task A_store_that_was_used_is_sound()
+    public async Task Verify_finds_no_defects_in_a_new_or_used_store()
     {
         Assert.True((await Maintenance.VerifyAsync(Ct)).IsSound);
         await FillAsync();
@@ -65,7 +65,7 @@ public abstract class MaintenanceContract : StorageContract
     }
 
     [Fact]
-    public async Task What_is_done_is_not_counted()
+    public async Task Statistics_exclude_completed_events_and_deleted_keys()
     {
         await FillAsync();
         var done = (await EventsAsync("f", EventState.Ready))[0].Position;
@@ -82,7 +82,7 @@ public abstract class MaintenanceContract : StorageContract
     }
 
     [Fact]
-    public async Task A_closed_store_says_so()
+    public async Task Maintenance_calls_on_a_closed_store_throw()
     {
         await Engine.DisposeAsync();
         await ClosedAsync(() => Maintenance.VerifyAsync(Ct));

@@ -14,7 +14,7 @@ public abstract class OnceContract : StorageContract
     private static readonly byte[] Fingerprint = [1, 2, 3];
 
     [Fact]
-    public async Task A_second_event_with_the_same_record_is_dropped_and_the_rest_takes_effect()
+    public async Task A_duplicate_event_is_dropped_and_the_rest_of_the_commit_is_applied()
     {
         await AddOnceAsync("a", "first");
         var second = await CommittedAsync(c =>
@@ -37,7 +37,7 @@ public abstract class OnceContract : StorageContract
     }
 
     [Fact]
-    public async Task Within_one_commit_the_first_event_counts()
+    public async Task Only_the_first_of_duplicate_events_in_a_commit_is_stored()
     {
         await CommittedAsync(c =>
         {
@@ -51,7 +51,7 @@ public abstract class OnceContract : StorageContract
     }
 
     [Fact]
-    public async Task The_record_tells_the_fingerprint_and_which_event_was_stored()
+    public async Task The_deduplication_record_holds_the_fingerprint_and_the_event_position()
     {
         var number = await CommittedAsync(c =>
         {
@@ -73,7 +73,7 @@ public abstract class OnceContract : StorageContract
     }
 
     [Fact]
-    public async Task After_the_lifetime_the_event_is_stored_again()
+    public async Task A_duplicate_event_is_stored_after_the_deduplication_record_expires()
     {
         await AddOnceAsync("a", "first");
         Clock.NowMs += LifetimeMs - 1;
@@ -85,7 +85,7 @@ public abstract class OnceContract : StorageContract
     }
 
     [Fact]
-    public async Task A_restart_forgets_no_record()
+    public async Task Deduplication_records_survive_a_restart()
     {
         await AddOnceAsync("a", "first");
         await ReopenAsync();
@@ -109,7 +109,7 @@ public abstract class OnceContract : StorageContract
     }
 
     [Fact]
-    public async Task Of_many_at_once_one_is_stored()
+    public async Task Exactly_one_of_many_concurrent_duplicate_events_is_stored()
     {
         await Task.WhenAll(Enumerable.Range(0, 50).Select(i => AddOnceAsync("a", $"{i}").AsTask()));
 
@@ -118,7 +118,7 @@ public abstract class OnceContract : StorageContract
     }
 
     [Fact]
-    public async Task For_another_partition_the_record_is_asked_where_the_event_is_accepted()
+    public async Task Events_for_another_partition_are_deduplicated_in_the_target_partition()
     {
         await CommittedAsync(c =>
         {
@@ -159,7 +159,7 @@ public abstract class OnceContract : StorageContract
     }
 
     [Fact]
-    public async Task Delayed_messages_are_kept_apart_in_order_of_their_moment()
+    public async Task Delayed_messages_are_stored_separately_in_order_of_due_time()
     {
         await CommittedAsync(c =>
         {

@@ -9,7 +9,7 @@ public abstract class OutboxContract : StorageContract
     private static readonly PartitionId Other = new("shop", 3);
 
     [Fact]
-    public async Task An_event_for_another_partition_goes_to_the_outbox_with_its_address()
+    public async Task An_event_for_another_partition_is_stored_in_the_outbox_with_its_target()
     {
         await CommittedAsync(c =>
         {
@@ -60,7 +60,7 @@ public abstract class OutboxContract : StorageContract
     }
 
     [Fact]
-    public async Task An_event_is_accepted_once_however_often_it_is_sent()
+    public async Task An_event_sent_repeatedly_is_accepted_once()
     {
         await AcceptAsync(revision: 9, ordinal: 0);
         await AcceptAsync(revision: 9, ordinal: 1);
@@ -99,7 +99,7 @@ public abstract class OutboxContract : StorageContract
     }
 
     [Fact]
-    public async Task Sources_do_not_stand_in_each_others_way()
+    public async Task Events_with_the_same_position_from_different_sources_are_all_accepted()
     {
         await CommittedAsync(
             c =>
@@ -114,7 +114,7 @@ public abstract class OutboxContract : StorageContract
     }
 
     [Fact]
-    public async Task An_accepted_event_stays_accepted_after_its_completion()
+    public async Task A_completed_event_is_not_accepted_again()
     {
         await AcceptAsync(revision: 9, ordinal: 0);
         var position = (await EventsAsync("f", EventState.Ready, Other))[0].Position;
@@ -124,7 +124,7 @@ public abstract class OutboxContract : StorageContract
     }
 
     [Fact]
-    public async Task Acceptance_is_remembered_over_thousands_of_events_and_restarts()
+    public async Task Duplicates_are_detected_after_thousands_of_events_and_a_restart()
     {
         const int Count = 5000;
         for (var from = 0; from < Count; from += 500)

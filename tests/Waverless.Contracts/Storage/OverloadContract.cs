@@ -16,7 +16,7 @@ public abstract class OverloadContract : StorageContract
         new() { PendingCommitsMax = PendingMax };
 
     [Fact]
-    public async Task Beyond_the_bound_commits_are_refused_and_those_within_are_done()
+    public async Task Commits_beyond_the_pending_limit_are_rejected_and_queued_commits_succeed()
     {
         await using var place = CreatePlace();
         await using var engine = await place.OpenAsync(_holding, Limits);
@@ -31,7 +31,7 @@ public abstract class OverloadContract : StorageContract
     }
 
     [Fact]
-    public async Task A_commit_that_waits_can_be_given_up_and_has_no_effect()
+    public async Task A_commit_cancelled_while_queued_has_no_effect()
     {
         await using var place = CreatePlace();
         await using var engine = await place.OpenAsync(_holding, Limits);
@@ -49,7 +49,7 @@ public abstract class OverloadContract : StorageContract
     }
 
     [Fact]
-    public async Task A_commit_that_is_given_up_beforehand_is_not_made()
+    public async Task An_already_cancelled_commit_throws_and_has_no_effect()
     {
         using var stop = new CancellationTokenSource();
         await stop.CancelAsync();
@@ -60,7 +60,7 @@ public abstract class OverloadContract : StorageContract
     }
 
     [Fact]
-    public async Task Closing_waits_for_what_was_taken()
+    public async Task Closing_waits_for_accepted_commits()
     {
         await using var place = CreatePlace();
         var engine = await place.OpenAsync(_holding, Limits);

@@ -16,7 +16,7 @@ public abstract class QuotaContract : StorageContract
         select (kind, key, bytes);
 
     [Fact]
-    public async Task A_commit_over_the_bytes_is_rejected_and_one_at_the_bound_is_not()
+    public async Task A_commit_can_reach_but_not_exceed_the_byte_quota()
     {
         await CommittedAsync(c => Put(c, "key", 7, bytes: 10));
         var refused = await CommitAsync(c => Put(c, "key", 8, bytes: 10));
@@ -28,7 +28,7 @@ public abstract class QuotaContract : StorageContract
     }
 
     [Fact]
-    public async Task A_commit_over_the_keys_is_rejected_whole()
+    public async Task A_commit_over_the_key_quota_is_rejected_entirely()
     {
         await CommittedAsync(c => Put(c, "a", 1, keys: 2));
         var refused = await CommitAsync(c =>
@@ -43,7 +43,7 @@ public abstract class QuotaContract : StorageContract
     }
 
     [Fact]
-    public async Task What_was_there_before_the_quota_counts()
+    public async Task Data_written_before_a_quota_was_set_counts_toward_the_quota()
     {
         await CommittedAsync(c => c.Put("old"u8, new byte[100]));
         var refused = await CommitAsync(c => Put(c, "new", 1, bytes: 50));
@@ -51,7 +51,7 @@ public abstract class QuotaContract : StorageContract
     }
 
     [Fact]
-    public async Task Deletions_and_smaller_values_always_go()
+    public async Task Deletions_and_smaller_values_are_accepted_while_over_quota()
     {
         await CommittedAsync(c => c.Put("old"u8, new byte[100]));
         await CommittedAsync(c => Put(c, "old", 90, bytes: 50, keys: 0));
@@ -79,7 +79,7 @@ public abstract class QuotaContract : StorageContract
     }
 
     [Fact]
-    public async Task The_count_survives_a_restart_and_an_expiry()
+    public async Task Quota_usage_survives_a_restart_and_decreases_on_expiry()
     {
         await CommittedAsync(c =>
         {
@@ -106,7 +106,7 @@ public abstract class QuotaContract : StorageContract
     }
 
     [Fact]
-    public async Task A_quota_is_exact_when_many_write_at_once()
+    public async Task A_quota_is_exact_under_concurrent_commits()
     {
         const int Room = 20;
         var results = await Task.WhenAll(
@@ -124,7 +124,7 @@ public abstract class QuotaContract : StorageContract
     }
 
     [Fact]
-    public async Task The_count_is_that_of_a_walk_whatever_is_written()
+    public async Task Quota_usage_matches_the_stored_data_after_random_commits()
     {
         var random = GenOperation.Array[1, 6].Array[1, 40];
         await random.SampleAsync(

@@ -12,7 +12,7 @@ public abstract class ReadContract : StorageContract
         };
 
     [Fact]
-    public async Task An_absent_key_writes_nothing()
+    public async Task Reading_an_absent_key_returns_no_value_and_revision_zero()
     {
         Assert.Equal((null, 0u), await ReadAsync("nothing"));
         await PutAsync("k", "v");
@@ -20,7 +20,7 @@ public abstract class ReadContract : StorageContract
     }
 
     [Fact]
-    public async Task A_scan_is_ordered_by_bytes_and_ends_before_its_end()
+    public async Task A_scan_is_ordered_by_key_bytes_and_excludes_the_end_key()
     {
         foreach (var key in new[] { "b", "a", "c", "ab", "é", "B" })
         {
@@ -34,7 +34,7 @@ public abstract class ReadContract : StorageContract
     }
 
     [Fact]
-    public async Task A_prefix_scan_returns_the_prefix_and_nothing_else()
+    public async Task A_prefix_scan_returns_only_keys_with_the_prefix()
     {
         foreach (var key in new[] { "p", "p_1", "p_2", "q", "o~" })
         {
@@ -46,7 +46,7 @@ public abstract class ReadContract : StorageContract
     }
 
     [Fact]
-    public async Task Deleted_keys_are_not_scanned_and_replaced_ones_appear_once()
+    public async Task A_scan_skips_deleted_keys_and_returns_overwritten_keys_once()
     {
         await PutAsync("a", "1");
         await PutAsync("b", "1");
@@ -59,7 +59,7 @@ public abstract class ReadContract : StorageContract
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(int.MaxValue)]
-    public async Task Pages_continue_where_the_last_one_ended(int limit)
+    public async Task Each_page_continues_after_the_previous_page(int limit)
     {
         var keys = Enumerable.Range(0, 37).Select(i => $"k{i:000}").ToArray();
         await CommittedAsync(c =>
@@ -100,7 +100,7 @@ public abstract class ReadContract : StorageContract
     }
 
     [Fact]
-    public async Task Entries_tell_the_revision_that_wrote_them()
+    public async Task Scan_entries_carry_the_revision_of_their_last_write()
     {
         await PutAsync("a", "1");
         await PutAsync("b", "2");
@@ -110,7 +110,7 @@ public abstract class ReadContract : StorageContract
     }
 
     [Fact]
-    public async Task A_read_waits_for_the_revision_that_it_must_reach()
+    public async Task A_read_with_AtLeast_waits_for_that_revision()
     {
         var into = new System.Buffers.ArrayBufferWriter<byte>();
         var read = Engine.GetAsync(P, "k", new ReadOptions(AtLeast: 2), into, Ct).AsTask();

@@ -7,7 +7,7 @@ namespace Waverless.Contracts.Storage;
 public abstract class ReopenContract : StorageContract
 {
     [Fact]
-    public async Task Everything_is_there_after_a_restart()
+    public async Task Keys_events_and_the_outbox_survive_a_restart()
     {
         var other = new PartitionId("bank", 9);
         await PutAsync("k", "v");
@@ -26,7 +26,7 @@ public abstract class ReopenContract : StorageContract
     }
 
     [Fact]
-    public async Task Revisions_go_on_where_they_stopped_in_the_same_incarnation()
+    public async Task Revisions_continue_in_the_same_incarnation_after_a_restart()
     {
         await PutAsync("k", "1");
         var last = await CommitAsync(c => c.Put("k"u8, "2"u8));
@@ -53,7 +53,7 @@ public abstract class ReopenContract : StorageContract
     }
 
     [Fact]
-    public async Task An_empty_engine_has_nothing()
+    public async Task A_new_engine_has_no_partitions_keys_or_events()
     {
         Assert.Empty(Engine.Partitions);
         await ReopenAsync();
@@ -64,7 +64,7 @@ public abstract class ReopenContract : StorageContract
     }
 
     [Fact]
-    public async Task Reading_a_partition_does_not_create_it()
+    public async Task Reading_does_not_create_a_partition()
     {
         Assert.Null(await GetAsync("k"));
         Assert.Empty(await ScanAsync(KvRange.Prefix(string.Empty)));
@@ -72,7 +72,7 @@ public abstract class ReopenContract : StorageContract
     }
 
     [Fact]
-    public async Task Many_partitions_stay_apart()
+    public async Task The_maximum_number_of_partitions_keep_separate_values_after_a_restart()
     {
         for (var i = 0; i < PartitionId.CountMax; i++)
         {

@@ -44,7 +44,7 @@ public abstract class ReverseScanContract : StorageContract
     }
 
     [Fact]
-    public async Task A_reverse_scan_passes_over_what_has_expired()
+    public async Task A_reverse_scan_skips_expired_keys()
     {
         await FillAsync();
         await CommittedAsync(c => c.PutUntil("k/95"u8, "gone"u8, 1));
@@ -53,7 +53,7 @@ public abstract class ReverseScanContract : StorageContract
     }
 
     [Fact]
-    public async Task An_empty_range_has_no_page_in_either_order()
+    public async Task An_empty_range_returns_no_entries_in_either_order()
     {
         await FillAsync();
         var range = KvRange.Prefix("z");

@@ -8,7 +8,7 @@ namespace Waverless.Contracts.Storage;
 public abstract class SnapshotContract : StorageContract
 {
     [Fact]
-    public async Task Later_commits_do_not_change_what_it_shows()
+    public async Task Later_commits_do_not_change_a_snapshot()
     {
         await PutAsync("a", "1");
         await PutAsync("b", "1");
@@ -25,7 +25,7 @@ public abstract class SnapshotContract : StorageContract
     }
 
     [Fact]
-    public async Task It_is_at_least_as_new_as_its_number()
+    public async Task A_snapshot_includes_at_least_the_requested_revision()
     {
         for (var i = 0; i < 50; i++)
         {
@@ -37,7 +37,7 @@ public abstract class SnapshotContract : StorageContract
     }
 
     [Fact]
-    public async Task Store_time_stands_still_in_it()
+    public async Task Values_do_not_expire_within_a_snapshot()
     {
         await CommittedAsync(c => c.PutUntil("k"u8, "v"u8, Clock.NowMs + 10));
         using var snapshot = await Engine.SnapshotAsync(P, default, Ct);
@@ -47,7 +47,7 @@ public abstract class SnapshotContract : StorageContract
     }
 
     [Fact]
-    public async Task A_partition_that_nothing_was_written_to_is_empty()
+    public async Task A_snapshot_of_an_unwritten_partition_is_empty()
     {
         using var snapshot = await Engine.SnapshotAsync(new PartitionId("none", 0), default, Ct);
         Assert.Null(await ReadAsync(snapshot, "k"));
@@ -55,7 +55,7 @@ public abstract class SnapshotContract : StorageContract
     }
 
     [Fact]
-    public async Task It_may_be_disposed_twice_and_outlive_the_engine()
+    public async Task A_snapshot_can_outlive_the_engine_and_be_disposed_twice()
     {
         await PutAsync("k", "v");
         var snapshot = await Engine.SnapshotAsync(P, default, Ct);
@@ -68,7 +68,7 @@ public abstract class SnapshotContract : StorageContract
     }
 
     [Fact]
-    public async Task Records_of_the_platform_are_apart_from_the_keys_of_the_app()
+    public async Task System_records_are_separate_from_app_keys()
     {
         await CommittedAsync(c =>
         {

@@ -10,7 +10,7 @@ public abstract class StoreBoundContract : StorageContract
     private const int LookbackMax = 10_000;
 
     [Fact]
-    public async Task A_range_is_looked_back_over_for_so_many_commits_and_no_further()
+    public async Task A_range_condition_older_than_the_lookback_limit_fails()
     {
         await PutAsync("in", "x");
         for (var i = 0; i < LookbackMax; i++)
@@ -32,7 +32,7 @@ public abstract class StoreBoundContract : StorageContract
     }
 
     [Fact]
-    public async Task Statistics_count_so_many_records_and_estimate_the_rest()
+    public async Task Statistics_are_exact_below_CountedMax_and_estimated_above()
     {
         const int PerCommit = 1_000;
         for (var i = 0; i < SizeEstimate.CountedMax / PerCommit - 1; i++)

@@ -23,7 +23,7 @@ public abstract class TransferContract : StorageContract
     private IPartitionTransfer Target => (IPartitionTransfer)_target!;
 
     [Fact]
-    public async Task All_that_belongs_to_a_partition_travels_and_its_revisions_go_on()
+    public async Task A_transfer_copies_all_records_of_a_partition_and_its_revisions_continue()
     {
         await OpenTargetAsync();
         var last = await FillAsync();
@@ -42,7 +42,7 @@ public abstract class TransferContract : StorageContract
     }
 
     [Fact]
-    public async Task What_is_written_and_deleted_during_an_export_comes_as_it_is_in_the_end()
+    public async Task A_transfer_includes_writes_and_deletes_made_during_the_export()
     {
         await OpenTargetAsync();
         await PutAsync("stays", "1");
@@ -70,7 +70,7 @@ public abstract class TransferContract : StorageContract
     }
 
     [Fact]
-    public async Task A_fenced_shard_refuses_commits_also_after_a_restart_until_it_is_opened()
+    public async Task A_fenced_shard_rejects_commits_until_unfenced_even_after_a_restart()
     {
         await PutAsync("key", "before");
         await Source.FenceAsync(Shard);
@@ -92,7 +92,7 @@ public abstract class TransferContract : StorageContract
     }
 
     [Fact]
-    public async Task A_partition_is_there_only_once_its_import_is_complete()
+    public async Task A_partition_is_visible_only_after_its_import_completes()
     {
         var records = Dump(await FilledAsync());
         Source.Delete(P);
@@ -115,7 +115,7 @@ public abstract class TransferContract : StorageContract
     }
 
     [Fact]
-    public async Task An_import_that_is_given_up_leaves_nothing()
+    public async Task A_discarded_import_leaves_no_records()
     {
         var records = Dump(await FilledAsync());
         Source.Delete(P);
@@ -130,7 +130,7 @@ public abstract class TransferContract : StorageContract
     }
 
     [Fact]
-    public async Task A_partition_that_is_there_and_records_of_the_node_are_refused()
+    public async Task Import_rejects_an_existing_partition_and_node_level_records()
     {
         await FillAsync();
         Assert.Throws<StorageException>(() => Source.Import(P, 1));
@@ -144,7 +144,7 @@ public abstract class TransferContract : StorageContract
     }
 
     [Fact]
-    public async Task A_chunk_that_comes_again_counts_once_and_a_wrong_one_is_refused_by_name()
+    public async Task A_repeated_chunk_is_applied_once_and_an_invalid_chunk_is_rejected_with_the_reason()
     {
         await FillAsync();
         using var moving = new MovingPartition(P, Source.Export(P));
@@ -184,7 +184,7 @@ public abstract class TransferContract : StorageContract
     }
 
     [Fact]
-    public async Task A_big_partition_is_read_in_pieces_of_about_the_size_asked_for()
+    public async Task A_large_partition_is_exported_in_chunks_of_about_the_requested_size()
     {
         for (var i = 0; i < 64; i++)
         {
@@ -205,7 +205,7 @@ public abstract class TransferContract : StorageContract
     }
 
     [Fact]
-    public async Task What_is_deleted_is_gone_after_a_restart_and_others_are_as_they_were()
+    public async Task Deleting_a_partition_survives_a_restart_and_does_not_affect_other_partitions()
     {
         await FillAsync();
         await PutAsync("beside", "1", Other);
@@ -223,7 +223,7 @@ public abstract class TransferContract : StorageContract
     [InlineData("delete")]
     [InlineData("import, given up")]
     [InlineData("import, crashed")]
-    public async Task A_new_partition_has_nothing_of_a_deleted_one(string how)
+    public async Task A_new_partition_contains_no_data_of_a_deleted_partition(string how)
     {
         var records = Dump(await FilledAsync());
         await ReopenAsync();
@@ -263,7 +263,7 @@ public abstract class TransferContract : StorageContract
     }
 
     [Fact]
-    public async Task What_is_remembered_is_there_after_a_restart()
+    public async Task Saved_node_state_survives_a_restart()
     {
         Assert.Null(Source.LoadNodeState());
         Source.SaveNodeState("one"u8);

@@ -11,7 +11,7 @@ public abstract class WatchContract : StorageContract
     protected override StorageContractLimits Limits { get; } = new() { ChangeLogCommitsMax = Kept };
 
     [Fact]
-    public async Task Changes_of_the_past_come_in_order_with_their_values()
+    public async Task A_watch_returns_past_changes_in_order_with_their_values()
     {
         await PutAsync("a", "1");
         await CommittedAsync(c =>
@@ -25,7 +25,7 @@ public abstract class WatchContract : StorageContract
     }
 
     [Fact]
-    public async Task A_watch_goes_on_after_the_revision_that_it_names()
+    public async Task A_watch_starts_after_the_given_revision()
     {
         await PutAsync("a", "1");
         var seen = (await CommitAsync(c => c.Put("b"u8, "2"u8))).Revision;
@@ -34,7 +34,7 @@ public abstract class WatchContract : StorageContract
     }
 
     [Fact]
-    public async Task A_watch_waits_for_what_comes()
+    public async Task A_watch_waits_for_new_changes()
     {
         var watch = WatchAsync(default, 2);
         await PutAsync("a", "1");
@@ -43,7 +43,7 @@ public abstract class WatchContract : StorageContract
     }
 
     [Fact]
-    public async Task Commits_without_changes_are_passed_over()
+    public async Task A_watch_skips_commits_without_changes()
     {
         await CommittedAsync(_ => { });
         await PutAsync("a", "1");
@@ -53,7 +53,7 @@ public abstract class WatchContract : StorageContract
     }
 
     [Fact]
-    public async Task A_deletion_that_did_not_happen_is_not_a_change()
+    public async Task A_watch_skips_a_conditional_delete_that_did_not_apply()
     {
         await PutAsync("a", "1");
         await CommittedAsync(c => c.DeleteIfRevision("a"u8, 99));
@@ -62,7 +62,7 @@ public abstract class WatchContract : StorageContract
     }
 
     [Fact]
-    public async Task Values_over_four_kibibytes_come_by_reference()
+    public async Task A_watch_omits_values_larger_than_4_KiB()
     {
         await CommittedAsync(c =>
         {
@@ -85,7 +85,7 @@ public abstract class WatchContract : StorageContract
     }
 
     [Fact]
-    public async Task Below_the_retained_log_a_watch_is_refused_as_compacted()
+    public async Task A_watch_from_a_trimmed_revision_throws_a_Compacted_error()
     {
         var first = (await CommitAsync(c => c.Put("k"u8, "0"u8))).Revision;
         for (var i = 1; i < Kept * 3; i++)

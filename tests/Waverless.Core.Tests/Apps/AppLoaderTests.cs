@@ -7,7 +7,7 @@ namespace Waverless.Apps;
 public sealed class AppLoaderTests
 {
     [Fact]
-    public async Task An_app_without_a_program_is_told_how_one_may_be_called()
+    public async Task An_app_without_a_program_is_rejected_with_the_accepted_file_names()
     {
         var manifest = ManifestReader.Parse("fns: {hello: {rpc: }}", "app.yaml", "shop")[0];
         var version = new AppVersion(AppPackage.Create(manifest), null);
@@ -21,7 +21,7 @@ public sealed class AppLoaderTests
     }
 
     [Fact]
-    public async Task Each_kind_of_warning_has_its_own_event()
+    public async Task Each_kind_of_warning_has_its_own_log_event_id()
     {
         var app = new TestApp("shop").Function("f", f => f.Rpc(), _ => Task.CompletedTask);
         app.With("f", function => function with { HttpOut = ["example.org"] });

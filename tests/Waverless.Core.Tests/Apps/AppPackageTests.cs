@@ -7,7 +7,7 @@ public sealed class AppPackageTests : IDisposable
     public void Dispose() => Directory.Delete(root, recursive: true);
 
     [Fact]
-    public void A_folder_is_a_package_named_like_it()
+    public void A_package_read_from_a_folder_is_named_after_the_folder()
     {
         var folder = Folder("shop", ("app.yaml", "fns: {f: }"), ("app.wasm", "\0asm"));
         Write(folder, "files/a/b.txt", "b");
@@ -19,7 +19,7 @@ public sealed class AppPackageTests : IDisposable
     }
 
     [Fact]
-    public void The_same_content_has_the_same_hash_however_it_was_packed()
+    public void The_same_content_has_the_same_hash_in_a_folder_and_in_any_zip_order()
     {
         var folder = Folder("app", ("app.yaml", "fns: {f: }"), ("app.wasm", "\0asm"));
         var fromFolder = AppPackageReader.FromFolder(folder);
@@ -34,7 +34,7 @@ public sealed class AppPackageTests : IDisposable
     }
 
     [Fact]
-    public void Any_difference_makes_another_hash()
+    public void A_different_app_name_file_name_or_content_changes_the_hash()
     {
         var hashes = new[]
         {
@@ -54,7 +54,7 @@ public sealed class AppPackageTests : IDisposable
     }
 
     [Fact]
-    public void A_package_of_delegates_is_hashed_by_what_its_manifest_says()
+    public void The_hash_of_a_delegate_package_changes_with_each_manifest_setting()
     {
         string[] manifests =
         [
@@ -94,14 +94,14 @@ public sealed class AppPackageTests : IDisposable
     }
 
     [Fact]
-    public void A_package_without_a_manifest_is_refused()
+    public void A_package_without_a_manifest_is_rejected()
     {
         Refuse(PackageProblem.ManifestMissing, null, Folder("a", ("app.wasm", "x")));
         Refuse(PackageProblem.ManifestMissing, null, Folder("b", ("sub/app.yaml", "fns: {f: }")));
     }
 
     [Fact]
-    public void Two_manifests_or_artifacts_are_refused()
+    public void Two_manifests_or_artifacts_are_rejected()
     {
         var manifests = Folder("a", ("app.yaml", "fns: {f: }"), ("app.yml", "fns: {f: }"));
         Refuse(PackageProblem.Ambiguous, "app.yml", manifests);
@@ -112,7 +112,7 @@ public sealed class AppPackageTests : IDisposable
     [Theory]
     [InlineData("other: {f: }")]
     [InlineData("app: {f: }\nother: {f: }")]
-    public void A_manifest_of_other_apps_is_refused(string manifest)
+    public void A_manifest_of_other_apps_is_rejected(string manifest)
     {
         var fault = Assert.Throws<PackageException>(() =>
             AppPackageReader.FromZip(ZipBuilder.Package(manifest), "app")
@@ -122,7 +122,7 @@ public sealed class AppPackageTests : IDisposable
     }
 
     [Fact]
-    public void A_manifest_that_names_the_app_itself_is_taken() =>
+    public void A_manifest_that_names_its_own_app_is_accepted() =>
         Assert.Equal(
             "app",
             AppPackageReader.FromZip(ZipBuilder.Package("app: {f: }"), "app").Manifest.Name
@@ -132,14 +132,14 @@ public sealed class AppPackageTests : IDisposable
     [InlineData("metrics")]
     [InlineData("a/b")]
     [InlineData("")]
-    public void A_name_that_no_app_may_have_is_refused_before_the_zip_is_read(string name)
+    public void An_invalid_app_name_is_rejected_before_the_zip_is_read(string name)
     {
         var fault = Assert.Throws<PackageException>(() => AppPackageReader.FromZip(default, name));
         Assert.Equal(PackageProblem.WrongApp, fault.Problem);
     }
 
     [Fact]
-    public void Defects_of_the_manifest_are_told_as_such()
+    public void An_invalid_manifest_in_a_package_throws_ManifestException()
     {
         var fault = Assert.Throws<ManifestException>(() =>
             AppPackageReader.FromZip(ZipBuilder.Package("fns: {f: {rcp: }}"), "app")
@@ -150,7 +150,7 @@ public sealed class AppPackageTests : IDisposable
     }
 
     [Fact]
-    public void Links_in_a_folder_are_refused()
+    public void Links_in_a_folder_are_rejected()
     {
         var folder = Folder("app", ("app.yaml", "fns: {f: }"));
         File.CreateSymbolicLink(Path.Combine(folder, "link"), "/etc/passwd");
@@ -158,11 +158,11 @@ public sealed class AppPackageTests : IDisposable
     }
 
     [Fact]
-    public void A_folder_that_is_not_there_is_refused() =>
+    public void A_missing_folder_is_rejected() =>
         Refuse(PackageProblem.Unreadable, null, Path.Combine(root, "missing"));
 
     [Fact]
-    public void Limits_hold_for_folders()
+    public void A_folder_over_a_package_limit_is_rejected()
     {
         var folder = Folder("app", ("app.yaml", "fns: {f: }"), ("a", "12345"), ("b", "12345"));
         var limits = PackageLimits.Default;

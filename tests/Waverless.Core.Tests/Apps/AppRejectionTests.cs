@@ -3,7 +3,7 @@ namespace Waverless.Apps;
 public sealed class AppRejectionTests
 {
     [Fact]
-    public void A_rejection_tells_app_code_and_all_reasons()
+    public void A_rejection_contains_the_app_the_code_and_all_reasons()
     {
         var cause = new InvalidOperationException("cause");
         var fault = new AppRejectedException(
@@ -20,7 +20,7 @@ public sealed class AppRejectionTests
     }
 
     [Fact]
-    public void An_app_without_a_name_is_rejected_too()
+    public void A_rejection_without_an_app_name_omits_the_name_from_its_message()
     {
         var fault = new AppRejectedException(null, AppRejectionCode.LimitExceeded, ["Too much."]);
         Assert.Equal("The app was rejected: Too much.", fault.Message);
@@ -40,7 +40,7 @@ public sealed class AppRejectionTests
     }
 
     [Fact]
-    public void A_manifest_error_reads_like_a_compilers()
+    public void A_manifest_error_is_formatted_like_a_compiler_error()
     {
         Assert.Equal(
             "f(3,4): Bad; expected good",
@@ -50,7 +50,7 @@ public sealed class AppRejectionTests
     }
 
     [Fact]
-    public void Timers_and_homes_refuse_what_makes_no_sense()
+    public void FunctionTimer_and_PartitionHome_reject_invalid_arguments()
     {
         Assert.Throws<ArgumentOutOfRangeException>(() => FunctionTimer.Every(TimeSpan.Zero));
         Assert.Throws<ArgumentException>(() => FunctionTimer.ByCron(" "));

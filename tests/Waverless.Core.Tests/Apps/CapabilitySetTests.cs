@@ -40,7 +40,7 @@ public sealed class CapabilitySetTests
     [InlineData("log/a/b", KeyOperations.Set)]
     [InlineData("@stock/book_1", KeyOperations.Get)]
     [InlineData("@stock/book_w1", KeyOperations.Set)]
-    public void What_is_declared_is_allowed(string key, KeyOperations operations)
+    public void A_declared_key_operation_is_allowed(string key, KeyOperations operations)
     {
         var check = Set.Check(Encoding.UTF8.GetBytes(key), operations);
         Assert.True(check.Allowed, check.Denial);
@@ -65,7 +65,7 @@ public sealed class CapabilitySetTests
     [InlineData("@stock", KeyOperations.Get)]
     [InlineData("@/book_1", KeyOperations.Get)]
     [InlineData("@", KeyOperations.Get)]
-    public void Anything_else_is_denied(string key, KeyOperations operations)
+    public void An_undeclared_key_operation_is_denied(string key, KeyOperations operations)
     {
         var check = Set.Check(Encoding.UTF8.GetBytes(key), operations);
         Assert.False(check.Allowed);
@@ -84,7 +84,7 @@ public sealed class CapabilitySetTests
     }
 
     [Fact]
-    public void A_denial_of_an_undeclared_key_lists_what_is_declared()
+    public void A_denial_of_an_undeclared_key_lists_the_declared_patterns()
     {
         var check = Set.Check("user_1\n"u8, KeyOperations.Get);
         Assert.StartsWith(
@@ -111,21 +111,21 @@ public sealed class CapabilitySetTests
     }
 
     [Fact]
-    public void A_denial_of_what_another_app_does_not_share_says_so()
+    public void A_denial_of_a_key_that_another_app_does_not_share_mentions_shares()
     {
         var check = Set.Check("@stock/book_1"u8, KeyOperations.Set);
         Assert.Contains("under 'shares' with app", check.Denial, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_long_or_binary_key_is_shown_cut()
+    public void A_denial_truncates_a_long_binary_key()
     {
         var check = Set.Check(Enumerable.Repeat((byte)0xFE, 5_000).ToArray(), KeyOperations.Get);
         Assert.InRange(check.Denial!.Length, 80, 600);
     }
 
     [Fact]
-    public void The_key_that_triggered_may_be_read_and_nothing_more()
+    public void A_trigger_grants_only_read_access_and_only_to_the_triggering_key()
     {
         Assert.True(Set.Check("slice_7"u8, KeyOperations.Get, "slice_7"u8).Allowed);
         Assert.False(Set.Check("slice_8"u8, KeyOperations.Get, "slice_7"u8).Allowed);
@@ -139,7 +139,7 @@ public sealed class CapabilitySetTests
     [InlineData("count_a", "count_a")]
     [InlineData("@stock/book_", "@stock/book`")]
     [InlineData("@stock/book_1", "@stock/book_2")]
-    public void A_scan_within_a_readable_patterns_beginning_is_allowed(string from, string to)
+    public void A_scan_within_the_prefix_of_a_readable_pattern_is_allowed(string from, string to)
     {
         var check = Set.CheckScan(Encoding.UTF8.GetBytes(from), Encoding.UTF8.GetBytes(to));
         Assert.True(check.Allowed, check.Denial);
@@ -159,7 +159,7 @@ public sealed class CapabilitySetTests
     [InlineData("@stock/book_", "")]
     [InlineData("@gone/x", "@gone/y")]
     [InlineData("@", "")]
-    public void Any_other_scan_is_denied(string from, string to)
+    public void A_scan_outside_the_prefixes_of_readable_patterns_is_denied(string from, string to)
     {
         var check = Set.CheckScan(Encoding.UTF8.GetBytes(from), Encoding.UTF8.GetBytes(to));
         Assert.False(check.Allowed);
@@ -167,7 +167,7 @@ public sealed class CapabilitySetTests
     }
 
     [Fact]
-    public void A_pattern_without_a_beginning_allows_any_scan_of_the_apps_keys()
+    public void A_pattern_without_a_prefix_allows_any_scan_of_the_apps_own_keys()
     {
         var set = Create("fns: {f: {kvs: {'{*}': [get]}}}");
         Assert.True(set.CheckScan(""u8, ""u8).Allowed);
@@ -206,7 +206,7 @@ public sealed class CapabilitySetTests
     }
 
     [Fact]
-    public void Any_check_agrees_with_the_definition()
+    public void A_check_allows_exactly_the_operations_of_the_matching_patterns()
     {
         var operations = Gen.Int[0, 7].Select(bits => (KeyOperations)bits);
         var wanted = Gen.Int[1, 7].Select(bits => (KeyOperations)bits);
@@ -231,7 +231,7 @@ public sealed class CapabilitySetTests
     }
 
     [Fact]
-    public void The_end_of_a_prefix_covers_and_the_next_key_does_not()
+    public void A_prefix_covers_a_range_up_to_the_prefix_end_but_no_further()
     {
         Assert.True(KeyPrefix.Covers([1, 2], [1, 2], [1, 3]));
         Assert.False(KeyPrefix.Covers([1, 2], [1, 2], [1, 3, 0]));
@@ -242,7 +242,7 @@ public sealed class CapabilitySetTests
     }
 
     [Fact]
-    public void What_is_allowed_is_decided_without_allocating()
+    public void Checking_an_allowed_operation_does_not_allocate()
     {
         Assert.True(Set.Check("count_x"u8, KeyOperations.Delete).Allowed);
         CheckOften();

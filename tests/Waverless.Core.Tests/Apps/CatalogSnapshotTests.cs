@@ -24,7 +24,7 @@ public sealed class CatalogSnapshotTests
         select new Step(app, removes == 0, [.. watched.Distinct()], [.. shared.Distinct()]);
 
     [Fact]
-    public void Triggers_are_those_of_all_apps_after_any_changes() =>
+    public void A_snapshot_has_the_triggers_of_all_apps_after_any_sequence_of_changes() =>
         Steps.Array[1, 12].Sample(Check, iter: 300);
 
     private static void Check(Step[] steps)

@@ -10,7 +10,7 @@ public sealed class FailureSettingsTests
         ManifestReader.Parse(yaml, "app.yaml")[0].Functions[0];
 
     [Fact]
-    public void A_retry_policy_is_read_with_its_classes()
+    public void A_retry_policy_is_read_with_its_settings_per_error_class()
     {
         var retry = Read(
             """
@@ -41,7 +41,7 @@ public sealed class FailureSettingsTests
     }
 
     [Fact]
-    public void A_failed_permission_is_not_tried_again_unless_that_is_said()
+    public void A_permission_error_is_not_retried_by_default()
     {
         Assert.Equal(1, FunctionRetry.Default.Of(ErrorClass.Permission).Attempts);
         Assert.Equal(
@@ -52,7 +52,7 @@ public sealed class FailureSettingsTests
     }
 
     [Fact]
-    public void Windows_are_read_and_one_event_is_none()
+    public void Batch_settings_are_read_and_a_size_of_one_disables_batching()
     {
         var batch = Read("a: {f: {batch: {events: 100, within: 20ms}}}").Batch;
         Assert.Equal(new FunctionBatch(100, TimeSpan.FromMilliseconds(20)), batch);
@@ -74,7 +74,7 @@ public sealed class FailureSettingsTests
     [InlineData("batch: {events: 1001}", "events", "1 to 1000")]
     [InlineData("batch: {events: 5, within: 2m}", "within", "1m")]
     [InlineData("batch: {within: 1s}", "batch", "events")]
-    public void What_is_wrong_is_named_with_what_was_expected(
+    public void An_invalid_setting_is_reported_with_its_name_and_the_expected_value(
         string setting,
         string named,
         string expected
@@ -87,7 +87,7 @@ public sealed class FailureSettingsTests
     }
 
     [Fact]
-    public void Delegates_say_the_same_in_code()
+    public void FunctionBuilder_sets_and_validates_retry_poison_and_batch_settings()
     {
         var builder = new FunctionBuilder(new FunctionAddress("a", "f"));
         var manifest = builder

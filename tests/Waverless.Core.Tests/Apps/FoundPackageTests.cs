@@ -12,7 +12,7 @@ public sealed class FoundPackageTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Fact]
-    public void A_zip_of_Finder_has_its_folder_on_top_and_files_of_its_own()
+    public void A_macOS_Finder_zip_is_read_without_its_top_folder_and_metadata_files()
     {
         var package = Read(
             new ZipBuilder()
@@ -30,7 +30,7 @@ public sealed class FoundPackageTests : IDisposable
     [InlineData("./app.yaml", "./files/a.txt")]
     [InlineData("app.yaml", "files\\a.txt")]
     [InlineData("shop\\app.yaml", "shop\\files\\a.txt")]
-    public void Paths_are_those_within_the_app(string manifest, string file)
+    public void Zip_paths_are_normalized_relative_to_the_app_root(string manifest, string file)
     {
         var package = Read(new ZipBuilder().Add(manifest, Manifest).Add(file, "a"));
         Assert.Equal(["app.yaml", "files/a.txt"], package.Files.Keys.Order());
@@ -39,7 +39,7 @@ public sealed class FoundPackageTests : IDisposable
     [Theory]
     [InlineData("./")]
     [InlineData("./shop/")]
-    public void Entries_for_the_folder_itself_are_left_out(string top)
+    public void Directory_entries_of_a_zip_are_ignored(string top)
     {
         const ushort Folder = 0x41ED;
         var zip = new ZipBuilder()
@@ -55,7 +55,7 @@ public sealed class FoundPackageTests : IDisposable
     [InlineData("files\\..\\..\\a.txt")]
     [InlineData("./../a.txt")]
     [InlineData("\\a.txt")]
-    public void Paths_that_lead_out_are_refused_however_they_are_written(string file)
+    public void Paths_that_escape_the_package_are_rejected_in_any_notation(string file)
     {
         var zip = new ZipBuilder().Add("app.yaml", Manifest).Add(file, "a");
         var fault = Assert.Throws<PackageException>(() => Read(zip));
@@ -63,7 +63,7 @@ public sealed class FoundPackageTests : IDisposable
     }
 
     [Fact]
-    public void A_manifest_that_is_deeper_is_named()
+    public void A_manifest_nested_too_deeply_is_rejected_with_its_path()
     {
         var zip = new ZipBuilder().Add("apps/shop/app.yaml", Manifest).Add("README", "");
         var fault = Assert.Throws<PackageException>(() => Read(zip));
@@ -90,7 +90,7 @@ public sealed class FoundPackageTests : IDisposable
     }
 
     [Fact]
-    public void A_restored_package_keeps_its_files_and_so_its_hash()
+    public void A_restored_package_keeps_hidden_files_that_a_new_package_omits()
     {
         var zip = new ZipBuilder().Add("app.yaml", Manifest).Add(".DS_Store", "icons").Build();
         var restored = AppPackageReader.FromZip(zip, "shop", null, isRestored: true);
@@ -99,7 +99,7 @@ public sealed class FoundPackageTests : IDisposable
     }
 
     [Fact]
-    public void A_folder_of_Node_packages_keeps_links_and_names_with_a_dot()
+    public void Links_and_dot_folders_in_node_modules_are_kept_except_the_cache()
     {
         var folder = Folder(
             "app.yaml",
@@ -128,7 +128,7 @@ public sealed class FoundPackageTests : IDisposable
     }
 
     [Fact]
-    public void The_hash_of_earlier_versions_is_known_for_a_folder_with_hidden_names()
+    public void FormerHash_is_the_hash_without_the_dot_folders_in_node_modules()
     {
         var folder = Folder("app.yaml", "node_modules/a.js");
         var before = AppPackageReader.FromFolder(folder);
@@ -152,7 +152,11 @@ public sealed class FoundPackageTests : IDisposable
     [InlineData("a/link", "C:\\x", null)]
     [InlineData("a/link", "", null)]
     [InlineData("a/link", ".", null)]
-    public void A_link_leads_to_a_path_of_the_package(string path, string target, string? expected)
+    public void A_link_is_accepted_only_if_its_target_is_inside_the_package(
+        string path,
+        string target,
+        string? expected
+    )
     {
         var zip = new ZipBuilder()
             .Add("app.yaml", Manifest)

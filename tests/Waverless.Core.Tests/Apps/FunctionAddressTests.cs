@@ -10,7 +10,7 @@ public sealed class FunctionAddressTests
         "StockMngFacade.queryProductPrice"
     )]
     [InlineData("a/_private", "a", "_private")]
-    public void An_address_is_read_and_written_alike(string text, string app, string function)
+    public void An_address_round_trips_through_its_text(string text, string app, string function)
     {
         Assert.True(FunctionAddress.TryParse(text, out var address));
         Assert.Equal(new FunctionAddress(app, function), address);
@@ -28,14 +28,14 @@ public sealed class FunctionAddressTests
     [InlineData("metrics/greet")]
     [InlineData("hel lo/greet")]
     [InlineData("hello/gréet")]
-    public void What_is_not_an_address_is_refused(string? text)
+    public void An_invalid_address_fails_to_parse(string? text)
     {
         Assert.False(FunctionAddress.TryParse(text, out var address));
         Assert.Equal(default, address);
     }
 
     [Fact]
-    public void A_refused_address_is_named_with_what_was_expected()
+    public void Parsing_an_invalid_address_throws_with_the_expected_format()
     {
         var fault = Assert.Throws<FormatException>(() => FunctionAddress.Parse("hello"));
         Assert.Contains("'hello'", fault.Message, StringComparison.Ordinal);
@@ -49,7 +49,7 @@ public sealed class FunctionAddressTests
     [InlineData("metrics")]
     [InlineData("health")]
     [InlineData("Health")]
-    public void The_platforms_own_names_are_reserved_in_any_case(string name) =>
+    public void Reserved_app_names_are_rejected_regardless_of_case(string name) =>
         Assert.Equal("is reserved", NameRules.RefuseApp(name));
 
     [Theory]
@@ -61,7 +61,7 @@ public sealed class FunctionAddressTests
     [InlineData("a b")]
     [InlineData("a/b")]
     [InlineData("a\0")]
-    public void Names_that_would_trouble_urls_and_files_are_refused(string name) =>
+    public void Names_that_are_unsafe_in_urls_or_file_paths_are_rejected(string name) =>
         Assert.NotNull(NameRules.RefuseApp(name));
 
     [Fact]

@@ -6,7 +6,7 @@ namespace Waverless.Apps;
 public sealed class FunctionGraphTests
 {
     [Fact]
-    public void A_self_cycle_is_legal_and_shown()
+    public void A_function_that_triggers_itself_is_shown_as_a_cycle()
     {
         var graph = FunctionGraph.Build([
             Parse(
@@ -26,7 +26,7 @@ public sealed class FunctionGraphTests
     }
 
     [Fact]
-    public void An_edge_needs_a_key_that_both_patterns_mean()
+    public void An_edge_requires_a_key_that_matches_both_patterns()
     {
         var graph = FunctionGraph.Build([
             Parse(
@@ -45,7 +45,7 @@ public sealed class FunctionGraphTests
     }
 
     [Fact]
-    public void Deletions_set_off_deletion_triggers_only()
+    public void Deletions_have_edges_only_to_delete_triggers()
     {
         var graph = FunctionGraph.Build([
             Parse(
@@ -69,7 +69,7 @@ public sealed class FunctionGraphTests
     }
 
     [Fact]
-    public void Apps_do_not_meet_unless_a_pattern_reaches_across()
+    public void Edges_cross_apps_only_if_a_pattern_names_another_app()
     {
         var a = Parse("fns: {w: {kvs: {'k_{}': [set]}}}", "a");
         var b = Parse("fns: {t: {condition: {kv_set: 0}, kvs: {'k_{}': [get]}}}", "b");
@@ -132,7 +132,7 @@ public sealed class FunctionGraphTests
     }
 
     [Fact]
-    public void No_apps_make_an_empty_graph()
+    public void The_graph_is_empty_without_apps()
     {
         var json = FunctionGraph.Build([]).ToJson();
         Assert.Equal(
@@ -142,7 +142,7 @@ public sealed class FunctionGraphTests
     }
 
     [Fact]
-    public void Everything_that_starts_a_function_is_shown()
+    public void The_graph_lists_all_triggers_of_each_function()
     {
         var graph = FunctionGraph.Build([
             Parse(
@@ -171,7 +171,7 @@ public sealed class FunctionGraphTests
     }
 
     [Fact]
-    public void Messages_join_functions_and_close_cycles()
+    public void Messages_create_edges_and_can_form_cycles()
     {
         var graph = FunctionGraph.Build([
             new AppManifest

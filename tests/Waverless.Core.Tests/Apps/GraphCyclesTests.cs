@@ -6,7 +6,7 @@ namespace Waverless.Apps;
 public sealed class GraphCyclesTests
 {
     [Fact]
-    public void Cycles_are_what_can_reach_itself_in_any_graph()
+    public void Two_functions_share_a_cycle_exactly_if_each_can_reach_the_other()
     {
         const int Size = 7;
         var functions = Enumerable

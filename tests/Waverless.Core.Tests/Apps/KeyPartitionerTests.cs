@@ -23,7 +23,7 @@ public sealed class KeyPartitionerTests
     }
 
     [Fact]
-    public void The_deciding_placeholder_alone_decides()
+    public void The_partition_depends_only_on_the_partition_placeholder()
     {
         var partitioner = new KeyPartitioner(Parse("partition: 64\n" + Manifest));
         Gen.Select(Gen.Int[0, 999], Gen.Int[0, 999])
@@ -40,7 +40,7 @@ public sealed class KeyPartitionerTests
     }
 
     [Fact]
-    public void A_key_without_a_rule_lives_in_partition_0()
+    public void A_key_without_a_partition_rule_belongs_to_partition_0()
     {
         var partitioner = new KeyPartitioner(Parse("partition: 64\n" + Manifest));
         Assert.Equal(0, partitioner.PartitionOf("other"u8));
@@ -49,7 +49,7 @@ public sealed class KeyPartitionerTests
     }
 
     [Fact]
-    public void Values_spread_evenly()
+    public void Values_spread_evenly_over_partitions()
     {
         var partitioner = new KeyPartitioner(Parse("partition: 16\n" + Manifest));
         var counts = new int[16];
@@ -62,7 +62,7 @@ public sealed class KeyPartitionerTests
     }
 
     [Fact]
-    public void Placement_never_changes_since_it_is_on_disk()
+    public void Known_values_keep_their_recorded_partitions()
     {
         var partitioner = new KeyPartitioner(Parse("partition: 256\n" + Manifest));
         Assert.Equal(

@@ -31,7 +31,7 @@ public sealed class KeyPatternIndexTests
     }
 
     [Fact]
-    public void The_order_does_not_depend_on_the_order_of_deployment()
+    public void The_order_of_matches_does_not_depend_on_the_order_of_deployment()
     {
         TriggerTarget[] targets = [Target("b", "k_{}"), Target("a", "k_{}"), Target("c", "k_1")];
         Assert.Equal(["a", "b", "c"], Find(KeyPatternIndex.Create(targets), "k_1"u8));
@@ -94,7 +94,7 @@ public sealed class KeyPatternIndexTests
     }
 
     [Fact]
-    public void A_functions_triggers_are_found_once_whatever_they_are()
+    public void Random_triggers_of_a_function_are_found_at_most_once_per_kind()
     {
         var kinds = Gen.OneOf(KeyTriggerKind.Set, KeyTriggerKind.New, KeyTriggerKind.Delete);
         Gen.Select(Gen.Select(PatternSamples.Legal, kinds).Array[1, 6], PatternSamples.Key)
@@ -143,7 +143,7 @@ public sealed class KeyPatternIndexTests
     }
 
     [Fact]
-    public void An_apps_index_holds_its_own_triggers_and_those_it_shares_for()
+    public void An_index_includes_triggers_of_other_apps_only_for_keys_shared_for_reading()
     {
         var owner = ManifestReader.Parse(
             """

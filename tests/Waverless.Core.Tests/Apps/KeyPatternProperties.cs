@@ -5,7 +5,7 @@ namespace Waverless.Apps;
 public sealed class KeyPatternProperties
 {
     [Fact]
-    public void Matching_agrees_with_a_naive_matcher_and_every_reading_is_the_only_one()
+    public void Matching_agrees_with_a_naive_matcher_and_is_never_ambiguous()
     {
         var matched = 0;
         PatternSamples.WithKey.Sample(
@@ -45,7 +45,7 @@ public sealed class KeyPatternProperties
     }
 
     [Fact]
-    public void Any_text_is_a_pattern_or_is_refused_with_a_reason()
+    public void Any_text_is_a_pattern_or_is_rejected_with_a_reason()
     {
         Gen.OneOf(PatternSamples.Text, Gen.String)
             .Sample(
@@ -60,7 +60,7 @@ public sealed class KeyPatternProperties
     }
 
     [Fact]
-    public void A_refused_ambiguity_is_one_for_some_key()
+    public void A_pattern_rejected_as_ambiguous_matches_some_key_in_several_ways()
     {
         // These patterns are really ambiguous: if only 'a' and 'b' separate two placeholders, a
         // long run of these letters can be split in several ways.
@@ -96,7 +96,7 @@ public sealed class KeyPatternProperties
     }
 
     [Fact]
-    public void Patterns_that_intersect_have_a_common_key_among_the_short_ones()
+    public void Short_patterns_intersect_exactly_if_a_short_key_matches_both()
     {
         var keys = ShortKeys().ToList();
         var short_ = Gen.OneOf("a", "_", "{}", "{*}", "aa", "a_")

@@ -20,7 +20,7 @@ public sealed class KeyPatternTests
     [InlineData("{*}", "/")]
     [InlineData("{}:{*}", "a:b:c")]
     [InlineData("größe/{}", "größe/12")]
-    public void The_whole_key_matches(string pattern, string key) =>
+    public void A_pattern_matches_a_key_that_fits_from_start_to_end(string pattern, string key) =>
         Assert.True(KeyPattern.Parse(pattern).Matches(Encoding.UTF8.GetBytes(key)));
 
     [Theory]
@@ -40,8 +40,10 @@ public sealed class KeyPatternTests
     [InlineData("log/{*}", "log/")]
     [InlineData("log/{*}", "Log/x")]
     [InlineData("{*}", "")]
-    public void Anything_else_does_not_match(string pattern, string key) =>
-        Assert.False(KeyPattern.Parse(pattern).Matches(Encoding.UTF8.GetBytes(key)));
+    public void A_pattern_does_not_match_a_key_that_does_not_fit_completely(
+        string pattern,
+        string key
+    ) => Assert.False(KeyPattern.Parse(pattern).Matches(Encoding.UTF8.GetBytes(key)));
 
     [Theory]
     [InlineData("", "is empty")]
@@ -65,7 +67,7 @@ public sealed class KeyPatternTests
     [InlineData("@other/", "is empty")]
     [InlineData("@/x", "names the app ''")]
     [InlineData("@metrics/x", "is reserved")]
-    public void A_bad_pattern_is_refused_with_its_reason(string text, string reason)
+    public void A_bad_pattern_is_rejected_with_its_reason(string text, string reason)
     {
         Assert.False(KeyPattern.TryParse(text, out var pattern, out var why));
         Assert.Null(pattern);
@@ -75,7 +77,7 @@ public sealed class KeyPatternTests
     }
 
     [Fact]
-    public void Half_a_character_is_refused()
+    public void A_pattern_with_a_lone_surrogate_is_rejected()
     {
         // Not a theory, because attributes cannot contain a lone surrogate.
         Assert.False(KeyPattern.TryParse("a" + '\ud800' + "b", out _, out var reason));
@@ -83,7 +85,7 @@ public sealed class KeyPatternTests
     }
 
     [Fact]
-    public void Length_is_bounded_in_bytes()
+    public void A_pattern_longer_than_512_bytes_is_rejected()
     {
         Assert.Equal(512, KeyPattern.LengthMax);
         Assert.True(KeyPattern.TryParse(new string('a', 512), out _, out _));
@@ -94,7 +96,7 @@ public sealed class KeyPatternTests
     }
 
     [Fact]
-    public void Placeholders_are_bounded()
+    public void A_pattern_with_more_than_16_placeholders_is_rejected()
     {
         var most = string.Join('_', Enumerable.Repeat("{}", KeyPattern.PlaceholdersMax));
         Assert.Equal(KeyPattern.PlaceholdersMax, KeyPattern.Parse(most).PlaceholderCount);
@@ -180,14 +182,18 @@ public sealed class KeyPatternTests
     [InlineData("log/{*}", "{}/x_{}", true)]
     [InlineData("log/{*}", "logs/{*}", false)]
     [InlineData("é{}", "{}é", false)]
-    public void Two_patterns_have_a_key_in_common_or_not(string left, string right, bool common)
+    public void Intersects_returns_whether_two_patterns_have_a_key_in_common(
+        string left,
+        string right,
+        bool common
+    )
     {
         Assert.Equal(common, KeyPattern.Parse(left).Intersects(KeyPattern.Parse(right)));
         Assert.Equal(common, KeyPattern.Parse(right).Intersects(KeyPattern.Parse(left)));
     }
 
     [Fact]
-    public void The_longest_patterns_are_compared_within_bounds()
+    public void Intersects_handles_patterns_near_the_maximum_length()
     {
         var left = KeyPattern.Parse(new string('a', 508) + "{}");
         var right = KeyPattern.Parse("{}" + new string('a', 509));

@@ -10,7 +10,7 @@ public sealed class ManifestDocumentTests
     );
 
     [Fact]
-    public void Its_examples_load()
+    public void The_examples_in_the_manifest_docs_parse()
     {
         var blocks = Page.Split("```yaml\n")[1..].Select(part => part.Split("```")[0]).ToList();
         Assert.Equal(3, blocks.Count);
@@ -18,7 +18,7 @@ public sealed class ManifestDocumentTests
     }
 
     [Fact]
-    public void It_names_every_key()
+    public void The_manifest_docs_list_every_key()
     {
         string[] keys =
         [
@@ -45,7 +45,7 @@ public sealed class ManifestDocumentTests
     }
 
     [Fact]
-    public void It_names_every_reserved_word_and_the_defaults()
+    public void The_manifest_docs_list_the_reserved_names_and_default_limits()
     {
         Assert.All(
             NameRules.ReservedApps,
@@ -68,7 +68,7 @@ public sealed class ManifestDocumentTests
     }
 
     [Fact]
-    public void It_names_the_bounds()
+    public void The_manifest_docs_list_the_package_pattern_and_name_limits()
     {
         var limits = PackageLimits.Default;
         Assert.Contains($"{limits.EntriesMax} files", Page, StringComparison.Ordinal);

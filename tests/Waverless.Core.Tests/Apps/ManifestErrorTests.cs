@@ -236,7 +236,7 @@ public sealed class ManifestErrorTests
 
     [Theory]
     [MemberData(nameof(Defects))]
-    public void A_defect_is_told_with_its_place_and_what_was_expected(
+    public void An_error_is_reported_with_its_position_and_the_expected_value(
         string yaml,
         int line,
         int column,
@@ -264,7 +264,7 @@ public sealed class ManifestErrorTests
     [InlineData("a:\n\tf: x", 2, "indented with a tab")]
     [InlineData("```yaml\na: {f: }\n```", 1, "Markdown code fence")]
     [InlineData("a: [[[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]]]", 1, "nesting is too deep")]
-    public void Yaml_that_a_manifest_may_not_use_is_refused(string yaml, int line, string message)
+    public void Yaml_that_a_manifest_may_not_use_is_rejected(string yaml, int line, string message)
     {
         var error = Assert.Single(Refuse(yaml).Errors);
         Assert.Equal(line, error.Line);
@@ -272,7 +272,7 @@ public sealed class ManifestErrorTests
     }
 
     [Fact]
-    public void All_defects_are_told_at_once_in_the_order_of_the_file()
+    public void All_errors_are_reported_together_in_file_order()
     {
         var fault = Refuse("a:\n  f: {rcp: }\n  g: {kvs: {'{': []}}\n  h: {commit: x}\n");
         Assert.Equal([2, 3, 4], fault.Errors.Select(error => error.Line));
@@ -287,14 +287,14 @@ public sealed class ManifestErrorTests
     }
 
     [Fact]
-    public void The_number_of_errors_told_is_bounded()
+    public void At_most_50_errors_are_reported()
     {
         var functions = Enumerable.Range(0, 200).Select(i => $"  f{i}: {{nope: }}\n");
         Assert.Equal(50, Refuse("a:\n" + string.Concat(functions)).Errors.Length);
     }
 
     [Fact]
-    public void A_file_above_the_limit_is_refused_unread()
+    public void A_file_above_the_limit_is_rejected_unread()
     {
         var error = Assert.Single(Refuse(new string('#', (1 << 20) + 1)).Errors);
         Assert.Contains("1048577 bytes", error.Message, StringComparison.Ordinal);
@@ -302,14 +302,14 @@ public sealed class ManifestErrorTests
     }
 
     [Fact]
-    public void A_text_above_the_limit_is_refused()
+    public void A_text_above_the_limit_is_rejected()
     {
         var error = Assert.Single(Refuse($"a: {{f: {{env: {{A: {new('x', 8_193)}}}}}}}").Errors);
         Assert.Contains("too long", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Too_many_functions_patterns_or_apps_are_refused()
+    public void Too_many_functions_patterns_or_apps_are_rejected()
     {
         var many = string.Concat(Enumerable.Range(0, 1_025).Select(i => $"  f{i}:\n"));
         Assert.Equal("at most 1024", Assert.Single(Refuse("a:\n" + many).Errors).Expected);
@@ -328,7 +328,7 @@ public sealed class ManifestErrorTests
     }
 
     [Fact]
-    public void Bytes_that_are_not_utf8_are_refused_where_they_are()
+    public void Invalid_utf8_is_rejected_with_its_position()
     {
         byte[] file = [.. Encoding.UTF8.GetBytes("a:\n  é: "), 0xFF];
         var fault = Assert.Throws<ManifestException>(() => ManifestReader.Parse(file, "app.yaml"));

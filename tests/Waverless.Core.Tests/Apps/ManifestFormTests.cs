@@ -5,7 +5,7 @@ namespace Waverless.Apps;
 public sealed class ManifestFormTests
 {
     [Fact]
-    public void An_app_can_carry_its_name_on_top_of_its_settings()
+    public void App_settings_nested_under_the_app_name_are_read()
     {
         var app = Parse(
             """
@@ -39,7 +39,7 @@ public sealed class ManifestFormTests
     }
 
     [Fact]
-    public void What_is_not_said_has_its_default()
+    public void Omitted_settings_have_their_defaults()
     {
         var app = Parse("a: {f: }");
         var function = Assert.Single(app.Functions);
@@ -128,7 +128,7 @@ public sealed class ManifestFormTests
     }
 
     [Fact]
-    public void A_functions_settings_go_before_the_apps()
+    public void Function_settings_override_app_settings()
     {
         var app = Parse(
             """
@@ -172,7 +172,7 @@ public sealed class ManifestFormTests
     }
 
     [Fact]
-    public void The_first_forms_indices_count_patterns_in_sorted_order()
+    public void Indices_in_the_version_1_format_count_patterns_in_sorted_order()
     {
         var app = Parse(
             """
@@ -218,7 +218,11 @@ public sealed class ManifestFormTests
     [InlineData("'*'", null, new int[0])]
     [InlineData("5", 5, new int[0])]
     [InlineData("1,2, 3", null, new[] { 1, 2, 3 })]
-    public void Nodes_are_all_a_number_or_ids(string text, int? count, int[] ids)
+    public void Affinity_nodes_can_be_all_or_a_count_or_a_list_of_ids(
+        string text,
+        int? count,
+        int[] ids
+    )
     {
         var affinity = Parse($"a: {{f: {{affinity: {{nodes: \"{text.Trim('\'')}\"}}}}}}")
             .Functions[0]
@@ -239,7 +243,7 @@ public sealed class ManifestFormTests
     }
 
     [Fact]
-    public void A_timer_can_say_its_zone_its_policy_and_whether_it_overlaps()
+    public void A_timer_can_set_its_zone_misfire_policy_and_overlap()
     {
         const string Zoned = "{cron: 0 3 * * *, zone: Europe/Berlin, misfire: skip, overlap: true}";
         var timer = Parse($"a: {{f: {{timer: {Zoned}}}}}").Functions[0].Timer!;
@@ -255,7 +259,7 @@ public sealed class ManifestFormTests
     }
 
     [Fact]
-    public void A_byte_order_mark_and_windows_line_ends_are_no_trouble()
+    public void A_byte_order_mark_and_CRLF_line_endings_are_accepted()
     {
         byte[] file = [0xEF, 0xBB, 0xBF, .. Encoding.UTF8.GetBytes("a:\r\n  f:\r\n    rpc:\r\n")];
         Assert.True(ManifestReader.Parse(file, "app.yaml")[0].Functions[0].Rpc);

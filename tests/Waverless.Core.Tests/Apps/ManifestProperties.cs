@@ -81,7 +81,7 @@ public sealed class ManifestProperties
     ];
 
     [Fact]
-    public void Random_text_is_a_manifest_or_a_typed_error() =>
+    public void Random_text_parses_or_throws_a_typed_error() =>
         Gen.OneOf(
                 Gen.String,
                 Gen.OneOf(Pieces).Array[0, 40].Select(string.Concat),
@@ -92,11 +92,11 @@ public sealed class ManifestProperties
             .Sample(text => Read(Encoding.UTF8.GetBytes(text)), iter: 20_000);
 
     [Fact]
-    public void Random_bytes_are_a_manifest_or_a_typed_error() =>
+    public void Random_bytes_parse_or_throw_a_typed_error() =>
         Gen.Byte.Array[0, 200].Sample(Read, iter: 10_000);
 
     [Fact]
-    public void A_damaged_manifest_is_a_manifest_or_a_typed_error()
+    public void A_damaged_manifest_parses_or_throws_a_typed_error()
     {
         var whole = Encoding.UTF8.GetBytes(Whole);
         Gen.Select(Gen.Int[0, whole.Length - 1], Gen.Int[0, 20], Gen.OneOf(Pieces))
@@ -111,7 +111,7 @@ public sealed class ManifestProperties
     }
 
     [Fact]
-    public void The_manifest_that_is_damaged_is_whole() =>
+    public void The_sample_manifest_parses_when_undamaged() =>
         Assert.Equal(
             2,
             ManifestReader
@@ -122,7 +122,7 @@ public sealed class ManifestProperties
         );
 
     [Fact]
-    public void Deep_nesting_and_long_runs_are_refused_quickly()
+    public void Deep_nesting_and_repeated_tokens_parse_or_throw_a_typed_error()
     {
         foreach (
             var run in new[] { "[", "{", "- ", "? ", "a: ", "\"", "'", "&a ", "!a ", "%", "|" }

@@ -85,7 +85,7 @@ public sealed class PartitionLayoutTests
     }
 
     [Fact]
-    public void Keys_of_a_removed_function_are_found_again_by_a_later_version_that_has_it()
+    public void Keys_of_a_removed_function_are_readable_after_the_function_is_restored()
     {
         _sim.Run(async () =>
         {
@@ -131,7 +131,7 @@ public sealed class PartitionLayoutTests
     }
 
     [Fact]
-    public void A_cluster_rejects_a_version_if_any_node_has_keys_that_it_would_not_find()
+    public void A_cluster_rejects_a_version_that_would_not_find_the_keys_stored_on_any_node()
     {
         var sim = new ClusterSim { Depots = true, TriesVersions = true };
         sim.Run(async () =>
@@ -155,7 +155,7 @@ public sealed class PartitionLayoutTests
     }
 
     [Fact]
-    public void A_cluster_rejects_a_changed_version_while_a_node_with_data_is_away()
+    public void A_cluster_rejects_a_changed_partition_count_while_a_node_is_down()
     {
         var sim = new ClusterSim { Depots = true, TriesVersions = true };
         sim.Run(async () =>
@@ -172,7 +172,7 @@ public sealed class PartitionLayoutTests
     }
 
     [Fact]
-    public void A_new_app_with_partitions_is_deployed_while_a_node_is_away()
+    public void A_new_app_with_partitions_is_deployed_while_a_node_is_down()
     {
         var sim = new ClusterSim { Depots = true, TriesVersions = true };
         sim.Run(async () =>
@@ -184,7 +184,7 @@ public sealed class PartitionLayoutTests
     }
 
     [Fact]
-    public void Functions_with_partitions_are_added_and_removed_while_a_node_is_away()
+    public void Functions_with_partitions_are_added_and_removed_while_a_node_is_down()
     {
         var sim = new ClusterSim { Depots = true, TriesVersions = true };
         sim.Run(async () =>

@@ -11,7 +11,7 @@ public sealed class QualifiedKeyTests
     [InlineData("@app/key", "app", "key")]
     [InlineData("@app/", "app", "")]
     [InlineData("@app/a/b", "app", "a/b")]
-    public void A_key_is_parted_into_app_and_key(string key, string app, string rest)
+    public void A_qualified_key_is_split_into_app_and_key(string key, string app, string rest)
     {
         Assert.True(QualifiedKey.TrySplit(Encoding.UTF8.GetBytes(key), out var found, out var own));
         Assert.Equal(app, Encoding.UTF8.GetString(found));
@@ -22,7 +22,7 @@ public sealed class QualifiedKeyTests
     [InlineData("@")]
     [InlineData("@app")]
     [InlineData("@/key")]
-    public void A_key_that_names_no_app_is_not_parted(string key) =>
+    public void A_key_that_names_no_app_is_not_split(string key) =>
         Assert.False(QualifiedKey.TrySplit(Encoding.UTF8.GetBytes(key), out _, out _));
 
     [Fact]

@@ -50,7 +50,7 @@ public sealed class ReferenceManifestTests
     }
 
     [Fact]
-    public void The_first_form_loads_into_the_same_model()
+    public void The_version_1_format_loads_into_the_same_model()
     {
         var app = Assert.Single(Load("app-v1.yaml", "word_count"));
         var split = app.Find("split_file")!;

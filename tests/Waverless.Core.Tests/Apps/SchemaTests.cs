@@ -29,7 +29,7 @@ public sealed class SchemaTests
 
     [Theory]
     [MemberData(nameof(Mappings))]
-    public void Every_key_of_the_reader_is_in_the_schema_and_no_other(
+    public void The_schema_has_exactly_the_keys_that_the_reader_accepts(
         string definition,
         string[] keys
     ) => AssertKeys(keys, Definitions.GetProperty(definition));
@@ -64,7 +64,7 @@ public sealed class SchemaTests
     }
 
     [Fact]
-    public void Defaults_and_bounds_of_limits_are_those_of_the_code()
+    public void Defaults_and_maximums_of_limits_in_the_schema_match_the_code()
     {
         var limits = Definitions.GetProperty("limits").GetProperty("properties");
         var defaults = FunctionLimits.Default;

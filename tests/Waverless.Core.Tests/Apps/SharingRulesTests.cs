@@ -13,14 +13,14 @@ public sealed class SharingRulesTests
     )[0];
 
     [Fact]
-    public void What_is_shared_may_be_asked_for()
+    public void Declaring_access_to_shared_keys_is_accepted()
     {
         var user = User("condition: {kv_set: 0}", "'@owner/item_{}': [get], '@owner/box_1': [set]");
         SharingRules.Check(user, Find);
     }
 
     [Fact]
-    public void What_is_not_shared_is_refused_with_line_and_pattern()
+    public void Declaring_access_that_is_not_shared_is_rejected_with_line_and_pattern()
     {
         var user = User("rpc: ", "'@owner/item_{}': [get, set]");
         var fault = Assert.Throws<AppRejectedException>(() => SharingRules.Check(user, Find));
@@ -32,14 +32,14 @@ public sealed class SharingRulesTests
     }
 
     [Fact]
-    public void To_be_triggered_takes_a_share_that_allows_reading()
+    public void A_trigger_on_a_key_of_another_app_requires_a_read_share()
     {
         var user = User("condition: {kv_set: 0}", "'@owner/box_{}': [set]");
         Assert.Throws<AppRejectedException>(() => SharingRules.Check(user, Find));
     }
 
     [Fact]
-    public void An_app_that_is_not_deployed_yet_is_not_judged() =>
+    public void Shares_of_an_app_that_is_not_yet_deployed_are_not_checked() =>
         SharingRules.Check(User("rpc: ", "'@later/item_{}': [get, set]"), Find);
 
     [Fact]

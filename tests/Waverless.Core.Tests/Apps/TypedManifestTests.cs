@@ -13,7 +13,12 @@ public sealed class TypedManifestTests
     [InlineData("fns:\n  f:\n    kvs:\n      @other/x: [get]\n", 4, 7, "\"@other/x\"")]
     [InlineData("fns:\n  f:\n    kvs: {orders_{}: [set]}\n", 3, 11, "\"orders_{}\"")]
     [InlineData("fns:\n  f:\n    kvs: {a: [get], log/{*}: [set]}\n", 3, 21, "\"log/{*}\"")]
-    public void What_needs_quotes_is_shown_with_them(string yaml, int line, int column, string fix)
+    public void The_error_for_missing_quotes_suggests_the_quoted_text(
+        string yaml,
+        int line,
+        int column,
+        string fix
+    )
     {
         var error = Assert.Single(Refuse(yaml).Errors);
         Assert.Equal((line, column), (error.Line, error.Column));
@@ -21,7 +26,7 @@ public sealed class TypedManifestTests
     }
 
     [Fact]
-    public void A_tab_is_named_where_it_is()
+    public void A_tab_in_the_indentation_is_reported_with_its_position()
     {
         var error = Assert.Single(
             Refuse("fns:\n  order:\n    rpc:\n  bill:\n    limits:\n\t  memory: 64MiB\n").Errors
@@ -33,7 +38,7 @@ public sealed class TypedManifestTests
     [InlineData("fns:\n\u00A0 f:\n    rpc:\n", 2, 1)]
     [InlineData("fns:\n  f:\n    timer:\u00A030s\n    rpc:\n", 3, 11)]
     [InlineData("fns:\n  f:\n    kvs:\n      order_{}\u00A0: [get]\n", 4, 15)]
-    public void A_no_break_space_is_named_where_it_is(string yaml, int line, int column)
+    public void A_no_break_space_is_reported_with_its_position(string yaml, int line, int column)
     {
         var errors = Refuse(yaml).Errors;
         Assert.Contains(
@@ -57,7 +62,7 @@ public sealed class TypedManifestTests
     [InlineData("order_${id}", "order_{}")]
     [InlineData("\u201Corder_{}\u201D", "order_{}")]
     [InlineData("\u201Eorder_{}\u201C", "order_{}")]
-    public void A_placeholder_of_another_tool_is_refused(string pattern, string expected)
+    public void A_placeholder_of_another_tool_is_rejected(string pattern, string expected)
     {
         var error = Assert.Single(Refuse($"fns: {{f: {{kvs: {{'{pattern}': [get]}}}}}}").Errors);
         Assert.StartsWith(expected, error.Expected, StringComparison.Ordinal);
@@ -72,7 +77,7 @@ public sealed class TypedManifestTests
     [InlineData("log/{*}")]
     [InlineData("two words")]
     [InlineData("ann\u2019s_{}")]
-    public void Other_characters_stand_for_themselves(string pattern)
+    public void Other_special_characters_in_a_pattern_are_accepted_as_literals(string pattern)
     {
         var app = ManifestReader.Parse($"fns: {{f: {{kvs: {{'{pattern}': [get]}}}}}}", "a", "app");
         Assert.Equal(pattern, app[0].Functions[0].Kvs[0].Pattern.Text);
@@ -92,7 +97,7 @@ public sealed class TypedManifestTests
     [InlineData("H/15 * * * *")]
     [InlineData("H(0-29) * * * *")]
     [InlineData("0 9 H * *")]
-    public void A_moment_chosen_by_hash_is_a_defect_of_the_manifest(string cron)
+    public void A_cron_expression_with_a_hashed_H_field_is_rejected(string cron)
     {
         var error = Assert.Single(Refuse($"fns:\n  f:\n    timer: \"{cron}\"\n").Errors);
         Assert.Equal((3, 12), (error.Line, error.Column));
@@ -101,7 +106,7 @@ public sealed class TypedManifestTests
     }
 
     [Fact]
-    public void Any_text_is_a_cron_expression_or_is_refused()
+    public void Any_text_is_a_cron_expression_or_is_rejected()
     {
         const string Characters = "0123456789*/,-LW#?HRSUN() @";
         var random = new Random(7);

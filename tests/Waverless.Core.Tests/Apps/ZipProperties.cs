@@ -11,11 +11,11 @@ public sealed class ZipProperties
         .Build();
 
     [Fact]
-    public void Random_bytes_are_a_typed_error() =>
+    public void Random_bytes_throw_a_typed_error() =>
         Gen.Byte.Array[0, 300].Sample(zip => Assert.False(IsPackage(zip)), iter: 5_000);
 
     [Fact]
-    public void Random_bytes_behind_the_right_beginning_are_a_typed_error() =>
+    public void Random_bytes_after_valid_zip_signatures_throw_a_typed_error() =>
         Gen.Select(Gen.Byte.Array[0, 200], Gen.Byte.Array[0, 60])
             .Sample(
                 (body, directory) =>

@@ -30,7 +30,7 @@ public sealed class ZipReaderTests
     }
 
     [Fact]
-    public async Task The_platforms_own_zips_are_read_from_a_stream()
+    public async Task A_zip_written_by_ZipArchive_is_read_from_a_stream()
     {
         var zip = new MemoryStream();
         using (var archive = new ZipArchive(zip, ZipArchiveMode.Create, leaveOpen: true))
@@ -61,7 +61,7 @@ public sealed class ZipReaderTests
     [InlineData("a./b")]
     [InlineData("")]
     [InlineData("1/2/3/4/5/6/7/8/9/10/11/12/13/14/15/16/1/2/3/4/5/6/7/8/9/10/11/12/13/14/15/16/17")]
-    public void A_path_that_is_not_plain_is_refused(string path)
+    public void An_invalid_entry_path_is_rejected(string path)
     {
         var zip = new ZipBuilder().Add("app.yaml", "fns: {f: }").Add(path, "x").Build();
         var fault = Refuse(PackageProblem.PathInvalid, zip);
@@ -70,7 +70,7 @@ public sealed class ZipReaderTests
     }
 
     [Fact]
-    public void A_path_that_is_too_long_is_refused()
+    public void A_path_that_is_too_long_is_rejected()
     {
         var path = new string('a', EntryPath.LengthMax + 1);
         Refuse(PackageProblem.PathInvalid, new ZipBuilder().Add(path, "x").Build());
@@ -82,7 +82,7 @@ public sealed class ZipReaderTests
     [InlineData(0x21A4, "a device")]
     [InlineData(0xC1A4, "a socket")]
     [InlineData(0x41ED, "a folder named like a file")]
-    public void Links_and_devices_are_refused(int mode, string what)
+    public void Links_and_devices_are_rejected(int mode, string what)
     {
         var zip = new ZipBuilder()
             .Add("app.yaml", "fns: {f: }")
@@ -99,7 +99,7 @@ public sealed class ZipReaderTests
     [InlineData("a/b", "a")]
     [InlineData("a", "a/")]
     [InlineData("a/", "a")]
-    public void Two_entries_for_one_path_are_refused(string first, string second)
+    public void Two_entries_for_one_path_are_rejected(string first, string second)
     {
         var zip = new ZipBuilder();
         foreach (var path in new[] { first, second })
@@ -112,7 +112,7 @@ public sealed class ZipReaderTests
     }
 
     [Fact]
-    public void A_bomb_is_stopped_by_its_ratio()
+    public void A_zip_bomb_is_rejected_for_its_compression_ratio()
     {
         var zip = new ZipBuilder().Add([97], new byte[32 << 20]).Build();
         Assert.True(zip.Length < 40_000);
@@ -121,7 +121,7 @@ public sealed class ZipReaderTests
     }
 
     [Fact]
-    public void A_bomb_whose_header_lies_is_stopped_at_what_the_header_says()
+    public void A_zip_bomb_is_rejected_when_its_content_exceeds_the_declared_length()
     {
         var zip = new ZipBuilder()
             .Add([97], new byte[32 << 20], entry => entry.Length = 10)
@@ -131,7 +131,7 @@ public sealed class ZipReaderTests
     }
 
     [Fact]
-    public void Limits_hold_for_a_file_for_all_and_for_their_number()
+    public void A_zip_over_a_size_or_entry_count_limit_is_rejected()
     {
         var noise = new byte[3_000];
         new Random(1).NextBytes(noise);
@@ -161,7 +161,7 @@ public sealed class ZipReaderTests
     }
 
     [Fact]
-    public void A_zip_cut_anywhere_is_refused()
+    public void A_zip_truncated_at_any_length_is_rejected()
     {
         var zip = ZipBuilder.Package();
         for (var length = 0; length < zip.Length; length++)
@@ -171,7 +171,7 @@ public sealed class ZipReaderTests
     }
 
     [Fact]
-    public void Damaged_content_is_refused()
+    public void Damaged_content_is_rejected()
     {
         var zip = new ZipBuilder().Add("a", "hello hello", entry => entry.Crc ^= 1).Build();
         Assert.Contains(
@@ -194,7 +194,7 @@ public sealed class ZipReaderTests
     }
 
     [Fact]
-    public void Headers_that_do_not_agree_are_refused()
+    public void Headers_that_do_not_agree_are_rejected()
     {
         Refuse(
             PackageProblem.Corrupt,
@@ -223,7 +223,7 @@ public sealed class ZipReaderTests
     }
 
     [Fact]
-    public void Entries_that_share_their_bytes_are_refused()
+    public void Entries_that_share_their_bytes_are_rejected()
     {
         // Zip bombs use many entries with the same compressed data.
         var zip = new ZipBuilder().Add("a", "x").Add("a", "x", entry => entry.Path = [98]);
@@ -232,7 +232,7 @@ public sealed class ZipReaderTests
     }
 
     [Fact]
-    public void What_is_not_supported_is_said()
+    public void Unsupported_zip_features_are_rejected_as_unsupported()
     {
         Refuse(
             PackageProblem.Unsupported,

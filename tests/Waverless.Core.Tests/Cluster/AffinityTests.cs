@@ -9,7 +9,7 @@ namespace Waverless.Cluster;
 public sealed class AffinityTests
 {
     [Fact]
-    public void A_function_runs_only_on_nodes_with_its_tags_whoever_takes_the_call()
+    public void A_function_called_on_any_node_runs_only_on_nodes_with_its_tags()
     {
         var sim = new ClusterSim(nodes: 4) { Scheduler = new CallerFirst() };
         sim.Tag(2, "gpu");
@@ -24,7 +24,7 @@ public sealed class AffinityTests
     }
 
     [Fact]
-    public void A_function_with_keys_leaves_its_home_when_that_is_not_allowed()
+    public void A_function_with_keys_runs_on_another_node_if_its_affinity_excludes_the_owner()
     {
         var sim = new ClusterSim(nodes: 4);
         sim.App("counter")
@@ -51,7 +51,7 @@ public sealed class AffinityTests
     }
 
     [Fact]
-    public void When_nobody_fits_the_answer_says_what_was_asked_for()
+    public void A_call_fails_with_the_required_tags_if_no_node_matches_the_affinity()
     {
         var sim = new ClusterSim();
         Echo(sim).On("say", new FunctionAffinity { Tags = ["gpu"] });
@@ -67,7 +67,7 @@ public sealed class AffinityTests
     }
 
     [Fact]
-    public void A_bound_of_nodes_is_kept_and_one_that_dies_is_replaced()
+    public void A_function_runs_on_NodesMax_nodes_and_a_crashed_node_is_replaced()
     {
         var sim = new ClusterSim(nodes: 5) { Scheduler = new RandomScheduler(new(1)) };
         Echo(sim).On("say", new FunctionAffinity { NodesMax = 2 });
@@ -97,7 +97,7 @@ public sealed class AffinityTests
     }
 
     [Fact]
-    public void The_scheduler_of_the_manifest_wins_over_that_of_the_cluster()
+    public void The_scheduler_of_the_manifest_overrides_the_scheduler_of_the_cluster()
     {
         var sim = new ClusterSim(nodes: 4) { Scheduler = new CallerFirst() };
         Echo(sim).Scheduler = SchedulerNames.Hash;
@@ -110,7 +110,7 @@ public sealed class AffinityTests
     }
 
     [Fact]
-    public void An_unknown_scheduler_is_refused_at_deploy_with_those_that_there_are()
+    public void An_unknown_scheduler_is_rejected_at_deployment_with_the_available_names()
     {
         var sim = new ClusterSim();
         Echo(sim).Scheduler = "fastest";
@@ -122,7 +122,7 @@ public sealed class AffinityTests
     }
 
     [Fact]
-    public void Rpc_runs_on_the_node_of_the_caller_if_that_fits_and_else_on_one_that_does()
+    public void A_nested_call_runs_on_the_calling_node_if_allowed_or_else_on_a_matching_node()
     {
         var sim = new ClusterSim(nodes: 4) { Scheduler = new RandomScheduler(new(7)) };
         sim.Tag(1, "near");

@@ -7,7 +7,7 @@ namespace Waverless.Cluster;
 public sealed class BrokenConnectionTests
 {
     [Fact]
-    public void A_key_elsewhere_is_read_though_the_connection_breaks_meanwhile()
+    public void A_remote_read_succeeds_despite_connection_resets()
     {
         var sim = new ClusterSim();
         sim.App("app").Function("f", f => f.Reads("k").Writes("k"), _ => Task.CompletedTask);
@@ -33,7 +33,7 @@ public sealed class BrokenConnectionTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_node_leaves_though_connections_break_all_the_time(int seed)
+    public void A_node_leaves_the_cluster_despite_constant_connection_resets(int seed)
     {
         var sim = new ClusterSim(seed, nodes: 4) { Moves = true };
         sim.App("app").Function("f", f => f.Reads("k").Writes("k"), _ => Task.CompletedTask);

@@ -63,7 +63,7 @@ public sealed class CallFailureTests
     }
 
     [Fact]
-    public void What_an_attempt_may_have_done_stays_in_doubt_when_later_ones_reach_nobody()
+    public void A_call_that_may_have_begun_fails_as_NodeLost_if_its_retries_reach_no_node()
     {
         var sim = new ClusterSim(nodes: 4) { Scheduler = new HashScheduler() };
         DiesOnce(sim)
@@ -79,7 +79,7 @@ public sealed class CallFailureTests
     }
 
     [Fact]
-    public void A_call_with_an_idempotency_key_is_asked_for_again_and_has_its_effect_once()
+    public void A_call_with_an_idempotency_key_is_retried_after_a_crash_and_takes_effect_once()
     {
         for (var seed = 1; seed <= 10; seed++)
         {
@@ -112,7 +112,7 @@ public sealed class CallFailureTests
     }
 
     [Fact]
-    public void Retries_end_with_their_budget_and_what_is_left_fails_at_once()
+    public void Calls_fail_without_retries_when_the_retry_budget_is_exhausted()
     {
         var sim = new ClusterSim();
         sim.App("keeper").Function("keep", f => f.Reads("k"), _ => Task.CompletedTask);
@@ -142,7 +142,7 @@ public sealed class CallFailureTests
     }
 
     [Fact]
-    public void A_call_that_was_handed_on_too_often_is_run_where_it_is()
+    public void A_call_over_the_hop_limit_runs_on_the_current_node()
     {
         var sim = new ClusterSim();
         sim.App("keeper").Function("keep", f => f.Reads("k"), call => call.GetAsync("k"));
@@ -163,7 +163,7 @@ public sealed class CallFailureTests
     }
 
     [Fact]
-    public void A_call_that_may_not_run_where_it_was_handed_to_too_often_is_refused()
+    public void A_call_over_the_hop_limit_fails_if_its_affinity_excludes_the_current_node()
     {
         var sim = new ClusterSim();
         sim.App("echo")

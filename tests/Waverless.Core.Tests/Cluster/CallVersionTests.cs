@@ -16,7 +16,7 @@ namespace Waverless.Cluster;
 public sealed class CallVersionTests
 {
     [Fact]
-    public void A_call_runs_in_the_version_that_it_was_let_in_with_though_the_next_comes_meanwhile()
+    public void A_call_admitted_before_a_deployment_runs_in_the_old_version()
     {
         var sim = new ClusterSim { Depots = true };
         sim.Run(async () =>

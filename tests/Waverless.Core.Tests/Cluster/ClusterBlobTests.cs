@@ -22,7 +22,7 @@ public sealed class ClusterBlobTests
     private ClusterSimNode Other => _sim.Nodes.Values.Last(node => node != Home);
 
     [Fact]
-    public void A_blob_that_is_written_slowly_away_from_home_is_taken() =>
+    public void A_slow_blob_write_from_another_node_survives_orphan_cleanup_on_the_owner() =>
         Run(async () =>
         {
             var writing = Away.On(() => WriteAsync(Away, "k", pauses: 3, TimeSpan.FromMinutes(8)));
@@ -40,7 +40,7 @@ public sealed class ClusterBlobTests
         });
 
     [Fact]
-    public void What_is_abandoned_or_replaced_away_from_home_goes_at_once() =>
+    public void A_blob_abandoned_or_replaced_from_another_node_is_deleted_promptly() =>
         Run(async () =>
         {
             await AbandonAsync(Away);
@@ -64,7 +64,7 @@ public sealed class ClusterBlobTests
         });
 
     [Fact]
-    public void What_a_node_left_that_died_goes_when_its_lease_ends() =>
+    public void An_unfinished_blob_of_a_crashed_node_is_deleted_when_its_lease_expires() =>
         Run(async () =>
         {
             var away = Away;
@@ -81,7 +81,7 @@ public sealed class ClusterBlobTests
         });
 
     [Fact]
-    public void A_home_that_began_anew_leaves_what_is_being_written_elsewhere() =>
+    public void A_restarted_owner_keeps_a_blob_that_another_node_is_still_writing() =>
         Run(async () =>
         {
             var writing = Away.On(() => WriteAsync(Away, "k", pauses: 1, TimeSpan.FromMinutes(8)));
@@ -96,7 +96,7 @@ public sealed class ClusterBlobTests
         });
 
     [Fact]
-    public void A_key_that_moves_takes_what_is_being_written_with_it() =>
+    public void Blob_writes_in_progress_complete_after_their_shard_moves() =>
         Run(async () =>
         {
             var before = _sim.HomeOf(_app);

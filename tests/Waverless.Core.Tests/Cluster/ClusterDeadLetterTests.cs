@@ -40,7 +40,7 @@ public sealed class ClusterDeadLetterTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void They_are_listed_in_pages_whoever_is_asked() =>
+    public void Every_node_lists_all_dead_letters_of_the_cluster_in_pages() =>
         Run(async () =>
         {
             Assert.True(Names.Select(app => _sim.HomeOf(app)).Distinct().Count() > 1);
@@ -65,7 +65,7 @@ public sealed class ClusterDeadLetterTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void Each_runs_again_or_goes_and_so_do_all_that_match() =>
+    public void Any_node_replays_or_drops_dead_letters_by_id_or_by_query() =>
         Run(async () =>
         {
             _isHealthy = true;
@@ -95,7 +95,7 @@ public sealed class ClusterDeadLetterTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void A_node_that_is_there_and_does_not_answer_is_no_empty_list() =>
+    public void Listing_dead_letters_throws_if_a_live_node_is_unreachable() =>
         Run(async () =>
         {
             _sim.Network.Cut([new NodeId(1)], [new NodeId(2)]);

@@ -9,7 +9,7 @@ namespace Waverless.Cluster;
 public sealed class ClusterDeploymentTests
 {
     [Fact]
-    public void A_version_that_is_deployed_to_one_node_is_in_service_on_all_when_that_says_so()
+    public void A_version_is_active_on_all_nodes_when_its_deployment_returns()
     {
         var sim = new ClusterSim(nodes: 4) { Depots = true };
         sim.Run(async () =>
@@ -28,7 +28,7 @@ public sealed class ClusterDeploymentTests
     }
 
     [Fact]
-    public void A_version_that_one_node_cannot_run_is_refused_with_its_reason_and_changes_nothing()
+    public void A_version_that_one_node_cannot_run_is_rejected_with_its_reason_and_changes_nothing()
     {
         var sim = new ClusterSim { Depots = true };
         sim.Run(async () =>
@@ -48,7 +48,7 @@ public sealed class ClusterDeploymentTests
     }
 
     [Fact]
-    public void A_version_is_started_by_each_node_that_deploys_it_before_any_has_it_in_service()
+    public void A_version_that_fails_to_start_on_the_deploying_node_is_activated_nowhere()
     {
         var sim = new ClusterSim { Depots = true };
         sim.Run(async () =>
@@ -74,7 +74,7 @@ public sealed class ClusterDeploymentTests
     }
 
     [Fact]
-    public void A_node_that_was_away_catches_up_when_it_comes_back()
+    public void A_node_that_was_down_during_a_deployment_gets_the_version_on_restart()
     {
         var sim = new ClusterSim { Depots = true };
         sim.Run(async () =>
@@ -88,7 +88,7 @@ public sealed class ClusterDeploymentTests
     }
 
     [Fact]
-    public void The_last_versions_are_kept_and_gone_back_to_by_a_switch()
+    public void The_most_recent_versions_are_kept_and_available_for_rollback()
     {
         var sim = new ClusterSim { Depots = true };
         sim.Run(async () =>
@@ -114,7 +114,7 @@ public sealed class ClusterDeploymentTests
     }
 
     [Fact]
-    public void A_version_that_was_in_service_before_is_on_all_nodes_when_the_rollback_says_so()
+    public void The_earlier_version_is_active_on_all_nodes_when_a_rollback_returns()
     {
         var sim = new ClusterSim(nodes: 4) { Depots = true };
         sim.Run(async () =>
@@ -134,7 +134,7 @@ public sealed class ClusterDeploymentTests
     }
 
     [Fact]
-    public void A_version_that_was_refused_deploys_once_its_cause_is_gone()
+    public void A_rejected_version_deploys_after_the_cause_is_fixed()
     {
         var sim = new ClusterSim { Depots = true };
         sim.Run(async () =>
@@ -167,7 +167,7 @@ public sealed class ClusterDeploymentTests
     }
 
     [Fact]
-    public void A_node_that_fails_in_a_way_that_nobody_foresaw_says_so_and_follows_the_next_version()
+    public void An_unexpected_exception_on_a_node_fails_only_the_current_deployment()
     {
         var sim = new ClusterSim { Depots = true };
         sim.Run(async () =>
@@ -186,7 +186,7 @@ public sealed class ClusterDeploymentTests
     }
 
     [Fact]
-    public void A_version_that_takes_long_to_fail_at_its_start_is_refused_as_well()
+    public void A_version_whose_start_fails_after_the_phase_timeout_is_rejected()
     {
         var sim = new ClusterSim { Depots = true };
         sim.Run(async () =>
@@ -203,7 +203,7 @@ public sealed class ClusterDeploymentTests
 
     [Fact]
     [ExpectsLog(LogId.SuspicionRefuted)]
-    public void A_version_whose_deployment_has_died_is_started_by_the_node_that_deploys_it_again()
+    public void Redeploying_after_a_crashed_deployment_checks_again_that_the_version_starts()
     {
         var sim = new ClusterSim { Depots = true };
         sim.Run(async () =>
@@ -227,7 +227,7 @@ public sealed class ClusterDeploymentTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Of_versions_that_are_deployed_at_once_all_nodes_end_at_the_same(int seed)
+    public void Concurrent_deployments_leave_all_nodes_on_the_same_version(int seed)
     {
         var sim = new ClusterSim(seed) { Depots = true };
         sim.Run(async () =>
@@ -260,7 +260,7 @@ public sealed class ClusterDeploymentTests
 
     [Fact]
     [ExpectsLog(LogId.SuspicionRefuted)]
-    public void What_a_deployment_has_left_whose_node_died_is_removed()
+    public void The_upload_of_a_crashed_deployment_is_removed_only_after_its_lifetime()
     {
         var sim = new ClusterSim { Depots = true };
         sim.Run(async () =>
@@ -279,7 +279,7 @@ public sealed class ClusterDeploymentTests
 
     [Fact]
     [ExpectsLog(LogId.SuspicionRefuted)]
-    public void What_a_deployment_has_left_is_removed_also_if_nobody_deploys_for_long()
+    public void The_upload_of_a_crashed_deployment_is_removed_even_if_deployments_are_rare()
     {
         var sim = new ClusterSim { Depots = true };
         sim.Run(async () =>
@@ -298,7 +298,7 @@ public sealed class ClusterDeploymentTests
     }
 
     [Fact]
-    public void Traffic_during_many_deployments_sees_no_failure_and_no_version_going_back()
+    public void Calls_during_many_deployments_never_fail_or_return_to_an_older_version()
     {
         var sim = new ClusterSim { Depots = true };
         sim.Run(async () =>

@@ -7,7 +7,7 @@ namespace Waverless.Cluster;
 public sealed class ClusterFileReaderTests
 {
     [Fact]
-    public void The_seeds_file_is_read_as_it_stands()
+    public void A_cluster_file_in_the_original_format_is_read()
     {
         var file = Read(
             """
@@ -36,7 +36,7 @@ public sealed class ClusterFileReaderTests
     }
 
     [Fact]
-    public void Everything_that_a_node_can_say_is_taken_over()
+    public void All_settings_of_a_node_are_read()
     {
         var file = Read(
             """
@@ -77,7 +77,10 @@ public sealed class ClusterFileReaderTests
         "nodes: {1: {addr: 'a:1', spec: [worker, master]}, 2: {addr: 'a:1', spec: [worker]}}",
         "a different one for each"
     )]
-    public void A_defect_is_named_with_its_place_and_what_was_expected(string yaml, string expected)
+    public void An_error_is_reported_with_its_position_and_the_expected_value(
+        string yaml,
+        string expected
+    )
     {
         var failure = Assert.Throws<ManifestException>(() => Read(yaml));
         Assert.Contains("cluster.yaml(1,", failure.Message, StringComparison.Ordinal);

@@ -28,7 +28,7 @@ public sealed class ClusterLockTests
     private ClusterSimNode Two => _sim.Nodes.Values.Last(node => node != Home);
 
     [Fact]
-    public void One_node_at_a_time_holds_a_lock_wherever_its_key_is_at_home() =>
+    public void Only_one_node_at_a_time_holds_a_write_lock() =>
         Run(async () =>
         {
             var first = await LockAsync(One);
@@ -55,7 +55,7 @@ public sealed class ClusterLockTests
         });
 
     [Fact]
-    public void A_lock_that_is_given_back_over_a_connection_that_breaks_is_free_at_once() =>
+    public void A_lock_released_during_a_connection_reset_is_freed_promptly() =>
         Run(async () =>
         {
             var held = await LockAsync(One);
@@ -71,7 +71,7 @@ public sealed class ClusterLockTests
         });
 
     [Fact]
-    public void Readers_on_several_nodes_share_and_a_writer_waits_for_all_of_them() =>
+    public void Readers_on_several_nodes_share_a_lock_and_a_writer_waits() =>
         Run(async () =>
         {
             var one = await LockAsync(One, LockMode.Read);
@@ -85,7 +85,7 @@ public sealed class ClusterLockTests
         });
 
     [Fact]
-    public void A_lock_is_kept_as_long_as_its_holder_lives_and_free_soon_after_it_died() =>
+    public void A_lock_is_renewed_while_its_holder_runs_and_freed_after_the_holder_crashes() =>
         Run(async () =>
         {
             var held = await LockAsync(One);
@@ -100,7 +100,7 @@ public sealed class ClusterLockTests
         });
 
     [Fact]
-    public void A_lease_of_its_own_ends_at_both_nodes() =>
+    public void An_explicit_lease_expires_on_both_the_holder_and_the_owner() =>
         Run(async () =>
         {
             var held = await LockAsync(One, lease: TimeSpan.FromSeconds(1));
@@ -114,7 +114,7 @@ public sealed class ClusterLockTests
         });
 
     [Fact]
-    public void A_place_in_the_queue_is_given_up_with_its_token_or_its_node() =>
+    public void A_waiter_leaves_the_lock_queue_on_cancellation_or_when_its_node_crashes() =>
         Run(async () =>
         {
             var held = await LockAsync(Home);
@@ -137,7 +137,7 @@ public sealed class ClusterLockTests
         });
 
     [Fact]
-    public void Who_held_a_lock_of_a_node_that_began_anew_writes_nothing_under_it_any_more() =>
+    public void Writes_under_a_lock_are_rejected_after_the_owner_restarts() =>
         Run(async () =>
         {
             var (one, home) = (One, Home.Id);
@@ -156,7 +156,7 @@ public sealed class ClusterLockTests
         });
 
     [Fact]
-    public void A_lock_of_a_key_that_moves_is_lost_and_asked_for_at_the_new_home() =>
+    public void A_shard_move_invalidates_a_held_lock_and_waiters_retry_on_the_new_owner() =>
         Run(async () =>
         {
             var before = Home.Id;
@@ -189,7 +189,7 @@ public sealed class ClusterLockTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void What_is_read_and_written_under_a_lock_is_never_lost_whoever_dies(int seed)
+    public void No_update_under_a_lock_is_lost_when_random_nodes_crash(int seed)
     {
         var sim = new ClusterSim(seed) { Moves = true };
         sim.App("app").Function("f", f => f.Reads("k").Writes("k"), _ => Task.CompletedTask);

@@ -22,7 +22,7 @@ public sealed class ClusterOverloadTests(ITestOutputHelper output)
     [InlineData(16, true, 1)]
     [InlineData(Apps.FunctionLimits.QueueDefault, true, 2)]
     [InlineData(Apps.FunctionLimits.QueueDefault, false, 3)]
-    public void An_overload_costs_what_is_too_much_and_is_over_when_it_ends(
+    public void An_overloaded_cluster_keeps_its_throughput_and_recovers_afterwards(
         int queue,
         bool knowsPatience,
         int seed

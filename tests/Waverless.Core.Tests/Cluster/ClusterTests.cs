@@ -29,7 +29,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_scan_is_continued_on_another_node_and_on_one_that_began_anew()
+    public void A_scan_continues_on_another_node_even_after_that_node_restarts()
     {
         var sim = new ClusterSim();
         sim.Run(async () =>
@@ -69,7 +69,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void What_a_key_sets_off_runs_where_the_key_is_at_home()
+    public void A_key_event_runs_on_the_owner_of_the_key()
     {
         var sim = new ClusterSim();
         sim.App("shop")
@@ -97,7 +97,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_call_with_keys_runs_at_home_whoever_takes_it()
+    public void A_function_with_keys_called_on_any_node_runs_on_the_owner()
     {
         var sim = new ClusterSim();
         sim.App("counter")
@@ -132,7 +132,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_function_without_keys_runs_where_it_is_called()
+    public void A_function_without_keys_can_be_scheduled_on_the_calling_node()
     {
         var sim = new ClusterSim();
         sim.App("echo").Function("say", null, _ => Task.CompletedTask);
@@ -151,7 +151,7 @@ public sealed class ClusterTests
     [InlineData(1)]
     [InlineData(70_000)]
     [InlineData(3_000_000)]
-    public void Payload_and_answer_come_through_whole_whatever_their_length(int length)
+    public void Payloads_and_responses_of_any_length_arrive_intact_across_nodes(int length)
     {
         var sim = new ClusterSim();
         sim.App("keeper")
@@ -176,7 +176,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_function_calls_another_one_that_is_at_home_elsewhere()
+    public void Nested_calls_reach_functions_whose_partitions_have_other_owners()
     {
         var sim = new ClusterSim();
         foreach (var name in Names)
@@ -207,7 +207,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_cascade_over_many_nodes_is_waited_for_to_its_end()
+    public void A_caller_can_wait_for_a_cascade_that_spans_many_nodes()
     {
         var sim = new ClusterSim(nodes: 4);
         Chain(sim);
@@ -228,7 +228,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void Keys_of_a_node_that_is_away_are_unavailable_and_nothing_else_is()
+    public void Only_the_keys_that_a_crashed_node_owns_are_unavailable()
     {
         var sim = new ClusterSim();
         sim.Run(async () =>
@@ -269,7 +269,7 @@ public sealed class ClusterTests
 
     [Fact]
     [ExpectsLog(LogId.BookkeepingRefused)]
-    public void Events_on_their_way_between_nodes_survive_the_death_of_either()
+    public void Events_in_transit_between_nodes_survive_a_crash_of_either_node()
     {
         for (var seed = 1; seed <= 20; seed++)
         {

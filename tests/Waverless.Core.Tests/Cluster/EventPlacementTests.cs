@@ -12,7 +12,7 @@ namespace Waverless.Cluster;
 public sealed class EventPlacementTests
 {
     [Fact]
-    public void What_its_home_may_not_run_runs_elsewhere_and_ends_in_the_same_commit()
+    public void An_event_whose_affinity_excludes_the_owner_takes_effect_once_on_another_node()
     {
         var sim = new ClusterSim(nodes: 4);
         var (home, away) = Shop(sim, _ => Task.CompletedTask);
@@ -58,7 +58,7 @@ public sealed class EventPlacementTests
     }
 
     [Fact]
-    public void A_runner_that_dies_is_replaced_and_its_attempt_does_not_count()
+    public void An_event_whose_node_crashes_runs_elsewhere_without_using_an_attempt()
     {
         var sim = new ClusterSim(nodes: 4);
         var attempts = new List<int>();
@@ -88,7 +88,7 @@ public sealed class EventPlacementTests
     }
 
     [Fact]
-    public void A_runner_that_stops_is_replaced_and_its_attempt_does_not_count()
+    public void An_event_whose_node_stops_runs_again_without_using_an_attempt()
     {
         var sim = new ClusterSim(nodes: 4);
         var attempts = new List<int>();
@@ -123,7 +123,7 @@ public sealed class EventPlacementTests
     }
 
     [Fact]
-    public void A_function_that_outlives_its_limit_on_another_node_is_not_run_beside_itself()
+    public void An_overdue_function_on_another_node_is_not_started_a_second_time()
     {
         var sim = new ClusterSim(nodes: 4);
         Shop(sim, _ => sim.Loop.DelayAsync(100), f => f.Timeout(TimeSpan.FromSeconds(1)));
@@ -139,7 +139,7 @@ public sealed class EventPlacementTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed)]
-    public void A_function_that_fails_after_its_limit_is_tried_again_then()
+    public void An_overdue_function_that_fails_is_retried_only_after_its_run_ends()
     {
         var sim = new ClusterSim(nodes: 4);
         var attempts = new List<(int Attempt, bool IsAlone)>();
@@ -170,7 +170,7 @@ public sealed class EventPlacementTests
     }
 
     [Fact]
-    public void An_event_that_waits_for_a_place_on_another_node_then_has_its_whole_time()
+    public void An_event_queued_on_another_node_starts_with_its_full_timeout()
     {
         var sim = new ClusterSim(nodes: 4);
         var left = new List<TimeSpan>();
@@ -242,7 +242,7 @@ public sealed class EventPlacementTests
     }
 
     [Fact]
-    public void Effects_happen_once_whenever_a_runner_dies()
+    public void Effects_happen_once_when_nodes_crash_while_running_events()
     {
         for (var seed = 1; seed <= 25; seed++)
         {
@@ -267,7 +267,7 @@ public sealed class EventPlacementTests
     }
 
     [Fact]
-    public void Effects_happen_once_whenever_the_home_dies_while_another_node_runs_its_events()
+    public void Effects_happen_once_when_the_owner_crashes_while_another_node_runs_its_events()
     {
         for (var seed = 1; seed <= 25; seed++)
         {
@@ -291,7 +291,7 @@ public sealed class EventPlacementTests
 
     [Fact]
     [ExpectsLog(LogId.SuspicionRefuted)]
-    public void A_runner_that_is_cut_off_is_replaced_and_its_late_commit_does_nothing()
+    public void An_event_on_an_isolated_node_runs_elsewhere_and_the_late_commit_has_no_effect()
     {
         for (var seed = 1; seed <= 10; seed++)
         {
@@ -326,7 +326,7 @@ public sealed class EventPlacementTests
     }
 
     [Fact]
-    public void A_busy_home_hands_events_to_the_node_that_the_scheduler_picks()
+    public void A_busy_owner_sends_events_to_the_nodes_that_the_scheduler_picks()
     {
         var sim = new ClusterSim(nodes: 4) { Scheduler = new RandomScheduler(new(3)) };
         var app = Orders(sim, _ => sim.Loop.DelayAsync(0.5));
@@ -375,7 +375,7 @@ public sealed class EventPlacementTests
     }
 
     [Fact]
-    public void An_immediate_function_runs_elsewhere_and_ends_when_it_has_answered()
+    public void Events_of_a_function_with_immediate_commits_complete_on_another_node()
     {
         var sim = new ClusterSim(nodes: 4);
         var (_, away) = Shop(sim, _ => Task.CompletedTask, f => f.Commit(CommitMode.Immediate));
@@ -390,7 +390,7 @@ public sealed class EventPlacementTests
     }
 
     [Fact]
-    public void Events_that_share_a_window_go_to_other_nodes_one_by_one()
+    public void Events_of_a_batch_are_sent_to_other_nodes_individually()
     {
         var sim = new ClusterSim(nodes: 4);
         var (_, away) = Shop(
@@ -410,7 +410,7 @@ public sealed class EventPlacementTests
     }
 
     [Fact]
-    public void While_no_node_may_run_it_an_event_waits_and_loses_no_attempt()
+    public void An_event_waits_without_using_an_attempt_while_no_node_matches_its_affinity()
     {
         var sim = new ClusterSim(nodes: 3);
         var attempts = new List<int>();

@@ -17,7 +17,7 @@ public sealed class EventValueTests
     private readonly List<(ushort Kind, int Bytes)> _sent = [];
 
     [Fact]
-    public void A_function_that_runs_away_from_home_reads_its_key_without_asking() =>
+    public void A_function_on_another_node_reads_its_triggering_key_without_a_request() =>
         Run(
             async call => await call.SetAsync("sum", await SeeAsync(call)),
             async home =>
@@ -33,7 +33,7 @@ public sealed class EventValueTests
         );
 
     [Fact]
-    public void A_value_that_others_replace_meanwhile_is_read_anew() =>
+    public void A_prefetched_value_that_changes_meanwhile_causes_a_rerun_with_the_new_value() =>
         Run(
             async call =>
             {
@@ -60,7 +60,7 @@ public sealed class EventValueTests
     [Theory]
     [InlineData(IsolationMode.Serializable)]
     [InlineData(IsolationMode.Snapshot)]
-    public void What_is_read_besides_is_of_the_same_state(IsolationMode isolation)
+    public void Other_reads_see_the_same_snapshot_as_the_prefetched_value(IsolationMode isolation)
     {
         var torn = new List<string>();
         Run(
@@ -128,7 +128,10 @@ public sealed class EventValueTests
     [InlineData("scan", CommitMode.Immediate)]
     [InlineData("read", CommitMode.Immediate)]
     [InlineData("write", CommitMode.Immediate)]
-    public void Whoever_does_something_else_first_reads_the_newest(string what, CommitMode mode)
+    public void A_function_that_performs_another_operation_first_reads_the_latest_value(
+        string what,
+        CommitMode mode
+    )
     {
         _sim.App("other").Function("idle", f => f.Rpc(), _ => Task.CompletedTask);
         Run(
@@ -162,7 +165,7 @@ public sealed class EventValueTests
     }
 
     [Fact]
-    public void That_there_is_no_value_any_more_travels_too() =>
+    public void The_absence_of_a_deleted_key_is_also_prefetched() =>
         Run(
             async call =>
             {
@@ -185,7 +188,10 @@ public sealed class EventValueTests
     [Theory]
     [InlineData(CarriedValue.BytesMax, 0)]
     [InlineData(CarriedValue.BytesMax + 1, 1)]
-    public void A_value_that_is_too_long_is_asked_for(int bytes, int questions) =>
+    public void A_value_over_the_prefetch_limit_is_requested_from_the_owner(
+        int bytes,
+        int questions
+    ) =>
         Run(
             SeeAsync,
             async home =>
@@ -198,7 +204,7 @@ public sealed class EventValueTests
         );
 
     [Fact]
-    public void A_value_that_expires_is_asked_for() =>
+    public void A_value_with_an_expiry_is_requested_from_the_owner() =>
         Run(
             SeeAsync,
             async home =>
@@ -226,7 +232,7 @@ public sealed class EventValueTests
         );
 
     [Fact]
-    public void Values_that_nobody_reads_are_sent_ever_more_rarely() =>
+    public void Values_that_the_function_never_reads_are_prefetched_only_occasionally() =>
         Run(
             call => call.SetAsync("sum", "1"),
             async home =>
@@ -249,7 +255,7 @@ public sealed class EventValueTests
         );
 
     [Fact]
-    public void Who_had_to_wait_for_a_place_reads_the_newest()
+    public void An_event_queued_for_a_concurrency_slot_requests_its_value_from_the_owner()
     {
         Run(
             async call =>
@@ -272,7 +278,7 @@ public sealed class EventValueTests
     }
 
     [Fact]
-    public void The_next_node_gets_the_newest_value_when_one_is_lost() =>
+    public void An_event_resent_after_a_node_crash_carries_the_latest_value() =>
         Run(
             async call =>
             {

@@ -15,7 +15,7 @@ public sealed class FrozenNodeTests
 
     [Fact]
     [ExpectsLog(LogId.SuspicionRefuted)]
-    public void Calls_to_a_frozen_node_share_one_budget_for_all_their_tries() =>
+    public void Calls_to_a_frozen_node_fail_within_one_timeout_for_all_attempts() =>
         Run(
             async (caller, home) =>
             {
@@ -38,7 +38,7 @@ public sealed class FrozenNodeTests
         );
 
     [Fact]
-    public void Data_of_a_frozen_node_is_unavailable_within_the_same_budget() =>
+    public void Reads_and_writes_on_a_frozen_node_fail_as_unavailable_within_the_timeout() =>
         Run(
             async (caller, home) =>
             {
@@ -64,7 +64,7 @@ public sealed class FrozenNodeTests
         );
 
     [Fact]
-    public void A_call_that_may_run_anywhere_gets_past_a_frozen_node()
+    public void A_call_that_may_run_anywhere_avoids_a_frozen_node()
     {
         _sim.Scheduler = new Scheduling.HashScheduler();
         _sim.App("echo").Function("say", null, _ => Task.CompletedTask);

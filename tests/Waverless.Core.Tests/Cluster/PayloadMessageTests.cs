@@ -24,7 +24,7 @@ public sealed class PayloadMessageTests
     [Theory]
     [InlineData("0A01611201664801520378797A6801")]
     [InlineData("0A016112016648016801520378797A")]
-    public void Both_orders_are_the_same_call(string recorded)
+    public void A_call_decodes_the_same_in_either_field_order(string recorded)
     {
         var expected = Call.Clone();
         expected.Payload = ByteString.CopyFromUtf8("xyz");
@@ -35,7 +35,7 @@ public sealed class PayloadMessageTests
     [Theory]
     [InlineData("00120378797A1A0474657874")]
     [InlineData("001A0474657874120378797A")]
-    public void Both_orders_are_the_same_reply(string recorded)
+    public void A_reply_decodes_the_same_in_either_field_order(string recorded)
     {
         var bytes = Convert.FromHexString(recorded);
 
@@ -46,7 +46,7 @@ public sealed class PayloadMessageTests
     }
 
     [Fact]
-    public void A_call_ends_with_its_payload()
+    public void The_payload_is_the_last_field_of_an_encoded_call()
     {
         var size = Call.CalculateSize();
         var buffer = new byte[size + BytesField.PrefixBytesMax];

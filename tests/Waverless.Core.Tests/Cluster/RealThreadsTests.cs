@@ -61,7 +61,7 @@ public sealed class RealThreadsTests
     }
 
     [Fact]
-    public async Task Callers_never_wait_on_all_threads_for_a_call_that_waits_for_one()
+    public async Task A_nested_call_fails_as_Overloaded_instead_of_blocking_the_last_guest_thread()
     {
         var apps = new Sim();
         apps.Runtime.Traits = new(InstanceKind.Owned, true, CommitMode.Immediate);

@@ -6,7 +6,7 @@ namespace Waverless.Cluster;
 public sealed class RetryBudgetTests
 {
     [Fact]
-    public void What_is_saved_is_bounded_and_then_retries_are_a_share_of_the_calls()
+    public void Saved_retries_are_capped_and_refill_in_proportion_to_calls()
     {
         var budget = new RetryBudget(new FakeTimeProvider());
         for (var i = 0; i < 100_000; i++)
@@ -24,7 +24,7 @@ public sealed class RetryBudgetTests
     }
 
     [Fact]
-    public void A_node_that_sends_little_has_some_retries_in_each_second()
+    public void The_retry_budget_refills_over_time_without_calls()
     {
         var time = new FakeTimeProvider();
         var budget = new RetryBudget(time);
@@ -36,7 +36,7 @@ public sealed class RetryBudgetTests
     }
 
     [Fact]
-    public void Refusals_are_counted()
+    public void Rejected_retries_are_counted()
     {
         var budget = new RetryBudget(new FakeTimeProvider());
         TakeAll(budget);

@@ -5,7 +5,7 @@ namespace Waverless.Cluster;
 public sealed class WarmAppsTests
 {
     [Fact]
-    public void It_knows_how_many_instances_there_are() =>
+    public void InstancesOf_returns_the_instance_count_of_each_app() =>
         Gen.Dictionary(Gen.String.AlphaNumeric, Gen.Int[-2, 9])[0, 100]
             .Sample(apps =>
             {
@@ -20,7 +20,7 @@ public sealed class WarmAppsTests
             });
 
     [Fact]
-    public void Beyond_its_bound_the_apps_with_the_fewest_instances_go()
+    public void The_apps_with_the_fewest_instances_are_dropped_over_the_limit()
     {
         var apps = Enumerable
             .Range(1, WarmApps.AppsMax + 44)

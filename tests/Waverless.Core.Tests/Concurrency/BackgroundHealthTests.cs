@@ -39,7 +39,7 @@ public sealed class BackgroundHealthTests
     }
 
     [Fact]
-    public void Work_that_is_no_longer_attempted_expires_unless_it_was_given_up()
+    public void A_failure_report_expires_unless_the_work_was_given_up()
     {
         Fail("shop", 3, 5);
         _health.GiveUp(WorkKind.IndexBuild, "Order", "Invalid JSON");
@@ -51,7 +51,7 @@ public sealed class BackgroundHealthTests
     }
 
     [Fact]
-    public void An_observed_task_is_reported_if_it_fails_but_not_if_it_is_cancelled()
+    public void An_observed_task_is_reported_on_failure_but_not_on_cancellation()
     {
         _health.Observe(Task.FromCanceled(new CancellationToken(canceled: true)), "timers");
         _health.Observe(Task.FromException(new InvalidOperationException("Broken.")), "locks");

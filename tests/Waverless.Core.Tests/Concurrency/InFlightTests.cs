@@ -3,7 +3,7 @@ namespace Waverless.Concurrency;
 public sealed class InFlightTests
 {
     [Fact]
-    public async Task Closing_waits_for_those_inside_and_refuses_newcomers()
+    public async Task Closing_waits_for_running_operations_and_rejects_new_operations()
     {
         var flight = new InFlight();
         Assert.True(flight.TryEnter());
@@ -19,7 +19,7 @@ public sealed class InFlightTests
     }
 
     [Fact]
-    public async Task Waiting_can_be_given_up()
+    public async Task Waiting_for_the_close_can_be_cancelled()
     {
         var flight = new InFlight();
         Assert.True(flight.TryEnter());
@@ -31,7 +31,7 @@ public sealed class InFlightTests
     }
 
     [Fact]
-    public async Task Threads_that_enter_and_leave_while_it_closes_never_block_it()
+    public async Task Closing_completes_while_other_threads_enter_and_exit()
     {
         for (var round = 0; round < 200; round++)
         {

@@ -11,7 +11,7 @@ public sealed class TaskWaitExtensionsTests
     );
 
     [Fact]
-    public async Task A_task_that_ends_is_what_comes()
+    public async Task OrCancelled_returns_the_result_of_the_task()
     {
         using var stop = new CancellationTokenSource();
         var wait = _task.Task.OrCancelledAsync(stop.Token);
@@ -21,7 +21,7 @@ public sealed class TaskWaitExtensionsTests
     }
 
     [Fact]
-    public async Task The_failure_of_a_task_comes_as_it_is()
+    public async Task OrCancelled_rethrows_the_exception_of_the_task()
     {
         using var stop = new CancellationTokenSource();
         var wait = _task.Task.OrCancelledAsync(stop.Token);
@@ -31,7 +31,7 @@ public sealed class TaskWaitExtensionsTests
     }
 
     [Fact]
-    public async Task A_token_ends_the_wait_and_not_the_task()
+    public async Task Cancellation_ends_the_wait_but_not_the_task()
     {
         using var stop = new CancellationTokenSource();
         var wait = _task.Task.OrCancelledAsync(stop.Token);
@@ -42,7 +42,7 @@ public sealed class TaskWaitExtensionsTests
     }
 
     [Fact]
-    public async Task A_token_that_is_cancelled_already_ends_it_at_once()
+    public async Task An_already_cancelled_token_throws_unless_the_task_has_completed()
     {
         var gone = new CancellationToken(canceled: true);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
@@ -53,7 +53,7 @@ public sealed class TaskWaitExtensionsTests
     }
 
     [Fact]
-    public async Task Time_ends_the_wait()
+    public async Task Within_throws_TimeoutException_when_the_timeout_elapses()
     {
         Task task = _task.Task;
         var wait = task.WithinAsync(TimeSpan.FromSeconds(3), _time);
@@ -64,7 +64,7 @@ public sealed class TaskWaitExtensionsTests
     }
 
     [Fact]
-    public async Task Within_its_time_a_task_is_what_comes()
+    public async Task Within_completes_if_the_task_finishes_before_the_timeout()
     {
         Task task = _task.Task;
         var wait = task.WithinAsync(TimeSpan.FromSeconds(3), _time);
@@ -74,7 +74,7 @@ public sealed class TaskWaitExtensionsTests
     }
 
     [Fact]
-    public void Who_waits_stays_on_his_scheduler()
+    public void A_wait_resumes_on_the_task_scheduler_of_the_caller()
     {
         var loop = new SimLoop(1);
         var node = new LoopScheduler(loop);

@@ -3,14 +3,14 @@ namespace Waverless.Diagnostics;
 public sealed class FailpointsTests
 {
     [Fact]
-    public void A_name_alone_means_the_first_time()
+    public void A_failpoint_name_without_a_count_means_the_first_hit()
     {
         Assert.Equal(Failpoint.CommitWritten, Failpoints.Parse("CommitWritten", out var count));
         Assert.Equal(1, count);
     }
 
     [Fact]
-    public void A_number_says_which_time()
+    public void A_number_after_the_failpoint_name_sets_the_hit_count()
     {
         Assert.Equal(Failpoint.EventRan, Failpoints.Parse("EventRan:17", out var count));
         Assert.Equal(17, count);
@@ -26,6 +26,6 @@ public sealed class FailpointsTests
     [InlineData("CommitWritten:")]
     [InlineData("1")]
     [InlineData("CommitWritten,EventRan")]
-    public void Anything_else_arms_nothing(string? text) =>
+    public void Parsing_an_invalid_failpoint_returns_null(string? text) =>
         Assert.Null(Failpoints.Parse(text, out _));
 }

@@ -10,7 +10,7 @@ namespace Waverless.Diagnostics;
 public sealed class InvocationMetricsTests
 {
     [Fact]
-    public void Runs_cold_starts_lag_and_keys_are_measured()
+    public void Invocations_cold_starts_event_lag_and_key_operations_are_measured()
     {
         var sim = new Sim();
         sim.App("shop")
@@ -54,7 +54,7 @@ public sealed class InvocationMetricsTests
     }
 
     [Fact]
-    public void Who_runs_who_waits_and_who_is_refused_is_counted()
+    public void Active_queued_and_rejected_invocations_are_counted()
     {
         var sim = new Sim();
         var gate = new TaskCompletionSource();
@@ -85,7 +85,7 @@ public sealed class InvocationMetricsTests
     }
 
     [Fact]
-    public void An_event_that_waits_in_memory_grows_old()
+    public void The_event_age_gauge_grows_while_an_event_waits_in_memory()
     {
         var sim = new Sim();
         var gate = new TaskCompletionSource();

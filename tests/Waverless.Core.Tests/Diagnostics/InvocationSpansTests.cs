@@ -12,7 +12,7 @@ namespace Waverless.Diagnostics;
 public sealed class InvocationSpansTests
 {
     [Fact]
-    public void Keys_messages_and_calls_of_a_cascade_stand_below_each_other()
+    public void Key_events_messages_and_calls_of_a_cascade_form_nested_spans()
     {
         var sim = new Sim();
         sim.App("shop")
@@ -61,7 +61,7 @@ public sealed class InvocationSpansTests
     }
 
     [Fact]
-    public void A_batch_is_linked_to_what_set_its_events_off()
+    public void The_span_of_a_batch_links_to_the_spans_that_triggered_its_events()
     {
         var sim = new Sim();
         var many = InvocationSpans.LinksMax + 2;
@@ -106,7 +106,7 @@ public sealed class InvocationSpansTests
     }
 
     [Fact]
-    public void A_call_that_another_node_runs_has_a_span_on_both()
+    public void A_remote_call_has_a_client_span_and_a_server_span()
     {
         var sim = new ClusterSim();
         sim.App("far")
@@ -140,7 +140,7 @@ public sealed class InvocationSpansTests
     }
 
     [Fact]
-    public void An_event_does_not_run_within_what_woke_the_node()
+    public void An_event_does_not_inherit_the_ambient_activity_of_the_writer()
     {
         var sim = new Sim();
         var seen = new Activity("none");

@@ -8,7 +8,7 @@ public sealed class MetricLabelsTests
     private readonly MetricLabels _labels = new();
 
     [Fact]
-    public void The_first_apps_have_labels_of_their_own_and_all_others_share_one()
+    public void Apps_over_the_label_limit_share_the_label_other()
     {
         for (var i = 0; i < MetricLabels.AppsMax; i++)
         {
@@ -21,7 +21,7 @@ public sealed class MetricLabelsTests
     }
 
     [Fact]
-    public void So_have_the_first_functions()
+    public void Functions_over_the_label_limit_share_the_label_other()
     {
         for (var i = 0; i < MetricLabels.FunctionsMax; i++)
         {
@@ -36,7 +36,7 @@ public sealed class MetricLabelsTests
     }
 
     [Fact]
-    public void Many_threads_fill_the_places_and_no_more()
+    public void Concurrent_threads_do_not_exceed_the_label_limit()
     {
         var seen = new System.Collections.Concurrent.ConcurrentDictionary<string, bool>();
         Parallel.For(0, 10 * MetricLabels.AppsMax, i => seen[_labels.App($"app-{i}")] = true);
@@ -45,7 +45,7 @@ public sealed class MetricLabelsTests
     }
 
     [Fact]
-    public void Gauges_join_what_has_no_label_of_its_own_and_idle_apps_take_none()
+    public void Gauges_sum_the_apps_over_the_label_limit_and_skip_idle_apps()
     {
         var apps = Enumerable.Range(0, MetricLabels.AppsMax + 2).Select(i => ($"app-{i}", 1L));
         var measured = _labels

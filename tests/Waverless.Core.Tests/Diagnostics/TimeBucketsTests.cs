@@ -3,7 +3,7 @@ namespace Waverless.Diagnostics;
 public sealed class TimeBucketsTests
 {
     [Fact]
-    public void Times_of_functions_are_told_apart_from_100_microseconds_to_10_seconds()
+    public void Duration_buckets_are_fine_grained_from_100_microseconds_to_10_seconds()
     {
         var bounds = TimeBuckets
             .FromMicroseconds.HistogramBucketBoundaries!.Where(bound => bound is >= 1e-4 and <= 10)

@@ -10,7 +10,7 @@ public sealed class TransactionMetricsTests
     private readonly Dictionary<string, double> _seen = new(StringComparer.Ordinal);
 
     [Fact]
-    public void What_is_refused_is_counted_by_its_reason()
+    public void Rejected_commits_are_counted_by_reason()
     {
         var sim = new Sim();
         sim.App("refused").Function("any", _ => { }, _ => Task.CompletedTask);

@@ -78,7 +78,7 @@ public sealed class IndexValueTests
     }
 
     [Fact]
-    public void Null_comes_first() =>
+    public void Null_sorts_first() =>
         Sorts(
             Gen.OneOf(Gen.Const((string?)null), Text.Select(text => (string?)text)),
             string.CompareOrdinal
@@ -93,7 +93,7 @@ public sealed class IndexValueTests
     }
 
     [Fact]
-    public void Long_texts_differ_and_keep_their_length()
+    public void Long_texts_encode_to_distinct_ordered_values_of_limited_length()
     {
         var prefix = new string('a', 5_000);
 

@@ -16,7 +16,7 @@ public sealed class KeyPartTests
     [InlineData("", "--")]
     [InlineData("--a", "---2D-2Da")]
     [InlineData("a_b/ü", "--a-5Fb-2F-C3-BC")]
-    public void Other_characters_are_escaped(string text, string expected) =>
+    public void Special_characters_are_escaped(string text, string expected) =>
         Assert.Equal(expected, Encode(text));
 
     [Fact]

@@ -5,7 +5,7 @@ namespace Waverless.Entities;
 public sealed class KnownEntitiesTests
 {
     [Fact]
-    public void Beyond_the_bound_all_entities_are_replaced()
+    public void A_full_entity_cache_is_cleared_when_another_entity_is_added()
     {
         var known = new EntityCache();
         for (var key = 0; key < EntityCache.EntitiesMax; key++)

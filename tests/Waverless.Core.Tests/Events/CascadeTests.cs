@@ -11,7 +11,7 @@ public sealed class CascadeTests
     private readonly Sim _sim = new();
 
     [Fact]
-    public void A_chain_of_a_hundred_is_counted_with_its_root()
+    public void The_report_of_a_chain_of_a_hundred_events_also_counts_the_root_call()
     {
         AddChain(until: 100);
 
@@ -60,7 +60,7 @@ public sealed class CascadeTests
     }
 
     [Fact]
-    public void At_the_bound_the_oldest_ended_events_are_forgotten()
+    public void The_oldest_ended_events_are_no_longer_deduplicated_over_the_limit()
     {
         var cascade = new Cascade(new CascadeRef(1, 1, 1, 0), _sim.Time);
         for (var i = 0; i <= CascadeLimits.EndedMax; i++)
@@ -82,7 +82,7 @@ public sealed class CascadeTests
     }
 
     [Fact]
-    public void Without_being_asked_nobody_waits()
+    public void A_call_does_not_wait_for_its_cascade_by_default()
     {
         AddChain(until: 100);
 
@@ -98,7 +98,7 @@ public sealed class CascadeTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void Failures_count_and_do_not_keep_the_waiter()
+    public void A_failed_event_is_counted_and_the_cascade_still_finishes()
     {
         _sim.App("app")
             .Function(
@@ -125,7 +125,7 @@ public sealed class CascadeTests
     }
 
     [Fact]
-    public void A_root_that_fails_is_reported_with_what_it_had_set_in_motion()
+    public void The_report_of_a_failed_root_call_includes_its_triggered_events()
     {
         var ran = false;
         _sim.App("app")
@@ -161,7 +161,7 @@ public sealed class CascadeTests
     }
 
     [Fact]
-    public void At_the_deadline_the_report_says_that_it_has_not_finished()
+    public void A_cascade_still_running_at_the_deadline_is_reported_as_unfinished()
     {
         AddSlow();
 
@@ -182,7 +182,7 @@ public sealed class CascadeTests
     }
 
     [Fact]
-    public void A_node_that_stops_ends_the_wait()
+    public void Stopping_the_node_ends_the_wait_for_a_cascade()
     {
         AddSlow();
 
@@ -219,7 +219,7 @@ public sealed class CascadeTests
     }
 
     [Fact]
-    public void As_many_waiters_as_places_leave_room_for_what_they_wait_for()
+    public void Callers_waiting_for_cascades_do_not_occupy_concurrency_slots()
     {
         AddChain(until: 5);
         _sim.Apps[0].Limits = FunctionLimits.Default with { Concurrency = 1 };

@@ -47,7 +47,7 @@ public sealed class CompletionDelayTests
             );
 
     [Fact]
-    public void A_finished_event_rides_in_the_next_commit_instead_of_one_of_its_own()
+    public void An_event_completion_is_written_with_the_next_commit()
     {
         App(_sim);
         _sim.Run(async () =>
@@ -67,7 +67,7 @@ public sealed class CompletionDelayTests
     }
 
     [Fact]
-    public void Without_company_it_is_written_down_when_its_time_is_over()
+    public void A_completion_is_committed_alone_after_the_delay_if_no_commit_follows()
     {
         App(_sim);
         _sim.Run(async () =>
@@ -90,7 +90,7 @@ public sealed class CompletionDelayTests
     }
 
     [Fact]
-    public void Who_waits_for_a_cascade_does_not_wait_for_company()
+    public void Completions_are_not_delayed_when_a_caller_waits_for_the_cascade()
     {
         App(_sim);
         _sim.Run(async () =>
@@ -105,7 +105,7 @@ public sealed class CompletionDelayTests
     }
 
     [Fact]
-    public void What_has_ended_rides_along_with_a_function_of_a_chain_that_nobody_knows_yet()
+    public void Each_commit_of_a_new_chain_includes_the_completion_of_the_previous_event()
     {
         const int Links = 10;
         _sim.App("app")
@@ -136,7 +136,7 @@ public sealed class CompletionDelayTests
     }
 
     [Fact]
-    public void A_crash_before_it_is_written_down_runs_the_function_again()
+    public void A_crash_before_the_completion_is_committed_runs_the_function_again()
     {
         App(_sim);
         _sim.Run(async () =>
@@ -154,7 +154,7 @@ public sealed class CompletionDelayTests
     }
 
     [Fact]
-    public void A_stop_writes_it_down()
+    public void Stopping_the_node_commits_pending_completions()
     {
         App(_sim);
         _sim.Run(async () =>
@@ -172,7 +172,7 @@ public sealed class CompletionDelayTests
     }
 
     [Fact]
-    public void Where_a_commit_is_cheap_nothing_waits()
+    public void Completions_are_not_delayed_when_commits_are_not_forced_to_disk()
     {
         var sim = Create(isForced: false);
         App(sim);

@@ -50,7 +50,7 @@ public sealed class DeadLetterTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void They_are_listed_in_pages_and_by_what_they_are() =>
+    public void Dead_letters_are_listed_in_pages_and_can_be_filtered() =>
         _sim.Run(async () =>
         {
             var node = await WithDeadLettersAsync(5);
@@ -89,7 +89,7 @@ public sealed class DeadLetterTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void A_replay_runs_the_event_once_with_all_its_attempts_and_its_identity() =>
+    public void Concurrent_replays_run_the_event_once_with_its_original_id() =>
         _sim.Run(async () =>
         {
             var node = await WithDeadLettersAsync(1);
@@ -160,7 +160,7 @@ public sealed class DeadLetterTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void What_is_dropped_is_gone_and_the_rest_stays() =>
+    public void Dropping_removes_only_the_selected_dead_letters() =>
         _sim.Run(async () =>
         {
             var node = await WithDeadLettersAsync(3);
@@ -175,7 +175,7 @@ public sealed class DeadLetterTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void They_expire_after_their_retention_also_after_a_restart()
+    public void Dead_letters_expire_after_their_retention_even_across_a_restart()
     {
         _sim.Settings = new() { DeadLetters = new() { Retention = TimeSpan.FromSeconds(20) } };
         _sim.Run(async () =>
@@ -194,7 +194,7 @@ public sealed class DeadLetterTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionSuspended)]
-    public void At_their_bound_functions_that_fail_wait_and_nothing_is_lost()
+    public void At_the_dead_letter_limit_a_failing_function_is_suspended_and_loses_no_event()
     {
         _sim.Settings = new()
         {
@@ -240,7 +240,7 @@ public sealed class DeadLetterTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionSuspended)]
-    public void After_a_restart_at_the_bound_no_event_is_lost()
+    public void A_restart_at_the_dead_letter_limit_loses_no_event()
     {
         _sim.Settings = new()
         {
@@ -267,7 +267,7 @@ public sealed class DeadLetterTests
 
     [Fact]
     [ExpectsLog(LogId.BookkeepingRefused, LogId.EventFailed, LogId.DeadLetter)]
-    public void A_store_that_refuses_leaves_everything_as_it_was() =>
+    public void A_replay_or_drop_that_the_store_rejects_throws_and_changes_nothing() =>
         _sim.Run(async () =>
         {
             var node = await WithDeadLettersAsync(2);
@@ -283,7 +283,7 @@ public sealed class DeadLetterTests
         });
 
     [Fact]
-    public void An_id_survives_its_text_and_other_text_is_none()
+    public void A_dead_letter_id_round_trips_and_invalid_text_fails_to_parse()
     {
         var id = new DeadLetterId(new PartitionId("my-app", 3), "fn.x", 128, 42, 7);
         Assert.True(DeadLetterId.TryParse(id.ToString(), out var read));

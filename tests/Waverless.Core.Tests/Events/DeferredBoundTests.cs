@@ -23,7 +23,7 @@ public sealed class DeferredBoundTests
     };
 
     [Fact]
-    public void At_the_bound_of_timers_host_code_is_refused_and_may_replace_and_delete()
+    public void At_the_timer_limit_host_code_can_replace_and_delete_timers_but_not_add_any()
     {
         Build();
 
@@ -53,7 +53,7 @@ public sealed class DeferredBoundTests
     }
 
     [Fact]
-    public void A_timer_that_fires_for_good_makes_room_and_one_that_goes_on_fires_at_the_bound()
+    public void At_the_timer_limit_timers_still_fire_and_a_one_time_timer_frees_its_slot()
     {
         var ticks = 0;
         _sim.App("app")
@@ -86,7 +86,7 @@ public sealed class DeferredBoundTests
     [Theory]
     [InlineData("work")]
     [InlineData("other/work")]
-    public void At_the_bound_of_delayed_messages_host_code_is_refused_until_some_have_run(
+    public void At_the_limit_delayed_messages_from_host_code_are_rejected_until_some_have_run(
         string target
     )
     {
@@ -115,7 +115,9 @@ public sealed class DeferredBoundTests
     [Theory]
     [InlineData("work")]
     [InlineData("other/work")]
-    public void Triggered_work_draws_on_the_reserve_and_at_its_end_waits_for_room(string target)
+    public void Delayed_messages_from_triggered_functions_use_the_reserve_and_then_wait(
+        string target
+    )
     {
         const int Reserve = 3 * DeferredBounds.ReserveFactor;
         Build(target);
@@ -140,7 +142,7 @@ public sealed class DeferredBoundTests
     }
 
     [Fact]
-    public void Timers_of_triggered_work_draw_on_the_reserve_as_well()
+    public void Timers_set_by_triggered_functions_use_the_reserve_and_then_wait()
     {
         const int Reserve = 3 * DeferredBounds.ReserveFactor;
         Build();

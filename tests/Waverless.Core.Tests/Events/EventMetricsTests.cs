@@ -10,7 +10,7 @@ namespace Waverless.Events;
 public sealed class EventMetricsTests
 {
     [Fact]
-    public void What_is_kept_for_later_and_who_watches_is_measured()
+    public void Idempotency_keys_and_open_watches_are_measured()
     {
         var sim = new Sim();
         sim.App("app").Function("work", f => f.OnMessage(), _ => Task.CompletedTask);

@@ -29,7 +29,7 @@ public sealed class EventOrderTests
     }
 
     [Fact]
-    public void Of_several_changes_of_a_key_in_one_batch_only_the_last_counts()
+    public void Only_the_last_change_of_a_key_in_a_write_batch_triggers_an_event()
     {
         var seen = new List<string>();
         _sim.App("app")
@@ -57,7 +57,7 @@ public sealed class EventOrderTests
     [Theory]
     [InlineData(10)]
     [InlineData(30)]
-    public void Repeated_keys_are_found_in_small_and_in_large_batches(int keys)
+    public void A_key_repeated_in_a_small_or_large_write_batch_triggers_one_event(int keys)
     {
         var seen = new List<string>();
         _sim.App("app").Function("on", f => f.OnSet("in_{}"), call => Note(seen, call.Text));

@@ -50,7 +50,7 @@ public sealed class EventRecordTests
     );
 
     [Fact]
-    public void A_record_comes_back_as_it_was() =>
+    public void An_event_record_round_trips() =>
         Records.Sample(
             record =>
             {
@@ -90,7 +90,7 @@ public sealed class EventRecordTests
         );
 
     [Fact]
-    public void A_cut_or_lengthened_record_is_none() =>
+    public void A_truncated_record_or_a_record_with_trailing_bytes_decodes_to_null() =>
         Gen.Select(Records, Gen.Int[0, 1_000_000])
             .Sample(
                 (record, cut) =>
@@ -104,7 +104,7 @@ public sealed class EventRecordTests
             );
 
     [Fact]
-    public void Random_changes_of_bytes_end_in_a_record_or_in_none() =>
+    public void A_record_with_a_corrupted_byte_decodes_without_throwing() =>
         Gen.Select(Records, Gen.Int[0, 1_000_000], Gen.Byte)
             .Sample(
                 (record, at, value) =>
@@ -122,7 +122,7 @@ public sealed class EventRecordTests
             );
 
     [Fact]
-    public void A_record_of_version_1_is_read_as_it_was_written_then()
+    public void A_record_written_by_version_1_is_decoded()
     {
         // Record of a key event with one failed attempt, as written by version 1.
         var bytes = Convert.FromHexString(
@@ -154,7 +154,7 @@ public sealed class EventRecordTests
     }
 
     [Fact]
-    public void An_error_class_of_a_later_version_is_another_one_and_nothing_worse()
+    public void An_unknown_error_class_decodes_as_Other()
     {
         var error = new EventError(1, 2, (ErrorClass)200, "later");
         var record = new EventRecord { Kind = EventKind.Message, Errors = [error] };
@@ -165,7 +165,7 @@ public sealed class EventRecordTests
     }
 
     [Fact]
-    public void A_history_cuts_long_texts_and_keeps_the_first_error()
+    public void The_error_history_truncates_long_texts_and_keeps_the_first_error()
     {
         var errors = ImmutableArray<EventError>.Empty;
         for (var attempt = 1; attempt <= 30; attempt++)

@@ -187,7 +187,7 @@ public sealed class EventRecoveryTests
     }
 
     [Fact]
-    public void Completions_ride_in_later_commits()
+    public void Many_event_completions_share_few_commits()
     {
         _sim.App("app").Function("on", f => f.OnSet("in_{}"), _ => Task.CompletedTask);
 
@@ -209,7 +209,7 @@ public sealed class EventRecoveryTests
     }
 
     [Fact]
-    public void Stopping_leaves_in_the_store_what_has_not_run_and_buries_nothing()
+    public void Stopping_keeps_pending_events_in_the_store_and_creates_no_dead_letters()
     {
         var runs = 0;
         _sim.App("app")

@@ -13,7 +13,7 @@ public sealed class EventRetryTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void A_failing_event_is_tried_five_times_with_growing_pauses_then_buried()
+    public void A_failing_event_becomes_a_dead_letter_after_five_attempts_with_backoff()
     {
         var times = new List<DateTimeOffset>();
         _sim.App("app")
@@ -50,7 +50,7 @@ public sealed class EventRetryTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void A_poison_key_holds_up_its_own_events_and_nobody_elses()
+    public void A_poison_event_blocks_only_the_events_of_its_own_key()
     {
         var order = new List<string>();
         _sim.App("app")
@@ -88,7 +88,7 @@ public sealed class EventRetryTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionMissing)]
-    public void An_event_whose_function_is_gone_is_buried_with_that_reason()
+    public void An_event_whose_function_was_removed_becomes_a_FunctionGone_dead_letter()
     {
         var app = _sim.App("app");
         app.Function("on", f => f.OnSet("in_{}"), _ => Task.FromException(new IOException("no")));
@@ -112,7 +112,9 @@ public sealed class EventRetryTests
     [InlineData(CommitRejection.StorageFull)]
     [InlineData(CommitRejection.StorageFailed)]
     [InlineData(CommitRejection.Overloaded)]
-    public void Trouble_of_the_store_costs_no_attempt_and_buries_nothing(CommitRejection trouble)
+    public void A_storage_failure_uses_no_attempt_and_creates_no_dead_letter(
+        CommitRejection trouble
+    )
     {
         _sim.App("app")
             .Function(
@@ -210,7 +212,7 @@ public sealed class EventRetryTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void More_retries_than_memory_holds_all_come_to_their_end()
+    public void Failing_events_all_become_dead_letters_when_retries_exceed_the_memory_limit()
     {
         _sim.Settings = new()
         {

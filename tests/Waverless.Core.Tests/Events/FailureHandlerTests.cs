@@ -40,7 +40,7 @@ public sealed class FailureHandlerTests
     [InlineData(true)]
     [InlineData(false)]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void The_dead_letter_and_the_message_are_one_commit(bool after)
+    public void The_dead_letter_and_the_handler_message_are_committed_atomically(bool after)
     {
         AddApps(PoisonPolicy.DeadLetter);
 
@@ -77,7 +77,7 @@ public sealed class FailureHandlerTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void A_handler_that_fails_starts_no_other()
+    public void A_failing_failure_handler_triggers_no_further_handler()
     {
         _isBroken = true;
         AddApps(PoisonPolicy.DeadLetter);

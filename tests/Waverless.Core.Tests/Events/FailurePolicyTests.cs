@@ -12,7 +12,7 @@ public sealed class FailurePolicyTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void A_function_has_the_attempts_and_pauses_that_it_asks_for()
+    public void Retries_use_the_attempts_and_delays_that_the_function_declares()
     {
         var times = new List<DateTimeOffset>();
         _sim.App("app")

@@ -26,7 +26,7 @@ public sealed class LaneBytesTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Values_at_event_beyond_it_wait_on_disk(int seed)
+    public void Events_with_values_over_the_lane_byte_limit_wait_on_disk(int seed)
     {
         var sim = new Sim(seed) { Settings = _sim.Settings };
         sim.App("app")
@@ -67,7 +67,7 @@ public sealed class LaneBytesTests
     }
 
     [Fact]
-    public void Many_of_one_key_take_half_of_it_and_run_in_order()
+    public void Large_events_of_one_key_stay_within_the_lane_byte_limit_and_run_in_order()
     {
         _sim.App("app")
             .Function(
@@ -105,7 +105,7 @@ public sealed class LaneBytesTests
     }
 
     [Fact]
-    public void Large_messages_that_fall_due_together_become_ready_as_there_is_room()
+    public void Large_messages_due_together_are_loaded_as_the_lane_byte_limit_allows()
     {
         _sim.App("app").Function("work", f => f.OnMessage(), ReceiveAsync);
 
@@ -129,7 +129,7 @@ public sealed class LaneBytesTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed)]
-    public void At_it_no_event_is_begun_that_could_have_to_wait()
+    public void Large_events_awaiting_retries_keep_lane_memory_near_the_byte_limit()
     {
         _sim.App("app")
             .Function(

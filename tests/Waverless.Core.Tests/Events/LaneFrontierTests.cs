@@ -10,7 +10,7 @@ public sealed class LaneFrontierTests
     private static EventPosition At(byte priority, ulong revision) => new(0, priority, revision, 0);
 
     [Fact]
-    public void An_urgent_event_that_was_spilled_is_read_although_memory_is_far_beyond_it()
+    public void A_spilled_urgent_event_is_read_although_its_position_is_before_the_frontier()
     {
         var frontier = new LaneFrontier();
         Assert.True(frontier.TryAdvance(At(128, 1), hasRoom: true));
@@ -26,7 +26,7 @@ public sealed class LaneFrontierTests
     }
 
     [Fact]
-    public void What_is_read_before_it_is_announced_is_not_taken_twice()
+    public void An_event_read_from_disk_before_its_announcement_is_not_taken_twice()
     {
         var frontier = new LaneFrontier();
         frontier.BeginSpilled();

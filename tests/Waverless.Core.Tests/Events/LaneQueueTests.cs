@@ -7,7 +7,7 @@ public sealed class LaneQueueTests
     private readonly LaneQueue _queue = new(memoryMax: 100, bytesMax: 1 << 20);
 
     [Fact]
-    public void An_event_does_not_overtake_an_earlier_one_of_its_key_that_no_drain_has_seen()
+    public void A_new_event_does_not_overtake_a_queued_event_of_the_same_key()
     {
         Commit(1);
         Commit(2);

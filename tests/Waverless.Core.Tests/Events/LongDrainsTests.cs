@@ -9,7 +9,7 @@ namespace Waverless.Events;
 public sealed class LongDrainsTests
 {
     [Fact]
-    public void A_function_is_long_once_most_of_its_runs_were()
+    public void A_function_counts_as_long_running_when_most_recent_runs_were_long()
     {
         var statistics = new FunctionStatistics(TimeProvider.System);
         var long_ = TimeProvider.System.TimestampFrequency * FunctionStatistics.LongMs / 1_000;
@@ -30,7 +30,7 @@ public sealed class LongDrainsTests
     }
 
     [Fact]
-    public void At_the_bound_the_next_one_waits_for_its_turn()
+    public void A_long_drain_over_the_limit_waits_until_another_drain_exits()
     {
         var drains = new LongDrains(2);
         Assert.True(drains.TryEnter(null!));
@@ -45,7 +45,7 @@ public sealed class LongDrainsTests
     }
 
     [Fact]
-    public void Long_and_short_functions_both_come_to_their_end()
+    public void Long_and_short_functions_all_complete_with_a_limit_of_one_long_drain()
     {
         var sim = new Sim { Settings = new() { Events = new() { LongDrainsMax = 1 } } };
         sim.Runtime.Traits = new(

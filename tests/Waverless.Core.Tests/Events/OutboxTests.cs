@@ -12,7 +12,7 @@ public sealed class OutboxTests
     private readonly List<string> _copied = [];
 
     [Fact]
-    public void An_event_for_another_app_arrives_once_and_names_the_key_so_that_it_can_be_read()
+    public void An_event_for_another_app_arrives_once_with_a_readable_qualified_key()
     {
         AddApps();
 
@@ -82,7 +82,7 @@ public sealed class OutboxTests
 
     [Fact]
     [ExpectsLog(LogId.BookkeepingRefused, LogId.BookkeepingFailed)]
-    public void A_target_that_refuses_for_a_while_gets_everything_in_the_end()
+    public void An_event_is_delivered_after_its_target_temporarily_rejects_commits()
     {
         AddApps();
 
@@ -104,7 +104,7 @@ public sealed class OutboxTests
     }
 
     [Fact]
-    public void A_cascade_goes_on_through_the_outbox()
+    public void A_cascade_includes_events_delivered_through_the_outbox()
     {
         AddApps();
 

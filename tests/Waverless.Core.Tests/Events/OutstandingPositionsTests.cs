@@ -6,7 +6,7 @@ namespace Waverless.Events;
 public sealed class OutstandingPositionsTests
 {
     [Fact]
-    public void It_agrees_with_a_sorted_set() =>
+    public void The_lowest_position_matches_a_sorted_set_after_random_operations() =>
         Gen.Int[0, 1_000_000]
             .Sample(
                 seed =>

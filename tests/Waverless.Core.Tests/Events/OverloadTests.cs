@@ -13,7 +13,7 @@ public sealed class OverloadTests
     };
 
     [Fact]
-    public void At_the_soft_bound_roots_are_refused_and_triggered_work_drains()
+    public void At_the_soft_backlog_limit_new_work_is_rejected_and_triggered_work_continues()
     {
         var open = false;
         var leaves = 0;
@@ -66,7 +66,7 @@ public sealed class OverloadTests
     }
 
     [Fact]
-    public void At_the_hard_bound_writes_fail_full_and_park_until_there_is_room()
+    public void At_the_hard_backlog_limit_host_writes_fail_and_events_wait_for_room()
     {
         _sim.App("app")
             .Function(

@@ -46,7 +46,9 @@ public sealed class ParkTests
     [InlineData(false)]
     [InlineData(true)]
     [ExpectsLog(LogId.EventFailed, LogId.EventParked)]
-    public void Later_events_of_the_key_wait_and_go_on_in_order_when_it_is_resumed(bool restart) =>
+    public void Later_events_of_a_key_wait_and_run_in_order_after_the_parked_event_is_replayed(
+        bool restart
+    ) =>
         _sim.Run(async () =>
         {
             var node = await ParkedAsync();
@@ -82,7 +84,7 @@ public sealed class ParkTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.EventParked)]
-    public void When_it_is_dropped_the_later_ones_go_on() =>
+    public void Dropping_a_parked_event_unblocks_the_later_events_of_its_key() =>
         _sim.Run(async () =>
         {
             var node = await ParkedAsync();
@@ -97,7 +99,7 @@ public sealed class ParkTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.EventParked)]
-    public void One_that_fails_again_is_parked_again() =>
+    public void A_replayed_event_that_fails_again_is_parked_again() =>
         _sim.Run(async () =>
         {
             var node = await ParkedAsync();
@@ -112,7 +114,7 @@ public sealed class ParkTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.EventParked)]
-    public void Beyond_the_bound_on_parked_events_they_become_dead_letters()
+    public void Failed_events_over_the_parking_limit_become_dead_letters()
     {
         _sim.Settings = new() { Events = new() { ParkedMax = 2 } };
         _sim.App("more")

@@ -48,7 +48,7 @@ public sealed class PartitionTests
     }
 
     [Fact]
-    public void An_atomic_write_to_another_partition_is_refused_with_both_named()
+    public void An_atomic_write_to_another_partition_is_rejected_naming_both_partitions()
     {
         AddApp(CommitMode.Atomic);
 
@@ -76,7 +76,7 @@ public sealed class PartitionTests
     }
 
     [Fact]
-    public void A_partition_key_chooses_the_home()
+    public void The_partition_key_of_a_call_selects_its_partition()
     {
         AddApp(CommitMode.Atomic);
 
@@ -96,7 +96,7 @@ public sealed class PartitionTests
     }
 
     [Fact]
-    public void A_host_batch_over_partitions_is_refused_with_both_named()
+    public void A_host_batch_across_partitions_is_rejected_naming_both_partitions()
     {
         AddApp(CommitMode.Immediate);
 

@@ -88,7 +88,7 @@ public sealed class PoisonBacklogTests
     [InlineData(3)]
     [InlineData(4)]
     [ExpectsLog(LogId.EventFailed)]
-    public void Whatever_fails_and_waits_each_event_runs_once_and_in_the_order_of_its_key(int seed)
+    public void Each_event_succeeds_once_and_in_key_order_despite_random_failures(int seed)
     {
         var sim = new Sim(seed) { Settings = _sim.Settings };
         var ran = new Dictionary<string, List<ulong>>();
@@ -134,7 +134,7 @@ public sealed class PoisonBacklogTests
     }
 
     [Fact]
-    public void A_drained_lane_is_read_from_its_cursor()
+    public void Draining_a_lane_periodically_commits_an_advancing_cursor()
     {
         _sim.App("app").Function("on", f => f.OnSet("in_{}"), _ => Task.CompletedTask);
         _sim.Run(async () =>

@@ -5,7 +5,7 @@ namespace Waverless.Events;
 public sealed class RetryPolicyTests
 {
     [Fact]
-    public void Pauses_double_up_to_the_longest_and_half_of_each_is_certain()
+    public void Retry_delays_double_up_to_the_maximum_and_jitter_removes_at_most_half()
     {
         var policy = Policy(20, 0.1, 2);
         for (var failed = 1; failed < 20; failed++)
@@ -22,7 +22,7 @@ public sealed class RetryPolicyTests
     }
 
     [Fact]
-    public void After_the_last_attempt_there_is_no_other()
+    public void GetDelay_returns_null_after_the_last_attempt()
     {
         var policy = Policy(5, 0.1, 30);
 
@@ -32,7 +32,7 @@ public sealed class RetryPolicyTests
     }
 
     [Fact]
-    public void The_defaults_of_a_host_outlast_an_outage_of_five_minutes()
+    public void Fourteen_attempts_with_backoff_outlast_an_outage_of_five_minutes()
     {
         const int Attempts = 14;
         var policy = Policy(Attempts, 0.1, 300);
@@ -47,7 +47,7 @@ public sealed class RetryPolicyTests
     }
 
     [Fact]
-    public void A_function_that_sets_its_attempts_keeps_pauses_of_half_a_minute_at_most()
+    public void A_function_that_sets_only_its_attempts_has_delays_of_at_most_30_seconds()
     {
         var policy = Policy(14, 0.1, 300);
         var retry = new FunctionRetry { Always = new() { Attempts = 50 } };

@@ -34,7 +34,7 @@ public sealed class ValueAtEventTests
     }
 
     [Fact]
-    public void Sets_carry_the_new_value_and_deletes_the_old_one() =>
+    public void Set_events_carry_the_new_value_and_delete_events_the_old_value() =>
         _sim.Run(async () =>
         {
             var node = await _sim.BootAsync();
@@ -64,7 +64,7 @@ public sealed class ValueAtEventTests
         });
 
     [Fact]
-    public void A_longer_value_stays_where_it_is() =>
+    public void A_value_over_16_KiB_is_not_included_in_the_event() =>
         _sim.Run(async () =>
         {
             var node = await _sim.BootAsync();

@@ -18,7 +18,7 @@ public sealed class WindowKeysTests
     [InlineData(3)]
     [InlineData(4)]
     [ExpectsLog(LogId.EventFailed, LogId.BatchFailed)]
-    public void Every_event_of_a_few_keys_ends_once_and_in_its_keys_order(int seed)
+    public void Batched_events_complete_once_and_in_key_order_despite_failures(int seed)
     {
         var sim = new Sim(seed);
         var random = new Random(seed);

@@ -42,7 +42,7 @@ public sealed class WindowTests
     }
 
     [Fact]
-    public void A_full_window_starts_at_once_and_the_rest_when_its_time_is_over()
+    public void A_full_batch_starts_immediately_and_the_remaining_events_run_later()
     {
         App(4, 500, (_, _) => Task.CompletedTask);
         _sim.Run(async () =>
@@ -60,7 +60,7 @@ public sealed class WindowTests
     }
 
     [Fact]
-    public void Without_time_a_window_takes_what_is_there()
+    public void A_batch_without_a_wait_time_takes_the_available_events()
     {
         App(100, 0, async (_, _) => await _sim.DelayAsync(50));
         _sim.Run(async () =>
@@ -132,7 +132,7 @@ public sealed class WindowTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.BatchFailed)]
-    public void A_window_that_fails_as_a_whole_runs_again_one_by_one_and_costs_no_attempt()
+    public void A_failed_batch_reruns_its_events_individually_without_using_an_attempt()
     {
         App(
             5,
@@ -173,7 +173,7 @@ public sealed class WindowTests
 
     [Fact]
     [ExpectsLog(LogId.BookkeepingRefused)]
-    public void A_window_that_finds_no_room_loses_no_attempt_and_no_order()
+    public void A_batch_whose_commit_is_rejected_as_storage_full_uses_no_attempt()
     {
         App(10, 50, (_, _) => Task.CompletedTask);
         _sim.Run(async () =>
@@ -197,7 +197,7 @@ public sealed class WindowTests
     [InlineData(2)]
     [InlineData(3)]
     [ExpectsLog(LogId.EventFailed, LogId.BatchFailed)]
-    public void Effects_of_atomic_windows_happen_once_across_failures_and_crashes(int seed)
+    public void Effects_of_atomic_batches_happen_once_across_failures_and_crashes(int seed)
     {
         var sim = new Sim(seed) { Settings = new() { Events = new() { LaneMemoryMax = 16 } } };
         sim.App("app")
@@ -265,7 +265,7 @@ public sealed class WindowTests
     }
 
     [Fact]
-    public void Each_event_may_read_its_own_key_and_deletes_only_what_it_has_seen()
+    public void Each_event_of_a_batch_can_read_and_delete_its_own_key()
     {
         var values = new List<string?>();
         _sim.App("app")
@@ -300,7 +300,7 @@ public sealed class WindowTests
     }
 
     [Fact]
-    public void A_window_that_others_come_between_runs_anew_as_a_whole()
+    public void A_batch_with_a_conflict_reruns_as_a_whole()
     {
         SimNode? node = null;
         App(
@@ -341,7 +341,7 @@ public sealed class WindowTests
     }
 
     [Fact]
-    public void An_event_that_has_written_fails_only_before_the_next_begins()
+    public void Failing_an_event_with_writes_throws_once_the_next_event_has_begun()
     {
         string? refused = null;
         App(
@@ -375,7 +375,7 @@ public sealed class WindowTests
     }
 
     [Fact]
-    public void A_cascade_that_somebody_waits_for_does_not_share_a_window_with_others()
+    public void Events_of_an_awaited_cascade_are_not_batched_with_other_events()
     {
         App(10, 50, (_, _) => Task.CompletedTask);
         _sim.Apps[0]
@@ -400,7 +400,7 @@ public sealed class WindowTests
     }
 
     [Fact]
-    public void A_runtime_that_hands_over_one_event_at_a_time_refuses_windows()
+    public void A_runtime_without_batch_support_rejects_an_app_that_declares_batches()
     {
         App(2, 100, (_, _) => Task.CompletedTask);
         _sim.Runtime.Traits = new(InstanceKind.Owned, false, CommitMode.Immediate);

@@ -6,7 +6,7 @@ namespace Waverless.History;
 public sealed class HistoryQueueTests
 {
     [Fact]
-    public async Task What_comes_while_the_queue_is_full_is_dropped()
+    public async Task Entries_added_while_the_queue_is_full_are_dropped()
     {
         using var begun = new ManualResetEventSlim();
         using var goOn = new ManualResetEventSlim();
@@ -34,7 +34,7 @@ public sealed class HistoryQueueTests
     }
 
     [Fact]
-    public async Task A_store_that_throws_holds_up_nobody()
+    public async Task A_history_store_that_throws_does_not_block_the_queue()
     {
         using var store = new ListedHistory();
         store.Takes = () => throw new InvalidOperationException("broken");

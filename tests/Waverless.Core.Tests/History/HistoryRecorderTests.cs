@@ -56,7 +56,7 @@ public sealed class HistoryRecorderTests
     }
 
     [Fact]
-    public void Long_payloads_texts_and_logs_are_cut_and_their_sizes_kept()
+    public void Long_payloads_errors_and_logs_are_truncated_and_the_payload_size_is_kept()
     {
         var input = new string('i', HistoryLimits.PayloadBytesMax + 1);
         _sim.App("app")
@@ -94,7 +94,7 @@ public sealed class HistoryRecorderTests
     }
 
     [Fact]
-    public void A_cascade_is_one_trace_in_which_each_names_what_has_set_it_off()
+    public void A_cascade_is_one_trace_in_which_each_entry_references_its_parent()
     {
         _sim.App("app")
             .Function("first", f => f.Post().Writes("a_{}"), call => call.SetAsync("a_1", "x"))
@@ -128,7 +128,10 @@ public sealed class HistoryRecorderTests
     [Theory]
     [InlineData(HistoryMode.Off, 0)]
     [InlineData(HistoryMode.Metadata, 1)]
-    public void The_manifest_says_what_is_kept(HistoryMode mode, int entries)
+    public void The_history_mode_of_a_function_controls_the_recorded_data(
+        HistoryMode mode,
+        int entries
+    )
     {
         _sim.App("app")
             .Function(

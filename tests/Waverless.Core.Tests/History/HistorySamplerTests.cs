@@ -24,7 +24,7 @@ public sealed class HistorySamplerTests
     }
 
     [Fact]
-    public void The_first_of_each_second_are_kept()
+    public void The_first_successful_runs_of_each_second_are_kept()
     {
         Assert.Equal(5, Run(0, 5, _ => 100));
         Assert.Equal(HistoryLimits.SuccessesPerSecond, Run(Second, 10, _ => 100));
@@ -32,7 +32,7 @@ public sealed class HistorySamplerTests
     }
 
     [Fact]
-    public void Under_load_one_in_a_thousand_and_a_few_slow_ones_are_kept()
+    public void Under_load_every_thousandth_run_and_a_few_slow_runs_are_kept()
     {
         Run(0, 20_000, _ => 100);
 
@@ -59,7 +59,7 @@ public sealed class HistorySamplerTests
     }
 
     [Fact]
-    public void Slow_ones_are_kept_up_to_their_number()
+    public void Slow_runs_are_kept_up_to_a_limit_per_second()
     {
         Run(0, 5_000, _ => 100);
         var slow = Enumerable

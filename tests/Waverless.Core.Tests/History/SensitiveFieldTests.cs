@@ -40,7 +40,7 @@ public sealed class SensitiveFieldTests
     )]
     [InlineData("""{"p\u0061ssword":"q\"r"}""", """{"p\u0061ssword":"***"}""", "q\"r")]
     [InlineData("""{"note":"password"}""", """{"note":"password"}""", "")]
-    public void They_are_replaced_in_json(string input, string shown, string found)
+    public void Sensitive_fields_are_masked_in_json(string input, string shown, string found)
     {
         var (masked, isComplete, values) = Apply(input, Json);
 
@@ -52,7 +52,7 @@ public sealed class SensitiveFieldTests
     [Theory]
     [InlineData("user=ann&password=te%20a+b&x", "user=ann&password=***&x", "te a b")]
     [InlineData("Credit%5Fcard=1&a=password", "Credit%5Fcard=***&a=password", "1")]
-    public void They_are_replaced_in_forms(string input, string shown, string found)
+    public void Sensitive_fields_are_masked_in_form_data(string input, string shown, string found)
     {
         var (masked, _, values) = Apply(input, Form);
 
@@ -65,7 +65,7 @@ public sealed class SensitiveFieldTests
     [InlineData("\"tea\"", Json)]
     [InlineData("""{"user":"ann","password":tea}""", Json)]
     [InlineData("""{"password":"tea"} and more""", null)]
-    public void Other_texts_are_omitted(string input, string? type)
+    public void Input_that_cannot_be_masked_is_omitted(string input, string? type)
     {
         var (masked, isComplete, _) = Apply(input, type);
 
@@ -85,7 +85,7 @@ public sealed class SensitiveFieldTests
         "--b\r\nContent-Disposition: form-data; name=\"password\"\r\n\r\nteapot\r\n--b--\r\n",
         "multipart/form-data; boundary=b"
     )]
-    public void A_value_is_hidden_and_found_in_each_format(string input, string? type)
+    public void A_sensitive_value_is_collected_and_masked_in_each_format(string input, string? type)
     {
         var found = new List<string>();
 

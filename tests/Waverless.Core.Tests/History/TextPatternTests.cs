@@ -32,7 +32,7 @@ public sealed class TextPatternTests
         .Select(string.Concat);
 
     [Fact]
-    public void It_is_found_wherever_it_is_whatever_its_case() =>
+    public void A_pattern_matches_at_any_position_ignoring_case() =>
         Gen.Select(GenText, GenText.Where(text => text.Length > 0))
             .Sample(
                 (text, wanted) =>
@@ -52,7 +52,7 @@ public sealed class TextPatternTests
     [InlineData("ann")]
     [InlineData("K\u00e4se")]
     [InlineData("\U0001f375")]
-    public void Bytes_that_are_no_text_match_nothing(string wanted)
+    public void Invalid_utf8_bytes_neither_match_nor_prevent_a_match(string wanted)
     {
         var pattern = new TextPattern(wanted);
         Assert.False(pattern.IsIn([0xff, 0xfe, 0xc3, 0x28, 0]));

@@ -11,7 +11,7 @@ public sealed class AtomicTests
     private readonly Sim _sim = new();
 
     [Fact]
-    public void Own_writes_are_read_back_and_scanned_and_nobody_else_sees_them_before_the_end()
+    public void Uncommitted_writes_are_visible_only_to_reads_and_scans_of_the_same_invocation()
     {
         var node = default(SimNode);
         _sim.App("app")
@@ -50,7 +50,7 @@ public sealed class AtomicTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(100)]
-    public void A_scan_backwards_has_own_writes_in_their_places(int limit)
+    public void A_reverse_scan_includes_uncommitted_writes_in_key_order(int limit)
     {
         var seen = new List<string>();
         _sim.App("app")
@@ -114,7 +114,7 @@ public sealed class AtomicTests
     }
 
     [Fact]
-    public void What_no_commit_takes_is_refused_at_once_and_the_rest_is_written()
+    public void An_oversized_write_throws_immediately_and_the_other_writes_are_committed()
     {
         var refused = new List<InvocationStatus>();
         var limits = new KvLimits();
@@ -185,7 +185,10 @@ public sealed class AtomicTests
     [InlineData(CommitMode.Atomic, false)]
     [InlineData(CommitMode.Atomic, true)]
     [InlineData(CommitMode.Immediate, true)]
-    public void A_newer_value_of_the_own_key_survives_its_delete(CommitMode mode, bool reads)
+    public void Deleting_the_triggering_key_does_not_remove_a_newer_value(
+        CommitMode mode,
+        bool reads
+    )
     {
         var seen = new List<string?>();
         _sim.App("app")
@@ -225,7 +228,7 @@ public sealed class AtomicTests
     [Theory]
     [InlineData(CommitMode.Atomic)]
     [InlineData(CommitMode.Immediate)]
-    public void What_a_function_wrote_to_its_own_key_it_can_delete(CommitMode mode)
+    public void A_function_can_delete_its_own_write_to_the_triggering_key(CommitMode mode)
     {
         _sim.App("app")
             .Function(
@@ -270,7 +273,7 @@ public sealed class AtomicTests
     }
 
     [Fact]
-    public void What_is_not_declared_is_refused_with_key_operation_and_line()
+    public void An_undeclared_key_operation_is_denied_with_a_description()
     {
         var app = _sim.App("app");
         foreach (var what in new[] { "get", "set", "delete", "scan", "lock", "other" })
@@ -306,7 +309,7 @@ public sealed class AtomicTests
     }
 
     [Fact]
-    public void After_its_end_the_host_of_an_invocation_is_closed()
+    public void Using_the_host_after_the_invocation_ends_throws_ObjectDisposedException()
     {
         var host = default(IInvocationHost);
         _sim.App("app")

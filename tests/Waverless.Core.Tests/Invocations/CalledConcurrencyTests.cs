@@ -13,7 +13,7 @@ public sealed class CalledConcurrencyTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void A_function_has_its_concurrency_also_when_functions_call_it(int concurrency)
+    public void The_concurrency_limit_of_a_function_applies_to_nested_calls(int concurrency)
     {
         AddPrinter("shop", f => f.Post().Rpc().Concurrency(concurrency));
         AddCaller("shop");
@@ -25,7 +25,7 @@ public sealed class CalledConcurrencyTests
     }
 
     [Fact]
-    public void An_app_has_its_concurrency_for_calls_by_functions_of_other_apps()
+    public void The_concurrency_limit_of_an_app_applies_to_calls_from_other_apps()
     {
         AddPrinter("printers", f => f.Rpc());
         Limit(_sim.Apps[0], "print", 2);
@@ -38,7 +38,7 @@ public sealed class CalledConcurrencyTests
     }
 
     [Fact]
-    public void What_a_function_calls_in_its_own_app_belongs_to_the_same_place()
+    public void A_nested_call_in_the_same_app_shares_the_app_concurrency_slot_of_its_caller()
     {
         AddPrinter("shop", f => f.Rpc());
         AddCaller("shop");
@@ -52,7 +52,7 @@ public sealed class CalledConcurrencyTests
     }
 
     [Fact]
-    public void A_call_that_finds_no_place_before_the_deadline_says_so()
+    public void A_nested_call_that_times_out_in_the_queue_reports_the_concurrency_limit()
     {
         AddPrinter("shop", f => f.Post().Rpc().Concurrency(1), milliseconds: 5_000);
         AddCaller("shop");

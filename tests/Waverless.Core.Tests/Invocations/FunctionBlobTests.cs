@@ -17,7 +17,7 @@ public sealed class FunctionBlobTests
     public FunctionBlobTests() => new Random(3).NextBytes(_content);
 
     [Fact]
-    public void A_blob_is_read_back_by_its_function_and_seen_by_others_when_it_has_ended()
+    public void A_new_blob_is_visible_only_to_its_function_until_the_commit()
     {
         var seen = default(bool?);
         AddCut(async call =>
@@ -41,7 +41,7 @@ public sealed class FunctionBlobTests
     }
 
     [Fact]
-    public void A_run_that_others_came_between_leaves_one_blob()
+    public void A_function_rerun_after_conflicts_leaves_only_one_blob()
     {
         AddCut(async call =>
         {
@@ -70,7 +70,7 @@ public sealed class FunctionBlobTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void A_function_that_fails_leaves_nothing_and_a_blob_that_it_replaced_stays()
+    public void A_failed_function_discards_its_new_blob_and_keeps_the_previous_blob()
     {
         AddCut(async call =>
         {
@@ -126,7 +126,7 @@ public sealed class FunctionBlobTests
     }
 
     [Fact]
-    public void A_blob_that_was_changed_by_others_meanwhile_is_read_anew()
+    public void A_function_reads_the_new_content_of_a_concurrently_replaced_blob()
     {
         AddCut(async call =>
         {
@@ -152,7 +152,7 @@ public sealed class FunctionBlobTests
     }
 
     [Fact]
-    public void A_blob_whose_time_is_over_is_collected_without_a_restart()
+    public void An_expired_blob_is_deleted_without_a_restart()
     {
         AddCut(_ => Task.CompletedTask);
 
@@ -177,7 +177,7 @@ public sealed class FunctionBlobTests
     }
 
     [Fact]
-    public void What_is_not_declared_is_refused()
+    public void Opening_a_blob_with_an_undeclared_key_is_denied()
     {
         var refusals = new List<InvocationRefusedException>();
         AddCut(async call =>

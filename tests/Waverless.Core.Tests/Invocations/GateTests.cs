@@ -9,7 +9,7 @@ namespace Waverless.Invocations;
 public sealed class GateTests
 {
     [Fact]
-    public async Task Calls_by_functions_go_first_and_no_queue_is_too_full_for_them()
+    public async Task Nested_calls_are_admitted_first_and_ignore_the_queue_limit()
     {
         var gate = new Gate(1, 1);
         Assert.True(gate.TryEnter());
@@ -32,7 +32,7 @@ public sealed class GateTests
     }
 
     [Fact]
-    public async Task Waiters_are_admitted_in_the_order_in_which_they_came()
+    public async Task Waiters_are_admitted_in_arrival_order()
     {
         var gate = new Gate(1, 10);
         Assert.True(gate.TryEnter());
@@ -53,7 +53,7 @@ public sealed class GateTests
     }
 
     [Fact]
-    public async Task While_the_oldest_has_waited_for_long_the_newest_is_next()
+    public async Task The_newest_waiter_is_admitted_first_when_the_oldest_has_waited_too_long()
     {
         var clock = new SimClock();
         var gate = new Gate(1, 10, clock);
@@ -79,7 +79,7 @@ public sealed class GateTests
     }
 
     [Fact]
-    public async Task Triggered_work_keeps_its_order_and_gets_every_other_place_of_a_queue_that_stands()
+    public async Task In_a_congested_queue_events_keep_their_order_and_alternate_with_calls()
     {
         var clock = new SimClock();
         var gate = new Gate(1, 100, clock);
@@ -129,7 +129,7 @@ public sealed class GateTests
     }
 
     [Fact]
-    public async Task Beyond_the_queue_the_gate_refuses()
+    public async Task The_gate_rejects_a_call_when_its_queue_is_full()
     {
         var gate = new Gate(1, 2);
         Assert.True(gate.TryEnter());
@@ -140,7 +140,7 @@ public sealed class GateTests
     }
 
     [Fact]
-    public async Task A_gate_without_a_queue_admits_or_refuses()
+    public async Task A_gate_without_a_queue_rejects_calls_over_the_concurrency_limit()
     {
         var gate = new Gate(1, 0);
 
@@ -149,7 +149,7 @@ public sealed class GateTests
     }
 
     [Fact]
-    public async Task Who_stops_waiting_makes_room_and_takes_no_place()
+    public async Task A_cancelled_waiter_leaves_the_queue_and_takes_no_slot()
     {
         var gate = new Gate(1, 1);
         Assert.True(gate.TryEnter());
@@ -170,7 +170,7 @@ public sealed class GateTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(7)]
-    public async Task Never_more_than_allowed_are_inside_and_everybody_comes_in(int concurrency)
+    public async Task Concurrent_callers_all_enter_without_exceeding_the_limit(int concurrency)
     {
         var gate = new Gate(concurrency, int.MaxValue);
         var inside = 0;
@@ -209,7 +209,7 @@ public sealed class GateTests
     }
 
     [Fact]
-    public async Task Cancellations_among_waiters_leave_no_place_taken()
+    public async Task Concurrent_cancellations_leak_no_slots()
     {
         var gate = new Gate(2, int.MaxValue);
         await Parallel.ForAsync(

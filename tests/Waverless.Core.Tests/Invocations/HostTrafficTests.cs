@@ -3,7 +3,7 @@ namespace Waverless.Invocations;
 public sealed class HostTrafficTests
 {
     [Fact]
-    public void What_travels_with_its_event_is_no_round_trip_if_it_is_read_first()
+    public void A_prefetchable_value_counts_as_no_round_trip_if_read_first()
     {
         var traffic = new HostTraffic();
 
@@ -15,7 +15,7 @@ public sealed class HostTrafficTests
     }
 
     [Fact]
-    public void Whatever_else_is_read_is_a_round_trip()
+    public void A_normal_read_and_any_later_read_count_as_round_trips()
     {
         var traffic = new HostTraffic();
 

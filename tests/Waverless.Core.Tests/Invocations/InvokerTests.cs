@@ -8,7 +8,7 @@ public sealed class InvokerTests
     private readonly Sim _sim = new();
 
     [Fact]
-    public void What_does_not_exist_is_named_with_what_does()
+    public void Calling_an_unknown_app_or_function_returns_NotFound_with_its_name()
     {
         _sim.App("app").Function("here", null, _ => Task.CompletedTask);
 
@@ -35,7 +35,7 @@ public sealed class InvokerTests
     }
 
     [Fact]
-    public void A_call_before_the_node_is_ready_waits_for_it()
+    public void An_early_call_waits_until_the_node_is_ready()
     {
         _sim.App("app").Function("here", null, _ => Task.CompletedTask);
 
@@ -52,7 +52,7 @@ public sealed class InvokerTests
     }
 
     [Fact]
-    public void Beyond_concurrency_and_queue_a_call_is_refused()
+    public void A_call_over_the_concurrency_and_queue_limits_returns_QueueFull()
     {
         AddSlow(f => f.Post().Concurrency(1).Queue(1), 1_000);
 
@@ -107,7 +107,7 @@ public sealed class InvokerTests
     }
 
     [Fact]
-    public void Who_goes_away_in_the_queue_leaves_it()
+    public void A_cancelled_call_leaves_the_queue()
     {
         AddSlow(f => f.Post().Concurrency(1).Queue(1), 1_000);
 
@@ -127,7 +127,7 @@ public sealed class InvokerTests
     }
 
     [Fact]
-    public void A_body_over_the_limit_is_refused()
+    public void A_body_over_the_limit_is_rejected()
     {
         AddSlow(f => f.Post().Body(4), 0);
 
@@ -159,7 +159,7 @@ public sealed class InvokerTests
     }
 
     [Fact]
-    public void Nested_calls_end_at_depth_sixteen()
+    public void Nested_calls_deeper_than_sixteen_levels_are_rejected()
     {
         var deepest = 0;
         _sim.App("app")
@@ -213,7 +213,7 @@ public sealed class InvokerTests
     }
 
     [Fact]
-    public void A_replaced_version_finishes_what_it_began()
+    public void A_replaced_version_finishes_its_running_calls()
     {
         var app = AddSlow(f => f.Post(), 500);
 

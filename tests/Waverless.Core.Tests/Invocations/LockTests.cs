@@ -41,7 +41,7 @@ public sealed class LockTests
     }
 
     [Fact]
-    public void Locks_are_given_in_the_order_in_which_they_were_asked_for()
+    public void Locks_are_granted_in_request_order()
     {
         var order = new List<string>();
         AddHolder(order, 30);
@@ -87,7 +87,7 @@ public sealed class LockTests
     }
 
     [Fact]
-    public void The_end_of_an_invocation_frees_its_locks_also_when_it_failed()
+    public void A_failed_invocation_releases_its_locks()
     {
         var order = new List<string>();
         AddHolder(order, 0);
@@ -104,7 +104,7 @@ public sealed class LockTests
     }
 
     [Fact]
-    public void A_lock_that_is_granted_after_the_end_goes_to_the_next()
+    public void A_lock_granted_after_its_invocation_ended_passes_to_the_next_waiter()
     {
         var order = new List<string>();
         AddHolder(order, 500);

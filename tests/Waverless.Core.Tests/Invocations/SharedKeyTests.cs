@@ -14,7 +14,7 @@ public sealed class SharedKeyTests
     private TestApp _owner = null!;
 
     [Fact]
-    public void A_shared_key_is_written_where_it_lives_and_sets_off_its_apps_functions()
+    public void A_shared_key_is_written_in_the_sharing_app_and_triggers_its_functions()
     {
         Owner();
         User(
@@ -98,7 +98,7 @@ public sealed class SharedKeyTests
     [InlineData("two partitions", "owner#", "owner#")]
     [InlineData("message", "a message", "a separate batch for each app")]
     [InlineData("timer", "a timer", "a separate batch for each app")]
-    public void A_batch_that_reaches_further_than_one_partition_is_refused(
+    public void A_batch_that_spans_several_partitions_is_rejected(
         string what,
         string first,
         string second
@@ -165,7 +165,7 @@ public sealed class SharedKeyTests
     }
 
     [Fact]
-    public void A_triggered_function_deletes_only_the_revision_of_its_key_that_it_has_read()
+    public void A_triggered_function_can_read_and_delete_a_shared_key_that_is_rewritten_meanwhile()
     {
         Owner();
         var runs = 0;
@@ -201,7 +201,7 @@ public sealed class SharedKeyTests
     }
 
     [Fact]
-    public void A_lock_of_a_shared_key_guards_what_is_written_under_it()
+    public void A_lock_on_a_shared_key_prevents_lost_updates()
     {
         Owner();
         User(
@@ -228,7 +228,7 @@ public sealed class SharedKeyTests
     [Theory]
     [InlineData(CommitMode.Immediate)]
     [InlineData(CommitMode.Atomic)]
-    public void A_scan_of_a_shared_range_gives_what_is_shared_page_by_page(CommitMode mode)
+    public void A_scan_of_a_shared_range_returns_only_shared_keys_in_pages(CommitMode mode)
     {
         Owner(KeyOperations.Get);
         var seen = new List<string>();
@@ -275,7 +275,7 @@ public sealed class SharedKeyTests
     [InlineData("@owner/secret_")]
     [InlineData("@owner/")]
     [InlineData("@other/box_")]
-    public void A_scan_beyond_what_is_shared_is_refused(string prefix)
+    public void A_scan_outside_the_shared_range_is_denied(string prefix)
     {
         Owner(KeyOperations.Get);
         User("scan", f => f.Reads("@owner/box_{}"), call => call.ScanAsync(prefix));
@@ -291,7 +291,7 @@ public sealed class SharedKeyTests
     [Theory]
     [InlineData(null)]
     [InlineData(CommitMode.Atomic)]
-    public void A_function_that_commits_as_one_and_would_write_them_is_refused_at_deploy(
+    public void An_atomic_function_that_writes_shared_keys_is_rejected_at_deployment(
         CommitMode? mode
     )
     {

@@ -13,7 +13,7 @@ public sealed class JobCancellationTests
     private int _runs;
 
     [Fact]
-    public void A_waiting_job_never_runs()
+    public void A_job_cancelled_while_waiting_never_runs()
     {
         AddApp(_sim.App("app"));
 
@@ -36,7 +36,7 @@ public sealed class JobCancellationTests
     }
 
     [Fact]
-    public void A_running_job_sees_it_and_is_not_retried()
+    public void A_job_cancelled_while_running_stops_and_is_not_retried()
     {
         AddApp(_sim.App("app"));
 
@@ -58,7 +58,7 @@ public sealed class JobCancellationTests
     }
 
     [Fact]
-    public void A_job_that_ends_in_spite_of_it_has_succeeded()
+    public void A_job_that_completes_despite_cancellation_counts_as_succeeded()
     {
         _sim.App("app")
             .Function(

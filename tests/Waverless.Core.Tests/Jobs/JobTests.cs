@@ -58,7 +58,10 @@ public sealed class JobTests
     [InlineData("work", false)]
     [InlineData("quick", true)]
     [InlineData("quick", false)]
-    public void After_a_crash_the_status_is_that_of_the_event(string function, bool after)
+    public void After_a_crash_the_job_status_matches_the_committed_event(
+        string function,
+        bool after
+    )
     {
         AddApp();
 
@@ -121,7 +124,7 @@ public sealed class JobTests
     }
 
     [Fact]
-    public void Each_job_continues_with_the_result_of_the_one_before()
+    public void A_continuation_job_receives_the_result_of_the_previous_job()
     {
         AddApp();
 
@@ -182,7 +185,7 @@ public sealed class JobTests
     }
 
     [Fact]
-    public void The_status_expires()
+    public void The_job_status_expires_after_the_retention()
     {
         _sim.Settings = _sim.Settings with { JobRetention = TimeSpan.FromSeconds(30) };
         AddApp();
@@ -241,7 +244,7 @@ public sealed class JobTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed)]
-    public void Long_texts_are_cut_and_long_results_are_not_kept()
+    public void Long_texts_are_truncated_and_oversized_results_are_not_stored()
     {
         var length = JobLimits.ResultBytesMax;
         _sim.App("app")
@@ -282,7 +285,7 @@ public sealed class JobTests
     }
 
     [Fact]
-    public void A_rare_state_is_found_on_the_first_page()
+    public void Filtering_by_a_rare_state_finds_the_job_on_the_first_page()
     {
         AddApp();
 

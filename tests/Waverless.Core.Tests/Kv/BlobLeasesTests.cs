@@ -16,7 +16,7 @@ public sealed class BlobLeasesTests : IDisposable
     public void Dispose() => _leases.Dispose();
 
     [Fact]
-    public void A_lease_ends_when_it_is_not_renewed()
+    public void A_lease_expires_unless_renewed()
     {
         Assert.True(_leases.Renew(P, "a"));
         Assert.True(_leases.Renew(P, "b"));
@@ -35,7 +35,7 @@ public sealed class BlobLeasesTests : IDisposable
     }
 
     [Fact]
-    public void What_was_ended_is_not_told_of()
+    public void An_explicitly_ended_lease_raises_no_expiry_callback()
     {
         _leases.Renew(P, "a");
         _leases.End("a");
@@ -45,7 +45,7 @@ public sealed class BlobLeasesTests : IDisposable
     }
 
     [Fact]
-    public void Beyond_the_bound_no_more_are_given_until_one_ends()
+    public void At_the_limit_new_leases_are_rejected_until_a_lease_ends()
     {
         var id = new byte[sizeof(int)];
         for (var i = 0; i < BlobLeases.BlobsMax; i++)

@@ -7,7 +7,7 @@ public sealed class BlobOwnersTests
     private readonly BlobOwners _owners = new();
 
     [Fact]
-    public void A_key_is_touched_by_every_change_of_it_and_by_no_other()
+    public void Only_a_commit_to_the_same_key_and_partition_touches_a_tracked_key()
     {
         _owners.Track(P, "k", "1");
         Assert.True(_owners.AreTouchedBy(Deleting("k"), P));
@@ -16,7 +16,7 @@ public sealed class BlobOwnersTests
     }
 
     [Fact]
-    public void A_key_whose_old_blob_goes_stays_noted_for_its_new_one()
+    public void A_key_stays_tracked_for_its_new_blob_after_the_old_blob_is_untracked()
     {
         _owners.Track(P, "k", "old");
         _owners.Track(P, "k", "new");
@@ -27,7 +27,7 @@ public sealed class BlobOwnersTests
     }
 
     [Fact]
-    public void A_blob_that_is_noted_twice_is_forgotten_once()
+    public void A_blob_tracked_twice_and_untracked_twice_is_no_longer_tracked()
     {
         _owners.Track(P, "k", "1");
         _owners.Track(P, "k", "1");
@@ -37,7 +37,7 @@ public sealed class BlobOwnersTests
     }
 
     [Fact]
-    public void Beyond_the_bound_nothing_more_is_remembered_until_there_is_room()
+    public void At_the_limit_new_keys_are_not_tracked_until_a_key_is_untracked()
     {
         for (var i = 0; i < BlobOwners.KeysMax; i++)
         {

@@ -30,7 +30,7 @@ public sealed class CommitCodecTests
         });
 
     [Fact]
-    public void A_commit_comes_back_as_it_was() =>
+    public void A_commit_round_trips() =>
         Commits.Sample(
             commit =>
             {
@@ -72,7 +72,7 @@ public sealed class CommitCodecTests
             );
 
     [Fact]
-    public void A_cut_commit_is_an_error() =>
+    public void A_truncated_commit_fails_to_decode() =>
         Gen.Select(Commits, Gen.Int[0, 1_000_000])
             .Sample(
                 (commit, cut) =>
@@ -87,7 +87,7 @@ public sealed class CommitCodecTests
             );
 
     [Fact]
-    public void Random_changes_of_bytes_end_in_a_commit_or_an_error() =>
+    public void A_commit_with_a_corrupted_byte_decodes_or_returns_an_error() =>
         Gen.Select(Commits, Gen.Int[0, 1_000_000], Gen.Byte)
             .Sample(
                 (commit, at, value) =>
@@ -101,7 +101,7 @@ public sealed class CommitCodecTests
             );
 
     [Fact]
-    public void Random_bytes_end_in_operations_or_an_error() =>
+    public void Random_bytes_decode_to_operations_or_an_error() =>
         Gen
             .Byte.Array[0, 200]
             .Sample(
@@ -121,7 +121,7 @@ public sealed class CommitCodecTests
             );
 
     [Fact]
-    public void An_event_that_is_stored_once_comes_back_with_its_record()
+    public void A_deduplicated_event_round_trips_with_its_idempotency_record()
     {
         var commit = new Commit();
         var once = new EventOnce("record"u8.ToArray(), 77, "print"u8.ToArray());

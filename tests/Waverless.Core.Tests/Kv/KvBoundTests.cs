@@ -14,7 +14,7 @@ public sealed class KvBoundTests
     };
 
     [Fact]
-    public void A_blob_of_the_largest_size_is_taken_and_one_byte_more_is_refused()
+    public void A_blob_of_the_maximum_size_is_accepted_and_one_more_byte_is_rejected()
     {
         Tell(async store =>
         {
@@ -35,7 +35,7 @@ public sealed class KvBoundTests
     }
 
     [Fact]
-    public void A_batch_with_more_bytes_than_the_bound_is_refused()
+    public void A_batch_over_the_byte_limit_is_rejected()
     {
         Tell(async store =>
         {
@@ -55,7 +55,7 @@ public sealed class KvBoundTests
     }
 
     [Fact]
-    public void A_batch_with_more_timers_than_the_bound_is_refused()
+    public void A_batch_over_the_timer_limit_is_rejected()
     {
         Tell(async store =>
         {
@@ -74,7 +74,7 @@ public sealed class KvBoundTests
     }
 
     [Fact]
-    public void An_outbox_carries_at_most_a_page_at_once()
+    public void An_outbox_delivers_at_most_one_page_per_commit()
     {
         const int Messages = 600;
         var largest = 0;
@@ -113,7 +113,7 @@ public sealed class KvBoundTests
     }
 
     [Fact]
-    public void Finished_events_are_written_down_when_enough_wait_for_company()
+    public void Buffered_completions_are_committed_at_the_flush_threshold()
     {
         const int Events = 400;
         var largest = 0;

@@ -6,7 +6,7 @@ namespace Waverless.Kv;
 public sealed class Leb128Tests
 {
     [Fact]
-    public void Numbers_come_back_and_have_the_announced_length() =>
+    public void Numbers_round_trip_and_have_the_predicted_length() =>
         Gen.OneOf(Gen.ULong, Gen.UInt.Select(n => (ulong)n), Gen.Byte.Select(n => (ulong)n))
             .Sample(
                 number =>
@@ -24,7 +24,7 @@ public sealed class Leb128Tests
             );
 
     [Fact]
-    public void A_truncated_number_is_refused() =>
+    public void A_truncated_number_is_rejected() =>
         Gen.ULong.Sample(number =>
         {
             var bytes = new byte[Leb128.BytesMax];
@@ -35,7 +35,7 @@ public sealed class Leb128Tests
         });
 
     [Fact]
-    public void Numbers_over_64_bits_are_refused()
+    public void Numbers_over_64_bits_are_rejected()
     {
         ReadOnlySpan<byte> rest = [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x02];
 
@@ -43,7 +43,7 @@ public sealed class Leb128Tests
     }
 
     [Fact]
-    public void A_length_beyond_the_bytes_is_refused()
+    public void A_length_prefix_larger_than_the_remaining_bytes_is_rejected()
     {
         ReadOnlySpan<byte> rest = [5, 1, 2, 3, 4];
         Assert.False(Leb128.TryReadBytes(ref rest, out _));

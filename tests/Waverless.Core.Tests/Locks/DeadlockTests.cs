@@ -13,7 +13,7 @@ public sealed class DeadlockTests
     private readonly Sim _sim = new();
 
     [Fact]
-    public void A_lock_that_the_caller_holds()
+    public void Waiting_for_a_lock_held_by_the_caller_fails_as_a_deadlock()
     {
         _sim.App("shop")
             .Answers(
@@ -40,7 +40,7 @@ public sealed class DeadlockTests
     }
 
     [Fact]
-    public void A_function_that_is_called_by_what_it_calls()
+    public void A_call_cycle_at_the_concurrency_limit_fails_as_a_deadlock()
     {
         _sim.App("shop")
             .Answers("a", f => f.Post().Rpc(), async call => await call.CallAsync("shop/b"))
@@ -65,7 +65,7 @@ public sealed class DeadlockTests
     }
 
     [Fact]
-    public void Two_locks_in_another_order_cost_one_of_the_two_functions()
+    public void Taking_two_locks_in_opposite_order_fails_one_of_the_two_functions()
     {
         _sim.App("shop");
         AddTwoLocks("one", "k_1", "k_2");
@@ -82,7 +82,7 @@ public sealed class DeadlockTests
     }
 
     [Fact]
-    public void Behind_more_waits_than_are_compared_it_is_found_later()
+    public void A_deadlock_is_detected_later_when_the_waits_exceed_the_comparison_limit()
     {
         _sim.App("shop")
             .Function(
@@ -120,7 +120,7 @@ public sealed class DeadlockTests
     }
 
     [Fact]
-    public void Whoever_waits_for_work_that_goes_on_is_left_alone()
+    public void Waiting_for_a_running_function_is_not_reported_as_a_deadlock()
     {
         _sim.App("shop")
             .Function(
@@ -144,7 +144,7 @@ public sealed class DeadlockTests
     }
 
     [Fact]
-    public void A_lock_that_a_caller_on_another_node_holds()
+    public void Waiting_for_a_lock_held_by_a_caller_on_another_node_fails_as_a_deadlock()
     {
         var sim = new ClusterSim();
         var (stock, shop) = TwoHomes(sim);
@@ -183,7 +183,7 @@ public sealed class DeadlockTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Two_locks_on_two_nodes_cost_a_function_only_in_another_order(bool isOtherOrder)
+    public void Two_locks_on_two_nodes_deadlock_only_when_taken_in_opposite_order(bool isOtherOrder)
     {
         var sim = new ClusterSim();
         var (stock, shop) = TwoHomes(sim);
@@ -220,7 +220,7 @@ public sealed class DeadlockTests
     }
 
     [Fact]
-    public void A_function_that_is_called_by_what_it_calls_on_another_node()
+    public void A_call_cycle_across_nodes_at_the_concurrency_limit_fails_as_a_deadlock()
     {
         var sim = new ClusterSim();
         var (stock, shop) = TwoHomes(sim);
@@ -248,7 +248,7 @@ public sealed class DeadlockTests
     }
 
     [Fact]
-    public void An_invocation_names_the_function_that_it_waits_for_on_another_node()
+    public void The_wait_reason_names_the_called_function_and_its_node()
     {
         var sim = new ClusterSim();
         var (stock, shop) = TwoHomes(sim);

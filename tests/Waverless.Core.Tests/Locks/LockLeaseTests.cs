@@ -11,7 +11,7 @@ public sealed class LockLeaseTests
     private readonly Sim _sim = new();
 
     [Fact]
-    public void A_lease_that_ends_frees_the_key_and_refuses_what_its_holder_writes()
+    public void An_expired_lease_frees_the_lock_and_writes_of_its_holder_are_rejected()
     {
         _sim.App("app");
         Tell(async node =>
@@ -39,7 +39,7 @@ public sealed class LockLeaseTests
     }
 
     [Fact]
-    public void A_lock_without_a_lease_of_its_own_is_renewed_until_it_is_disposed()
+    public void A_lock_without_an_explicit_lease_is_renewed_until_disposed()
     {
         _sim.App("app");
         Tell(async node =>
@@ -95,7 +95,7 @@ public sealed class LockLeaseTests
     [Theory]
     [InlineData(CommitMode.Atomic)]
     [InlineData(CommitMode.Immediate)]
-    public void The_store_refuses_a_stale_holder_that_does_not_know_it(CommitMode mode)
+    public void The_store_rejects_writes_of_a_stale_holder_that_was_not_notified(CommitMode mode)
     {
         _sim.App("app")
             .Function(
@@ -127,7 +127,7 @@ public sealed class LockLeaseTests
     }
 
     [Fact]
-    public void A_restart_frees_what_the_process_before_has_held()
+    public void A_restart_frees_the_locks_of_the_previous_process()
     {
         _sim.App("app")
             .Function(
@@ -157,7 +157,7 @@ public sealed class LockLeaseTests
     }
 
     [Fact]
-    public void Readers_share_a_writer_excludes_and_nobody_overtakes()
+    public void Shared_read_locks_and_exclusive_write_locks_are_granted_in_request_order()
     {
         var inside = new List<string>();
         var order = new List<string>();
@@ -195,7 +195,7 @@ public sealed class LockLeaseTests
     }
 
     [Fact]
-    public void A_lock_for_reading_needs_no_more_than_reading()
+    public void A_read_lock_requires_only_read_permission()
     {
         _sim.App("app")
             .Function("read", f => f.Post().Reads("k"), call => call.LockAsync("k", LockMode.Read))
@@ -210,7 +210,7 @@ public sealed class LockLeaseTests
     }
 
     [Fact]
-    public void An_atomic_function_keeps_what_it_has_unlocked_until_its_commit()
+    public void An_atomic_function_holds_released_locks_until_its_commit()
     {
         _sim.App("app")
             .Function(
@@ -239,7 +239,7 @@ public sealed class LockLeaseTests
     }
 
     [Fact]
-    public void Own_conditions_keep_their_numbers_under_a_lock()
+    public void A_lock_does_not_shift_the_index_of_a_failed_condition()
     {
         var result = default(CommitResult);
         _sim.App("app")
@@ -265,7 +265,7 @@ public sealed class LockLeaseTests
     }
 
     [Fact]
-    public void An_atomic_function_locks_in_the_partition_that_it_commits_in()
+    public void An_atomic_function_cannot_lock_keys_of_another_partition()
     {
         var app = _sim.App("app");
         app.Partitions = 4;
@@ -322,7 +322,7 @@ public sealed class LockLeaseTests
     }
 
     [Fact]
-    public void A_lock_that_cannot_be_written_down_is_not_held()
+    public void A_lock_whose_record_cannot_be_stored_is_not_granted()
     {
         _sim.App("app");
         Tell(async node =>
@@ -340,7 +340,7 @@ public sealed class LockLeaseTests
     }
 
     [Fact]
-    public void Waiting_ends_with_its_token_and_leaves_the_queue()
+    public void A_cancelled_lock_request_leaves_the_queue()
     {
         _sim.App("app");
         Tell(async node =>
@@ -365,7 +365,7 @@ public sealed class LockLeaseTests
     [Theory]
     [InlineData(0)]
     [InlineData(25 * 3_600_000L)]
-    public void A_lease_out_of_range_is_misuse(long milliseconds)
+    public void A_lease_out_of_range_throws_ArgumentOutOfRangeException(long milliseconds)
     {
         _sim.App("app");
         Tell(node =>

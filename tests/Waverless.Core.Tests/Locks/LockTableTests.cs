@@ -8,7 +8,7 @@ public sealed class LockTableTests
     private readonly LockTable _table = new();
 
     [Fact]
-    public void The_table_has_room_for_its_bound_and_no_more()
+    public void A_full_lock_table_rejects_requests_until_an_entry_is_released()
     {
         var first = Request(LockMode.Read, "k_0");
         for (var i = 1; i < LockTable.EntriesMax; i++)
@@ -22,7 +22,7 @@ public sealed class LockTableTests
     }
 
     [Fact]
-    public void A_place_is_given_up_once()
+    public void Releasing_a_lock_a_second_time_returns_false()
     {
         var holder = Request(LockMode.Write);
         Assert.True(_table.IsHeld(holder));
@@ -32,7 +32,7 @@ public sealed class LockTableTests
     }
 
     [Fact]
-    public void A_writer_that_gives_up_lets_the_readers_behind_it_in()
+    public void Removing_a_waiting_writer_grants_the_lock_to_the_readers_next_in_line()
     {
         var reader = Request(LockMode.Read);
         var writer = Request(LockMode.Write);
@@ -45,7 +45,7 @@ public sealed class LockTableTests
     }
 
     [Fact]
-    public void The_same_key_of_two_partitions_is_two_locks()
+    public void The_same_key_in_two_partitions_has_independent_locks()
     {
         Request(LockMode.Write);
         var other = new LockName(new PartitionId("app", 1), "k");
@@ -53,7 +53,7 @@ public sealed class LockTableTests
     }
 
     [Fact]
-    public void A_request_that_has_just_given_up_hides_no_wait()
+    public void Waits_omits_cancelled_requests_and_lists_the_remaining_waiters()
     {
         Request(LockMode.Write);
         var waiter = Request(LockMode.Write);

@@ -5,7 +5,7 @@ namespace Waverless.Locks;
 public sealed class ReleasedRecordsTests
 {
     [Fact]
-    public void Beyond_the_bound_the_oldest_wait_for_their_leases()
+    public void The_oldest_released_records_are_dropped_from_the_delete_queue_over_the_limit()
     {
         var records = new ReleasedRecords();
         for (var i = 0; i < ReleasedRecords.WaitingMax + 3; i++)

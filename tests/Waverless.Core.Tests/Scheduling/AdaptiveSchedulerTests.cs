@@ -7,11 +7,11 @@ public sealed class AdaptiveSchedulerTests
     private static readonly WarmApps Warm = WarmApps.Create([KeyValuePair.Create("app", 1)]);
 
     [Fact]
-    public void A_function_with_data_runs_at_home_while_there_is_room() =>
+    public void A_function_with_data_runs_on_the_owner_while_the_owner_has_capacity() =>
         Assert.Equal(3u, Pick(Stateful(home: 3), Clusters.Of(8)));
 
     [Fact]
-    public void Home_is_seen_in_a_cluster_larger_than_the_window()
+    public void The_owner_is_picked_even_in_a_cluster_larger_than_the_candidate_set()
     {
         var cluster = Clusters.Of(500);
         for (uint home = 1; home <= 500; home += 37)
@@ -21,7 +21,7 @@ public sealed class AdaptiveSchedulerTests
     }
 
     [Fact]
-    public void Away_from_a_home_with_a_long_queue_it_runs_elsewhere() =>
+    public void Another_node_is_picked_when_the_owner_has_a_long_queue() =>
         Assert.NotEqual(
             3u,
             Pick(
@@ -31,7 +31,7 @@ public sealed class AdaptiveSchedulerTests
         );
 
     [Fact]
-    public void The_more_there_is_to_move_the_longer_it_waits_at_home()
+    public void A_function_with_more_data_tolerates_a_longer_queue_on_the_owner()
     {
         var cluster = Clusters.Of(8).With(3, node => node with { Queued = 40, BacklogMs = 40 });
         var light = Stateful(home: 3);
@@ -42,7 +42,7 @@ public sealed class AdaptiveSchedulerTests
     }
 
     [Fact]
-    public void A_burst_at_home_spills_before_anybody_reports_it()
+    public void A_burst_spills_from_the_owner_to_other_nodes_before_any_load_report()
     {
         var picks = Scheduler().Picks(Clusters.Of(8), 64, _ => Stateful(home: 3));
 
@@ -51,7 +51,7 @@ public sealed class AdaptiveSchedulerTests
     }
 
     [Fact]
-    public void A_warm_node_goes_before_cold_ones()
+    public void A_warm_node_is_preferred_over_cold_nodes()
     {
         var cluster = Clusters.Of(8).With(5, node => node with { Warm = Warm });
 
@@ -59,7 +59,7 @@ public sealed class AdaptiveSchedulerTests
     }
 
     [Fact]
-    public void When_the_warm_node_is_busy_another_one_starts()
+    public void Cold_nodes_are_picked_when_the_warm_node_is_busy()
     {
         var cluster = Clusters.Of(8).With(5, node => node with { Warm = Warm });
         var picks = Scheduler().Picks(cluster, 300, _ => Stateless());
@@ -69,7 +69,7 @@ public sealed class AdaptiveSchedulerTests
     }
 
     [Fact]
-    public void All_nodes_start_an_app_in_the_same_order()
+    public void Schedulers_with_different_seeds_pick_the_same_node_for_a_cold_app()
     {
         var cluster = Clusters.Of(8);
 
@@ -77,7 +77,7 @@ public sealed class AdaptiveSchedulerTests
     }
 
     [Fact]
-    public void Nothing_known_is_no_obstacle() =>
+    public void A_node_is_picked_for_a_function_without_statistics() =>
         Assert.NotNull(Scheduler().Pick(Clusters.Request(caller: 2), Clusters.Of(3)));
 
     private static SchedulingRequest Stateful(uint home) =>

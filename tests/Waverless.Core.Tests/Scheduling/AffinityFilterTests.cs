@@ -8,7 +8,7 @@ public sealed class AffinityFilterTests
     private static readonly FunctionAddress Function = new("app", "function");
 
     [Fact]
-    public void Anywhere_leaves_the_cluster_as_it_is()
+    public void The_affinity_Anywhere_returns_the_cluster_unchanged()
     {
         var cluster = Clusters.Of(3);
 
@@ -32,7 +32,7 @@ public sealed class AffinityFilterTests
         Assert.Equal([1u, 3u], Ids(new() { NodeIds = [3, 1, 9] }, Clusters.Of(4)));
 
     [Fact]
-    public void A_suspected_node_is_taken_only_when_nobody_else_fits()
+    public void A_suspected_node_is_used_only_when_no_other_node_matches()
     {
         var cluster = Clusters
             .Of(4)
@@ -45,7 +45,7 @@ public sealed class AffinityFilterTests
     }
 
     [Fact]
-    public void A_number_allows_that_many_nodes_and_always_the_same()
+    public void NodesMax_selects_that_many_nodes_deterministically()
     {
         var cluster = Clusters.Of(9);
         var chosen = Ids(new() { NodesMax = 3 }, cluster);
@@ -85,7 +85,7 @@ public sealed class AffinityFilterTests
     }
 
     [Fact]
-    public void The_number_counts_among_the_nodes_with_the_tags()
+    public void NodesMax_selects_among_the_nodes_with_the_required_tags()
     {
         var cluster = Clusters.Of(
             9,
@@ -99,7 +99,7 @@ public sealed class AffinityFilterTests
     }
 
     [Fact]
-    public void The_answer_is_kept_until_the_view_changes()
+    public void The_result_is_cached_until_the_cluster_view_changes()
     {
         var filter = Filter(new() { NodesMax = 2 });
         var cluster = Clusters.Of(5);
@@ -113,7 +113,7 @@ public sealed class AffinityFilterTests
     [InlineData("gpu", null, "a node with the tags gpu")]
     [InlineData(null, 7, "one of the nodes 7")]
     [InlineData("gpu", 7, "a node with the tags gpu that is one of the nodes 7")]
-    public void When_nobody_is_left_the_reason_says_what_was_asked(
+    public void The_reason_names_the_affinity_when_no_node_matches(
         string? tag,
         int? node,
         string asked

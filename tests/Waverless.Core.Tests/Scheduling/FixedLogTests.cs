@@ -14,11 +14,11 @@ public sealed class FixedLogTests
     [InlineData(0xFEDCBA9876543210, 320969769178425)]
     [InlineData(0xFFFFFFFFFFFFF7FF, 421)]
     [InlineData(ulong.MaxValue, 0)]
-    public void The_published_vectors_hold(ulong x, long expected) =>
+    public void NegativeLog_matches_the_published_test_vectors(ulong x, long expected) =>
         Assert.Equal(expected, FixedLog.NegativeLog(x));
 
     [Fact]
-    public void It_is_the_logarithm_to_twelve_digits() =>
+    public void NegativeLog_is_accurate_to_twelve_digits() =>
         Gen.ULong.Sample(
             x =>
             {
@@ -30,7 +30,7 @@ public sealed class FixedLogTests
         );
 
     [Fact]
-    public void It_is_never_negative_and_falls_from_step_to_step_of_its_table()
+    public void NegativeLog_is_never_negative_and_decreases_with_each_table_step()
     {
         var last = long.MaxValue;
         for (var step = 0UL; step < 4_096; step++)

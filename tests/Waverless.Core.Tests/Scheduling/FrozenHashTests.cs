@@ -14,7 +14,7 @@ public sealed class FrozenHashTests
     [InlineData("hello/greet", 0x4180CFDB09BD7B6D)]
     [InlineData("wörter/zählen", 0x246CE38CE6D10594)]
     [InlineData("分/析", 0x6B1B71C87507A164)]
-    public void The_published_vectors_hold(string text, ulong expected)
+    public void The_hash_matches_the_published_test_vectors(string text, ulong expected)
     {
         Assert.Equal(expected, FrozenHash.Of(text));
         Assert.Equal(expected, FrozenHash.Of(Encoding.UTF8.GetBytes(text)));

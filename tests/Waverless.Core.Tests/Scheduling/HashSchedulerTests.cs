@@ -18,7 +18,7 @@ public sealed class HashSchedulerTests
     }
 
     [Fact]
-    public void Without_a_key_the_function_decides()
+    public void Without_a_key_the_function_address_selects_the_node()
     {
         var cluster = Clusters.Of(8);
         var picks = Scheduler.Picks(cluster, 100, i => Clusters.Request($"app{i}/f"));
@@ -28,7 +28,7 @@ public sealed class HashSchedulerTests
     }
 
     [Fact]
-    public void Weights_do_not_matter() =>
+    public void Node_weights_do_not_affect_the_pick() =>
         Assert.Equal(Picks(Clusters.Of(8)), Picks(Clusters.Of(8, n => n with { Weight = 9 })));
 
     [Fact]

@@ -5,7 +5,7 @@ public sealed class LeastLoadedSchedulerTests
     private static readonly LeastLoadedScheduler Scheduler = new(new SeededSequence(3));
 
     [Fact]
-    public void Of_two_nodes_the_less_loaded_is_picked()
+    public void The_less_loaded_of_two_nodes_is_picked()
     {
         var cluster = Clusters.Of(2).With(1, node => node with { Active = 1, Queued = 1 });
 
@@ -24,7 +24,7 @@ public sealed class LeastLoadedSchedulerTests
     }
 
     [Fact]
-    public void The_most_loaded_node_is_never_picked_and_not_only_the_least_loaded_is()
+    public void Picks_spread_over_several_nodes_and_exclude_the_most_loaded_node()
     {
         var cluster = Clusters.Of(8, node => node with { Active = (int)node.Id.Value });
         var picks = Scheduler.Picks(cluster, 1_000);
@@ -34,7 +34,7 @@ public sealed class LeastLoadedSchedulerTests
     }
 
     [Fact]
-    public void Nodes_of_one_load_share_the_work()
+    public void Equally_loaded_nodes_share_the_work_evenly()
     {
         var picks = Scheduler.Picks(Clusters.Of(4), 4_000);
 

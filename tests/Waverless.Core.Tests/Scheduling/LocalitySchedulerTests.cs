@@ -14,15 +14,15 @@ public sealed class LocalitySchedulerTests
     );
 
     [Fact]
-    public void The_leader_of_the_partition_is_picked_when_it_takes_work() =>
+    public void The_owner_of_the_partition_is_picked_when_available() =>
         Assert.Equal(new NodeId(2), Scheduler.Pick(Request(leader: 2, caller: 1), Cluster));
 
     [Fact]
-    public void The_node_where_the_request_arrived_is_picked_when_the_leader_is_away() =>
+    public void The_calling_node_is_picked_when_the_owner_is_unavailable() =>
         Assert.Equal(new NodeId(1), Scheduler.Pick(Request(leader: 3, caller: 1), Cluster));
 
     [Fact]
-    public void Nobody_is_picked_when_neither_takes_work() =>
+    public void Pick_returns_null_when_the_owner_and_the_calling_node_are_unavailable() =>
         Assert.Null(Scheduler.Pick(Request(leader: null, caller: 4), Cluster));
 
     private static SchedulingRequest Request(uint? leader, uint caller) =>

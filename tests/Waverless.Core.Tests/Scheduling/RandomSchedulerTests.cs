@@ -15,7 +15,7 @@ public sealed class RandomSchedulerTests
     }
 
     [Fact]
-    public void Another_seed_picks_others()
+    public void Different_seeds_pick_different_nodes()
     {
         var cluster = Clusters.Of(10);
 

@@ -3,7 +3,7 @@ namespace Waverless.Scheduling;
 public sealed class RecentStartsTests
 {
     [Fact]
-    public void A_start_is_remembered_over_the_next_report_and_then_forgotten()
+    public void A_recorded_start_expires_with_the_second_following_load_report()
     {
         var starts = new RecentStarts();
         var node = Clusters.Node(3);

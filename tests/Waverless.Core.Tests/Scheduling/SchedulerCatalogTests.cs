@@ -15,7 +15,7 @@ public sealed class SchedulerCatalogTests
         );
 
     [Fact]
-    public void An_own_scheduler_is_found_by_its_name()
+    public void A_custom_scheduler_is_found_by_its_name()
     {
         var own = new Own("own");
 
@@ -23,7 +23,7 @@ public sealed class SchedulerCatalogTests
     }
 
     [Fact]
-    public void An_own_scheduler_wins_over_one_of_ours_and_a_later_one_over_an_earlier()
+    public void The_last_custom_scheduler_overrides_all_others_with_the_same_name()
     {
         var (earlier, later) = (new Own("hash"), new Own("hash"));
 
@@ -34,7 +34,7 @@ public sealed class SchedulerCatalogTests
     [InlineData("fastest")]
     [InlineData("Random")]
     [InlineData("")]
-    public void An_unknown_name_is_an_error_that_lists_what_there_is(string name)
+    public void An_unknown_name_throws_with_the_available_names(string name)
     {
         var error = Assert.Throws<UnknownSchedulerException>(() => Catalog().Find(name));
 

@@ -10,11 +10,12 @@ public sealed class SchedulerTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void It_answers_to_its_name(string name) => Assert.Equal(name, Find(name).Name);
+    public void Each_scheduler_is_found_by_its_name(string name) =>
+        Assert.Equal(name, Find(name).Name);
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Nobody_is_picked_from_an_empty_cluster(string name) =>
+    public void Pick_returns_null_for_an_empty_cluster(string name) =>
         Assert.Null(Find(name).Pick(Clusters.Request(leader: 1), Clusters.Of(0)));
 
     [Theory]

@@ -7,7 +7,7 @@ public sealed class SentWorkTests
     private static readonly NodeId Node = new(7);
 
     [Fact]
-    public void What_was_sent_drains_at_the_rate_that_is_asked_for()
+    public void Sent_work_drains_at_the_given_rate()
     {
         var sent = new SentWork();
         sent.Add(Node, nowMs: 100, drained: 2, ms: 6);
@@ -19,10 +19,11 @@ public sealed class SentWorkTests
     }
 
     [Fact]
-    public void Nodes_are_told_apart() => Assert.Equal(0f, Filled().Read(new NodeId(8), 100, 1));
+    public void Sent_work_is_tracked_per_node() =>
+        Assert.Equal(0f, Filled().Read(new NodeId(8), 100, 1));
 
     [Fact]
-    public void A_thread_with_an_older_time_takes_nothing_away() =>
+    public void Reading_with_an_earlier_timestamp_drains_no_work() =>
         Assert.Equal(5f, Filled().Read(Node, 90, 1), 0.1f);
 
     [Theory]
@@ -34,7 +35,7 @@ public sealed class SentWorkTests
         Assert.Equal(0f, Filled().Read(Node, hours * 3_600_000.0, 1));
 
     [Fact]
-    public async Task Threads_lose_nothing()
+    public async Task Concurrent_additions_are_all_counted()
     {
         var sent = new SentWork();
         await Task.WhenAll(

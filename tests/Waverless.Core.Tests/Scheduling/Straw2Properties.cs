@@ -56,7 +56,7 @@ public sealed class Straw2Properties
         );
 
     [Fact]
-    public void A_node_that_grows_only_wins_keys_and_one_that_shrinks_only_loses_them() =>
+    public void Raising_a_node_weight_only_gains_keys_and_lowering_the_weight_only_loses_keys() =>
         Gen.Select(GenStraws, Gen.Double[0.1, 10])
             .Sample(
                 (straws, factor) =>
@@ -75,7 +75,7 @@ public sealed class Straw2Properties
             );
 
     [Fact]
-    public void One_of_several_replicas_moves_when_a_node_leaves() =>
+    public void Only_the_replica_on_a_leaving_node_moves() =>
         GenStraws.Sample(
             straws =>
             {

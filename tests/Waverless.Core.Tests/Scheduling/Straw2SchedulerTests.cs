@@ -15,7 +15,7 @@ public sealed class Straw2SchedulerTests
     }
 
     [Fact]
-    public void It_picks_what_straw2_picks()
+    public void The_scheduler_picks_the_same_nodes_as_Straw2()
     {
         var cluster = Clusters.Of(6, node => node with { Weight = node.Id.Value });
         var straws = cluster.Nodes.Select(node => new Straw(node.Id.Value, node.Weight)).ToArray();

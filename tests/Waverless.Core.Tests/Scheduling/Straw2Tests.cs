@@ -10,7 +10,7 @@ public sealed class Straw2Tests
     [InlineData(0, 2, 0xFD6B5E2144F8DD97)]
     [InlineData(255, 3, 0x3FAA99B8404B2520)]
     [InlineData(ulong.MaxValue, uint.MaxValue, 0x39C6573724418FF1)]
-    public void The_published_hashes_hold(ulong key, uint node, ulong expected) =>
+    public void Hashes_match_the_published_test_vectors(ulong key, uint node, ulong expected) =>
         Assert.Equal(expected, Straw2.Hash(key, node));
 
     // Nodes 1 to 5 with the weights 1, 2, 1, 4 and 1. The expected ids are sorted by preference.
@@ -23,14 +23,14 @@ public sealed class Straw2Tests
     [InlineData(5, new uint[] { 4, 3, 2, 1, 5 })]
     [InlineData(6, new uint[] { 4, 3, 5, 2, 1 })]
     [InlineData(7, new uint[] { 4, 1, 2, 3, 5 })]
-    public void The_published_placements_hold(ulong key, uint[] expected)
+    public void Placements_match_the_published_test_vectors(ulong key, uint[] expected)
     {
         Assert.Equal(expected, Chosen(key, Five, 5));
         Assert.Equal(expected[0], Five[Straw2.Pick(key, Five)].Node);
     }
 
     [Fact]
-    public void Nobody_is_picked_from_nobody()
+    public void No_node_is_picked_without_eligible_candidates()
     {
         Assert.Equal(-1, Straw2.Pick(1, []));
         Assert.Equal(-1, Straw2.Pick(1, [new Straw(1, 0), new Straw(2, -1)]));
@@ -43,7 +43,7 @@ public sealed class Straw2Tests
     [InlineData(-1.0)]
     [InlineData(double.NaN)]
     [InlineData(double.PositiveInfinity)]
-    public void A_weight_that_is_none_is_never_drawn(double weight)
+    public void A_node_with_an_invalid_weight_is_never_picked(double weight)
     {
         for (var key = 0UL; key < 1_000; key++)
         {
@@ -52,7 +52,7 @@ public sealed class Straw2Tests
     }
 
     [Fact]
-    public void Replicas_stand_in_different_domains()
+    public void Replicas_are_placed_in_different_failure_domains()
     {
         Straw[] straws = [new(1, 1, 1), new(2, 1, 1), new(3, 1, 2), new(4, 1, 2), new(5, 1, 3)];
         for (var key = 0UL; key < 1_000; key++)
@@ -64,7 +64,7 @@ public sealed class Straw2Tests
     }
 
     [Fact]
-    public void A_domain_is_used_twice_rather_than_to_want_a_replica()
+    public void A_failure_domain_is_reused_when_replicas_outnumber_domains()
     {
         Straw[] straws = [new(1, 1, 1), new(2, 1, 1), new(3, 1, 2), new(4, 1, 2)];
         for (var key = 0UL; key < 1_000; key++)
@@ -77,11 +77,11 @@ public sealed class Straw2Tests
     }
 
     [Fact]
-    public void Nodes_without_a_domain_stand_alone() =>
+    public void Nodes_without_a_failure_domain_can_all_be_chosen() =>
         Assert.Equal(5, Chosen(9, Five, 5).Distinct().Count());
 
     [Fact]
-    public void Fewer_are_chosen_when_there_are_not_enough() =>
+    public void Fewer_replicas_are_chosen_when_too_few_nodes_are_eligible() =>
         Assert.Equal([2u], Chosen(3, [new Straw(1, 0), new Straw(2, 1)], 3));
 
     internal static uint[] Chosen(ulong key, Straw[] straws, int count)

@@ -13,7 +13,7 @@ public sealed class DeterminismTests
     [InlineData(1)]
     [InlineData(7)]
     [InlineData(4711)]
-    public void One_seed_gives_the_same_trace_twice(int seed)
+    public void The_same_seed_produces_the_same_trace(int seed)
     {
         var first = Tell(seed);
         var second = Tell(seed);
@@ -26,7 +26,7 @@ public sealed class DeterminismTests
     public void Two_seeds_give_different_traces() => Assert.NotEqual(Tell(1).Hash, Tell(2).Hash);
 
     [Fact]
-    public void Many_seeds_end_without_losing_an_event()
+    public void No_event_is_lost_with_any_of_many_seeds()
     {
         for (var seed = 100; seed < 100 + FullRun.Choose(5, 30); seed++)
         {

@@ -29,7 +29,7 @@ public sealed class ExpiryTests
     }
 
     [Fact]
-    public void A_key_that_expires_starts_what_its_removal_starts()
+    public void An_expired_key_fires_its_delete_triggers()
     {
         _sim.Run(async () =>
         {
@@ -49,7 +49,7 @@ public sealed class ExpiryTests
     }
 
     [Fact]
-    public void Watch_tells_of_keys_that_expire()
+    public void Watch_reports_expired_keys()
     {
         _sim.Run(async () =>
         {
@@ -80,7 +80,7 @@ public sealed class ExpiryTests
     }
 
     [Fact]
-    public void A_key_that_is_written_anew_lives_on()
+    public void Rewriting_a_key_replaces_its_expiry()
     {
         _sim.Run(async () =>
         {
@@ -98,7 +98,7 @@ public sealed class ExpiryTests
     }
 
     [Fact]
-    public void What_expires_while_the_node_is_down_is_worked_off_at_its_start()
+    public void Keys_that_expired_while_the_node_was_down_are_processed_at_startup()
     {
         _sim.Run(async () =>
         {
@@ -123,7 +123,7 @@ public sealed class ExpiryTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_crash_in_the_middle_of_a_storm_expires_each_key_once(int crashAt)
+    public void All_keys_expire_despite_a_crash_during_a_mass_expiry(int crashAt)
     {
         const int Keys = 1_000;
         _sim.Run(async () =>
@@ -150,7 +150,7 @@ public sealed class ExpiryTests
     }
 
     [Fact]
-    public void A_storm_is_paced_in_bounded_commits()
+    public void A_mass_expiry_is_split_into_commits_of_limited_size()
     {
         const int Keys = 5_000;
         var largest = 0;
@@ -171,7 +171,7 @@ public sealed class ExpiryTests
     }
 
     [Fact]
-    public void The_platforms_own_records_expire_without_a_sound()
+    public void System_records_expire_without_triggering_functions()
     {
         _sim.Run(async () =>
         {
@@ -243,7 +243,7 @@ public sealed class ExpiryTests
     }
 
     [Fact]
-    public void A_backlog_that_is_half_full_keeps_keys_from_expiring()
+    public void A_half_full_backlog_postpones_expiry_events()
     {
         var sim = new Sim { Settings = new() { BacklogSoftMax = 600 } };
         var open = new TaskCompletionSource();

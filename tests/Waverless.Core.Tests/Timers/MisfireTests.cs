@@ -12,7 +12,7 @@ public sealed class MisfireTests
     [InlineData(MisfirePolicy.Skip, 30_500, new long[] { 30_000 }, 29)]
     [InlineData(MisfirePolicy.All, 4_500, new long[] { 1_000, 2_000, 3_000, 4_000 }, 0)]
     [InlineData(MisfirePolicy.Last, 3_600_500, new long[] { 3_600_000 }, 100)]
-    public void After_a_pause_the_policy_says_which_moments_run(
+    public void The_misfire_policy_selects_the_occurrences_that_run_after_downtime(
         MisfirePolicy policy,
         int pauseMs,
         long[] expected,
@@ -36,7 +36,7 @@ public sealed class MisfireTests
 
     [Fact]
     [ExpectsLog(LogId.TimerRunsSkipped)]
-    public void A_moment_of_long_ago_is_skipped_where_that_is_asked_for()
+    public void The_Skip_policy_skips_long_overdue_occurrences()
     {
         var story = new TimerStory();
         story.Sim.Run(async () =>
@@ -59,7 +59,7 @@ public sealed class MisfireTests
 
     [Fact]
     [ExpectsLog(LogId.TimerRunsSkipped)]
-    public void A_single_moment_of_long_ago_is_skipped_and_gone()
+    public void The_Skip_policy_deletes_a_long_overdue_one_time_timer_without_firing()
     {
         var story = new TimerStory();
         story.Sim.Run(async () =>
@@ -79,7 +79,7 @@ public sealed class MisfireTests
     }
 
     [Fact]
-    public void All_makes_up_for_the_last_thousand_and_counts_the_others()
+    public void The_All_policy_runs_the_last_thousand_occurrences_and_counts_the_rest_as_missed()
     {
         var story = new TimerStory();
         story.Sim.Run(async () =>
@@ -129,7 +129,7 @@ public sealed class MisfireTests
     }
 
     [Fact]
-    public void A_clock_that_jumps_ahead_is_noticed_within_a_minute_and_fires_once()
+    public void A_timer_fires_once_within_a_minute_after_the_clock_jumps_ahead()
     {
         var story = new TimerStory(declare: f => f.Timer("1h"));
         story.Sim.Run(async () =>

@@ -11,7 +11,7 @@ public sealed class TimeZoneTests
     [InlineData("tokyo standard time", "Asia/Tokyo")]
     [InlineData("Europe/Vienna", "Europe/Vienna")]
     [InlineData("UTC", "UTC")]
-    public void A_name_of_Windows_becomes_the_IANA_name(string name, string expected)
+    public void A_Windows_zone_name_is_converted_to_the_IANA_name(string name, string expected)
     {
         var timer = FunctionTimer.ByCron("0 9 * * *", name);
         Assert.Equal(expected, timer.Zone);
@@ -21,7 +21,7 @@ public sealed class TimeZoneTests
     }
 
     [Fact]
-    public void Every_zone_of_Windows_is_known_on_this_machine()
+    public void Every_Windows_zone_name_resolves_on_this_machine()
     {
         foreach (var name in WindowsZones.All)
         {
@@ -30,7 +30,7 @@ public sealed class TimeZoneTests
     }
 
     [Fact]
-    public void A_stored_timer_is_the_same_under_its_new_name()
+    public void A_timer_stored_with_a_Windows_zone_name_equals_its_IANA_equivalent()
     {
         var now = Record("Europe/Berlin");
         var before = now.Encode();
@@ -44,7 +44,7 @@ public sealed class TimeZoneTests
     }
 
     [Fact]
-    public void An_unknown_zone_is_named()
+    public void An_unknown_zone_is_rejected_with_its_name()
     {
         var fault = Assert.Throws<ArgumentException>(() =>
             FunctionTimer.ByCron("0 9 * * *", "Europe/Berln")

@@ -19,7 +19,7 @@ public sealed class TimerProperties
     [InlineData(1)]
     [InlineData(100)]
     [InlineData(200)]
-    public void Each_moment_has_its_effect_once(int firstSeed)
+    public void Each_timer_occurrence_takes_effect_once(int firstSeed)
     {
         for (var seed = firstSeed; seed < firstSeed + FullRun.Choose(4, 12); seed++)
         {
@@ -28,7 +28,8 @@ public sealed class TimerProperties
     }
 
     [Fact]
-    public void One_seed_tells_the_same_story_twice() => Assert.Equal(Tell(4711), Tell(4711));
+    public void The_same_seed_produces_the_same_simulation_result() =>
+        Assert.Equal(Tell(4711), Tell(4711));
 
     private static ulong Tell(int seed)
     {

@@ -41,7 +41,7 @@ public sealed class TimerRecordTests
     );
 
     [Fact]
-    public void A_record_reads_back_as_it_was() =>
+    public void A_timer_record_round_trips() =>
         Records.Sample(record =>
         {
             var read = TimerRecord.Decode(record.Encode());
@@ -54,7 +54,7 @@ public sealed class TimerRecordTests
         });
 
     [Fact]
-    public void The_next_moment_is_no_difference_and_everything_else_is() =>
+    public void IsSameAs_ignores_only_the_next_due_time() =>
         Gen.Select(Records, Records)
             .Sample(
                 (one, other) =>
@@ -68,7 +68,7 @@ public sealed class TimerRecordTests
             );
 
     [Fact]
-    public void Cut_records_are_none() =>
+    public void A_truncated_record_decodes_to_null() =>
         Gen.Select(Records, Gen.Int[1, 20])
             .Sample((record, cut) => TimerRecord.Decode(record.Encode().AsSpan()[..^cut]) is null);
 
@@ -89,7 +89,7 @@ public sealed class TimerRecordTests
             });
 
     [Fact]
-    public void A_firing_reads_back_as_it_was()
+    public void A_timer_firing_round_trips()
     {
         var read = TimerFiring.Decode(TimerFiring.Encode("näme", 1_234_567_890_123, 7));
         Assert.Equal("näme", read?.Name);

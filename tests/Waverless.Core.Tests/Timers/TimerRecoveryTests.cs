@@ -24,7 +24,7 @@ public sealed class TimerRecoveryTests
 
     [Theory]
     [MemberData(nameof(Crashes))]
-    public void A_crash_at_any_commit_loses_no_moment_and_commits_none_twice(int at, bool after)
+    public void A_crash_at_any_commit_neither_loses_nor_duplicates_an_occurrence(int at, bool after)
     {
         var story = new TimerStory();
         story.App.Function("count", f => f.OnSet("seen_{}"), _ => Task.CompletedTask);
@@ -53,7 +53,7 @@ public sealed class TimerRecoveryTests
 
     [Fact]
     [ExpectsLog(LogId.SweepFailed, LogId.FiringRefused)]
-    public void What_the_store_refuses_fires_later()
+    public void Occurrences_that_the_store_rejects_fire_after_the_store_recovers()
     {
         var story = new TimerStory();
         story.Sim.Run(async () =>
@@ -77,7 +77,7 @@ public sealed class TimerRecoveryTests
 
     [Fact]
     [ExpectsLog(LogId.FiringRefused)]
-    public void A_commit_without_an_answer_fires_no_moment_twice()
+    public void A_commit_with_an_unknown_outcome_fires_no_occurrence_twice()
     {
         var story = new TimerStory();
         CountInStore(story);
@@ -106,7 +106,7 @@ public sealed class TimerRecoveryTests
     }
 
     [Fact]
-    public void An_unchanged_timer_keeps_its_next_moment_when_its_app_is_deployed_anew()
+    public void An_unchanged_timer_keeps_its_due_time_when_its_app_is_redeployed()
     {
         var story = new TimerStory(declare: f => f.Timer("10s"));
         story.Sim.Run(async () =>
@@ -126,7 +126,7 @@ public sealed class TimerRecoveryTests
     }
 
     [Fact]
-    public void A_changed_timer_counts_anew_and_one_that_is_gone_stops()
+    public void A_changed_timer_restarts_its_interval_and_a_removed_timer_stops()
     {
         var story = new TimerStory(declare: f => f.Timer("10s"));
         story.Sim.Run(async () =>
@@ -165,7 +165,7 @@ public sealed class TimerRecoveryTests
 
     [Fact]
     [ExpectsLog(LogId.TimerSuspended, LogId.FunctionMissing)]
-    public void A_timer_rests_while_its_function_is_not_deployed()
+    public void A_timer_is_suspended_while_its_function_is_not_deployed()
     {
         var story = new TimerStory();
         var gone = new TestApp("app").Function("else", f => f.Rpc(), _ => Task.CompletedTask);

@@ -13,21 +13,21 @@ public sealed class TimerScheduleTests
     private const string Berlin = "Europe/Berlin";
 
     [Fact]
-    public void A_moment_in_the_hour_that_is_skipped_comes_at_its_end() =>
+    public void An_occurrence_in_the_hour_skipped_by_DST_fires_at_the_end_of_that_hour() =>
         Assert.Equal(
             ["2026-03-28 02:30 +01", "2026-03-29 03:00 +02", "2026-03-30 02:30 +02"],
             Moments("30 2 * * *", Berlin, "2026-03-28T00:00:00Z", 3)
         );
 
     [Fact]
-    public void A_moment_in_the_hour_that_is_repeated_comes_once() =>
+    public void An_occurrence_in_the_hour_repeated_by_DST_fires_once() =>
         Assert.Equal(
             ["2026-10-24 02:30 +02", "2026-10-25 02:30 +02", "2026-10-26 02:30 +01"],
             Moments("30 2 * * *", Berlin, "2026-10-24T00:00:00Z", 3)
         );
 
     [Fact]
-    public void Every_half_hour_goes_on_through_the_hour_that_is_repeated() =>
+    public void A_half_hourly_schedule_continues_through_the_hour_repeated_by_DST() =>
         Assert.Equal(
             [
                 "2026-10-25 02:00 +02",
@@ -40,28 +40,28 @@ public sealed class TimerScheduleTests
         );
 
     [Fact]
-    public void Every_half_hour_leaves_out_the_hour_that_is_skipped() =>
+    public void A_half_hourly_schedule_omits_the_hour_skipped_by_DST() =>
         Assert.Equal(
             ["2026-03-29 01:30 +01", "2026-03-29 03:00 +02", "2026-03-29 03:30 +02"],
             Moments("*/30 * * * *", Berlin, "2026-03-29T00:01:00Z", 3)
         );
 
     [Fact]
-    public void Utc_has_no_such_hours() =>
+    public void A_UTC_schedule_is_not_affected_by_DST() =>
         Assert.Equal(
             ["2026-03-29 02:30 +00", "2026-03-30 02:30 +00"],
             Moments("30 2 * * *", "UTC", "2026-03-29T00:00:00Z", 2)
         );
 
     [Fact]
-    public void Seconds_stand_first_in_six_fields() =>
+    public void The_first_of_six_cron_fields_is_the_seconds_field() =>
         Assert.Equal(
             [5_000, 20_000, 35_000],
             Due(FunctionTimer.ByCron("5/15 * * * * *"), 5_000, 40_000, 10).Last
         );
 
     [Fact]
-    public void An_interval_counts_from_the_moment_before() =>
+    public void An_interval_is_measured_from_the_previous_occurrence() =>
         Assert.Equal(
             [1_000, 1_250, 1_500],
             Due(FunctionTimer.Every(TimeSpan.FromMilliseconds(250)), 1_000, 1_749, 10).Last
@@ -70,7 +70,7 @@ public sealed class TimerScheduleTests
     [Theory]
     [InlineData("* * * * * *")]
     [InlineData(null)]
-    public void Moments_that_are_left_out_are_counted_to_the_bound(string? cron)
+    public void The_count_of_missed_occurrences_is_capped(string? cron)
     {
         var timer = cron is null
             ? FunctionTimer.Every(TimeSpan.FromSeconds(1))
@@ -82,7 +82,7 @@ public sealed class TimerScheduleTests
     }
 
     [Fact]
-    public void Of_many_moments_the_last_are_kept_and_the_others_counted()
+    public void Due_returns_the_latest_occurrences_and_counts_the_rest_as_missed()
     {
         var every = Due(FunctionTimer.Every(TimeSpan.FromSeconds(1)), 1_000, 10_500, 3);
         Assert.Equal([8_000, 9_000, 10_000], every.Last);
@@ -99,7 +99,10 @@ public sealed class TimerScheduleTests
     [InlineData("0 * * * *", 5)]
     [InlineData("30 4 1 * *", 1)]
     [InlineData("59 59 23 31 12 *", 2)]
-    public void After_years_the_last_moments_are_found_and_no_others(string expression, int max)
+    public void Due_returns_exactly_the_latest_occurrences_after_a_gap_of_years(
+        string expression,
+        int max
+    )
     {
         var timer = FunctionTimer.ByCron(expression);
         Assert.True(TimerSchedule.TryCreate(timer, out var schedule, out _));
@@ -121,7 +124,7 @@ public sealed class TimerScheduleTests
     [InlineData("61 * * * *", "is invalid")]
     [InlineData("a b c d e", "is invalid")]
     [InlineData("0 0 30 2 *", "never matches")]
-    public void A_bad_expression_is_refused_with_a_reason(string expression, string reason)
+    public void A_bad_expression_is_rejected_with_a_reason(string expression, string reason)
     {
         var refused = Assert.Throws<ArgumentException>(() => FunctionTimer.ByCron(expression));
         Assert.Contains(reason, refused.Message, StringComparison.Ordinal);
@@ -132,7 +135,7 @@ public sealed class TimerScheduleTests
     [InlineData("Europe/Atlantis")]
     [InlineData("/etc/passwd")]
     [InlineData("../../etc/passwd")]
-    public void An_unknown_zone_is_refused(string zone)
+    public void An_unknown_zone_is_rejected(string zone)
     {
         var refused = Assert.Throws<ArgumentException>(() =>
             FunctionTimer.ByCron("* * * * *", zone)
@@ -141,7 +144,7 @@ public sealed class TimerScheduleTests
     }
 
     [Fact]
-    public void Intervals_and_moments_are_bounded()
+    public void An_interval_or_due_time_out_of_range_throws()
     {
         Assert.Throws<ArgumentOutOfRangeException>(() =>
             FunctionTimer.Every(TimeSpan.FromMilliseconds(99))
@@ -157,11 +160,11 @@ public sealed class TimerScheduleTests
     [Theory]
     [InlineData("30s", "30s")]
     [InlineData("0  3 * * *", "0 3 * * *")]
-    public void A_timer_reads_as_its_manifest_says_it(string text, string expected) =>
+    public void A_parsed_timer_is_formatted_in_manifest_syntax(string text, string expected) =>
         Assert.Equal(expected, Apps.Reading.TimerSyntax.Parse(text)?.ToString());
 
     [Fact]
-    public void Whatever_differs_from_the_defaults_shows_in_its_text()
+    public void ToString_includes_the_settings_that_differ_from_the_defaults()
     {
         var timer = FunctionTimer.ByCron("0 3 * * *", Berlin) with
         {

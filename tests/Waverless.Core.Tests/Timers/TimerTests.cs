@@ -8,7 +8,7 @@ namespace Waverless.Timers;
 public sealed class TimerTests
 {
     [Fact]
-    public void A_declared_interval_fires_for_each_moment()
+    public void A_declared_interval_timer_fires_at_each_interval()
     {
         var story = new TimerStory(declare: f => f.Timer("1s"));
         story.Sim.Run(async () =>
@@ -35,7 +35,7 @@ public sealed class TimerTests
     }
 
     [Fact]
-    public void Many_timers_of_one_moment_fire_in_bounded_commits_and_pages()
+    public void Many_timers_due_together_fire_in_commits_and_pages_of_limited_size()
     {
         const int Timers = 4_500;
         var story = new TimerStory();
@@ -69,7 +69,7 @@ public sealed class TimerTests
     }
 
     [Fact]
-    public void A_timer_of_code_carries_its_payload_and_can_be_replaced_and_deleted()
+    public void A_timer_set_in_code_carries_its_payload_and_can_be_replaced_and_deleted()
     {
         var story = new TimerStory();
         story.Sim.Run(async () =>
@@ -92,7 +92,7 @@ public sealed class TimerTests
     }
 
     [Fact]
-    public void A_moment_fires_once_and_leaves_nothing_behind()
+    public void A_one_time_timer_fires_once_and_is_deleted()
     {
         var story = new TimerStory();
         story.Sim.Run(async () =>
@@ -111,7 +111,7 @@ public sealed class TimerTests
     }
 
     [Fact]
-    public void Timers_are_listed_page_by_page_with_their_next_moment()
+    public void Timers_are_listed_in_pages_with_their_next_due_time()
     {
         var story = new TimerStory(declare: f => f.Timer("1h"));
         story.Sim.Run(async () =>
@@ -162,7 +162,7 @@ public sealed class TimerTests
     }
 
     [Fact]
-    public void A_timer_of_a_function_that_is_not_deployed_is_refused()
+    public void A_timer_of_a_function_that_is_not_deployed_is_rejected()
     {
         var story = new TimerStory();
         story.Sim.Run(async () =>
@@ -182,7 +182,7 @@ public sealed class TimerTests
     [Theory]
     [InlineData(CommitMode.Atomic)]
     [InlineData(CommitMode.Immediate)]
-    public void A_function_sets_timers_with_what_it_writes(CommitMode mode)
+    public void A_timer_set_by_a_function_follows_the_commit_mode_of_the_function(CommitMode mode)
     {
         var story = new TimerStory();
         var fails = true;
@@ -213,7 +213,7 @@ public sealed class TimerTests
     }
 
     [Fact]
-    public void A_function_of_a_partition_sets_its_timers_there()
+    public void A_timer_fires_in_the_partition_of_the_invocation_that_set_the_timer()
     {
         var story = new TimerStory();
         story.App.Partitions = 4;
@@ -257,7 +257,7 @@ public sealed class TimerTests
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 4)]
-    public void Runs_overlap_only_if_asked(bool mayOverlap, int atOnce)
+    public void Timer_runs_overlap_only_with_MayOverlap(bool mayOverlap, int atOnce)
     {
         var story = new TimerStory();
         var (running, most) = (0, 0);
@@ -282,7 +282,7 @@ public sealed class TimerTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed)]
-    public void A_failing_run_is_tried_again_for_the_same_moment()
+    public void A_failed_timer_run_is_retried_with_the_same_scheduled_time()
     {
         var story = new TimerStory();
         var failures = 2;
@@ -302,13 +302,13 @@ public sealed class TimerTests
     [Theory]
     [InlineData("")]
     [InlineData(null)]
-    public void A_name_must_be_one(string? name) =>
+    public void An_invalid_timer_name_throws(string? name) =>
         Assert.ThrowsAny<ArgumentException>(() =>
             new NamedTimer(name!, "tick", FunctionTimer.Every(TimeSpan.FromSeconds(1)))
         );
 
     [Fact]
-    public void Names_functions_and_payloads_are_bounded()
+    public void An_oversized_name_or_payload_or_an_invalid_function_name_throws()
     {
         var when = FunctionTimer.Every(TimeSpan.FromSeconds(1));
         Assert.Throws<ArgumentException>(() => new NamedTimer(new string('x', 257), "f", when));

@@ -14,7 +14,7 @@ public sealed class WrongClockTests
     [InlineData("1s")]
     [InlineData("* * * * * *")]
     [ExpectsLog(LogId.ClockSetBack, LogId.ClockWasAhead)]
-    public void After_a_start_with_the_clock_ahead_timers_go_on_at_once(string when)
+    public void Timers_resume_immediately_after_a_clock_that_was_ahead_is_corrected(string when)
     {
         var story = new TimerStory(declare: f => f.Timer(when));
         story.Sim.Run(async () =>
@@ -43,7 +43,7 @@ public sealed class WrongClockTests
 
     [Fact]
     [ExpectsLog(LogId.ClockSetBack, LogId.ClockWasAhead)]
-    public void Moments_that_a_timer_fired_for_ahead_of_time_are_left_out_when_they_come()
+    public void An_occurrence_fired_while_the_clock_was_ahead_does_not_fire_again()
     {
         var story = new TimerStory(declare: f => f.Timer("0 3 * * *"));
         story.Sim.Run(async () =>
@@ -71,7 +71,7 @@ public sealed class WrongClockTests
 
     [Fact]
     [ExpectsLog(LogId.ClockSetBack)]
-    public void A_clock_set_back_while_the_node_runs_stops_no_interval()
+    public void An_interval_timer_keeps_firing_when_the_clock_is_set_back()
     {
         var story = new TimerStory(declare: f => f.Timer("10s"));
         story.Sim.Run(async () =>
@@ -88,7 +88,7 @@ public sealed class WrongClockTests
 
     [Fact]
     [ExpectsLog(LogId.ClockSetBack)]
-    public void Cron_moments_that_have_passed_already_do_not_run_again_and_health_says_why_they_wait()
+    public void A_clock_set_back_repeats_no_cron_occurrence_and_reports_a_problem()
     {
         var story = new TimerStory(declare: f => f.Timer("* * * * *"));
         story.Sim.Run(async () =>
@@ -112,7 +112,7 @@ public sealed class WrongClockTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.ClockSetBack)]
-    public void A_clock_set_back_holds_up_no_retry_and_no_delayed_message()
+    public void A_clock_set_back_postpones_neither_retries_nor_delayed_messages()
     {
         var story = new TimerStory();
         var attempts = 0;
@@ -155,7 +155,7 @@ public sealed class WrongClockTests
     }
 
     [Fact]
-    public void After_the_clock_was_ahead_no_value_is_absent_before_its_moment()
+    public void Values_do_not_expire_early_after_the_clock_was_ahead()
     {
         var story = new TimerStory();
         story.Sim.Run(async () =>
@@ -185,7 +185,7 @@ public sealed class WrongClockTests
 
     [Fact]
     [ExpectsLog(LogId.ClockSetBack, LogId.ClockWasAhead)]
-    public void A_crash_while_the_moments_are_set_right_is_made_up_for()
+    public void Timers_resume_after_a_crash_during_the_correction_of_their_due_times()
     {
         for (var at = 1; at <= 4; at++)
         {

@@ -14,7 +14,7 @@ public sealed class BatchConditionTests
     private int _runs;
 
     [Fact]
-    public void A_condition_that_does_not_hold_is_a_result_and_drops_its_batch_alone()
+    public void A_failed_condition_returns_a_result_and_discards_only_its_own_batch()
     {
         Add(async call =>
         {
@@ -40,7 +40,7 @@ public sealed class BatchConditionTests
     }
 
     [Fact]
-    public void Conditions_see_what_the_function_has_written()
+    public void Conditions_see_the_uncommitted_writes_of_the_function()
     {
         Add(async call =>
         {
@@ -62,7 +62,7 @@ public sealed class BatchConditionTests
     }
 
     [Fact]
-    public void Two_that_claim_the_same_key_do_not_both_get_it()
+    public void Only_one_of_two_concurrent_invocations_claims_the_same_key()
     {
         Add(async call =>
         {
@@ -87,7 +87,7 @@ public sealed class BatchConditionTests
     }
 
     [Fact]
-    public void A_condition_of_presence_is_no_condition_on_the_value()
+    public void RequirePresent_does_not_conflict_with_a_change_of_the_value()
     {
         Add(async call =>
         {
@@ -108,7 +108,7 @@ public sealed class BatchConditionTests
     }
 
     [Fact]
-    public void A_conditional_delete_deletes_the_revision_that_it_names_and_no_other()
+    public void A_conditional_delete_removes_a_key_only_at_the_given_revision()
     {
         Add(async call =>
         {

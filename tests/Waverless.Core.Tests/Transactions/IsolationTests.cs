@@ -39,7 +39,7 @@ public sealed class IsolationTests
     }
 
     [Fact]
-    public void A_key_that_was_absent_must_still_be_absent()
+    public void Creating_a_key_that_a_function_read_as_absent_causes_a_rerun()
     {
         Add(
             f => f.Post().Reads("k_{}").Writes("k_{}"),
@@ -65,7 +65,10 @@ public sealed class IsolationTests
     [Theory]
     [InlineData("k_b", false)]
     [InlineData("k_d", true)]
-    public void A_scan_meets_no_phantom(string phantom, bool isOutside)
+    public void An_insert_causes_a_rerun_only_if_inside_the_scanned_range(
+        string phantom,
+        bool isOutside
+    )
     {
         Add(
             f => f.Post().Reads("{}_{}").Writes("{}_{}"),
@@ -102,7 +105,10 @@ public sealed class IsolationTests
     [Theory]
     [InlineData("k_d", 2)]
     [InlineData("k_a", 1)]
-    public void A_scan_backwards_meets_no_phantom_either(string phantom, int runs)
+    public void An_insert_causes_a_rerun_only_if_inside_the_range_of_a_reverse_scan(
+        string phantom,
+        int runs
+    )
     {
         Add(
             f => f.Post().Reads("{}_{}").Writes("{}_{}"),
@@ -238,7 +244,7 @@ public sealed class IsolationTests
     }
 
     [Fact]
-    public void A_value_whose_time_has_passed_before_the_commit_was_not_there()
+    public void A_scanned_value_that_expires_before_the_commit_causes_a_rerun()
     {
         Add(
             f => f.Post().Reads("k_{}").Writes("k_{}"),
@@ -262,7 +268,7 @@ public sealed class IsolationTests
     }
 
     [Fact]
-    public void Reads_alone_and_writes_alone_meet_no_conflict()
+    public void Read_only_and_write_only_invocations_do_not_conflict()
     {
         Add(
             f => f.Post().Reads("k_{}").Writes("k_{}"),

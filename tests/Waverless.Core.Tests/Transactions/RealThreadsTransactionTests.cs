@@ -15,7 +15,9 @@ public sealed class RealThreadsTransactionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task All_that_add_to_one_key_at_once_add(bool isSynchronous)
+    public async Task Concurrent_increments_of_one_key_on_real_threads_lose_no_update(
+        bool isSynchronous
+    )
     {
         var apps = new Sim();
         apps.Runtime.Traits = new(
@@ -58,7 +60,7 @@ public sealed class RealThreadsTransactionTests
     }
 
     [Fact]
-    public async Task Under_a_lock_on_real_threads_nobody_writes_at_once()
+    public async Task A_lock_excludes_concurrent_writers_on_real_threads()
     {
         var apps = new Sim();
         var inside = 0;

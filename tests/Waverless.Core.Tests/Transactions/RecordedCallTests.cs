@@ -19,7 +19,7 @@ public sealed class RecordedCallTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_rerun_gets_the_recorded_answer(bool isEvent)
+    public void A_rerun_gets_the_recorded_response(bool isEvent)
     {
         AddCallee(CommitMode.Atomic);
         AddCaller(
@@ -56,7 +56,11 @@ public sealed class RecordedCallTests
     [InlineData(CommitMode.Immediate, "app", 1)]
     [InlineData(CommitMode.Atomic, "other", 1)]
     [ExpectsLog(LogId.EventFailed)]
-    public void A_later_attempt_of_the_event_gets_it_too(CommitMode mode, string app, int calls)
+    public void A_later_attempt_of_the_event_gets_the_recorded_response(
+        CommitMode mode,
+        string app,
+        int calls
+    )
     {
         AddCaller(
             f => f.OnSet("in"),
@@ -91,7 +95,7 @@ public sealed class RecordedCallTests
     [Theory]
     [InlineData(23, 1)]
     [InlineData(25, 2)]
-    public void An_answer_is_recorded_for_a_day(int hoursDown, int calls)
+    public void A_recorded_response_expires_after_a_day(int hoursDown, int calls)
     {
         AddCallee(CommitMode.Atomic);
         AddCaller(
@@ -120,7 +124,7 @@ public sealed class RecordedCallTests
     }
 
     [Fact]
-    public void A_crash_after_the_call_does_not_repeat_it()
+    public void A_recorded_call_is_not_repeated_after_a_crash()
     {
         AddCallee(CommitMode.Atomic);
         AddCaller(
@@ -163,7 +167,7 @@ public sealed class RecordedCallTests
     [InlineData(false)]
     [InlineData(true)]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void A_rerun_that_calls_otherwise_fails(bool isEvent)
+    public void A_rerun_that_makes_a_different_call_fails_as_Diverged(bool isEvent)
     {
         AddCallee(CommitMode.Atomic);
         AddCaller(
@@ -206,7 +210,7 @@ public sealed class RecordedCallTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed)]
-    public void What_failed_is_called_again_and_what_is_too_long_as_well()
+    public void Failed_calls_and_calls_with_oversized_responses_are_repeated_on_retry()
     {
         var fails = true;
         _sim.App("app")
@@ -248,7 +252,7 @@ public sealed class RecordedCallTests
     }
 
     [Fact]
-    public void Calls_that_run_at_once_are_recorded_in_the_order_in_which_they_were_made()
+    public void Concurrent_calls_are_recorded_in_start_order()
     {
         _sim.App("app")
             .Answers(
@@ -321,7 +325,7 @@ public sealed class RecordedCallTests
     }
 
     [Fact]
-    public void A_run_calls_a_thousand_times_at_most()
+    public void A_run_with_more_than_a_thousand_calls_fails_as_TooLarge()
     {
         AddCallee(CommitMode.Atomic);
         AddCaller(
@@ -346,7 +350,7 @@ public sealed class RecordedCallTests
     [Theory]
     [InlineData(null)]
     [InlineData("text/plain")]
-    public void A_record_says_what_was_answered(string? type)
+    public void A_recorded_call_round_trips_with_its_response(string? type)
     {
         var hash = CallLog.HashOf(FunctionAddress.Parse("a/b"), Payload.FromText("x"));
         var call = new RecordedCall(hash, InvocationResult.Completed("body"u8.ToArray(), type));
@@ -359,7 +363,7 @@ public sealed class RecordedCallTests
     }
 
     [Fact]
-    public void What_is_no_record_is_none()
+    public void A_truncated_call_record_decodes_to_null()
     {
         var call = new RecordedCall(new byte[RecordedCall.HashBytes], null).Encode();
         Assert.Null(RecordedCall.Decode([]));

@@ -12,7 +12,7 @@ public sealed class RerunTests
     private readonly List<int> _attempts = [];
 
     [Fact]
-    public void Fifty_that_add_to_one_key_all_add()
+    public void Fifty_concurrent_increments_of_one_key_lose_no_update()
     {
         AddCounter(f => f.Post(), () => _sim.Random.Next(30));
 
@@ -29,7 +29,7 @@ public sealed class RerunTests
     }
 
     [Fact]
-    public void A_conflict_costs_an_event_no_attempt_and_does_not_complete_it()
+    public void An_event_reruns_after_a_conflict_without_using_an_attempt()
     {
         AddCounter(f => f.OnSet("in_{}"), () => _sim.Random.Next(30));
 
@@ -49,7 +49,7 @@ public sealed class RerunTests
     }
 
     [Fact]
-    public void After_five_conflicts_other_functions_let_it_go_first()
+    public void An_invocation_gets_priority_over_other_functions_after_five_conflicts()
     {
         AddCounter(f => f.Post(), () => 0);
         var slowRuns = 0;
@@ -89,7 +89,7 @@ public sealed class RerunTests
     }
 
     [Fact]
-    public void Against_writes_that_wait_for_nobody_it_runs_until_its_deadline()
+    public void An_invocation_in_constant_conflict_with_host_writes_reruns_until_its_deadline()
     {
         AddCounter(f => f.Post(), () => 60);
 
@@ -113,7 +113,7 @@ public sealed class RerunTests
     }
 
     [Fact]
-    public void A_turn_is_given_up_before_waiting_for_others()
+    public void An_invocation_with_priority_does_not_deadlock_on_nested_calls_or_locks()
     {
         // The function with priority calls a function that commits in the same partition, and
         // requests a lock whose holder waits for the priority to end.
@@ -171,7 +171,10 @@ public sealed class RerunTests
     [Theory]
     [InlineData("throw", InvocationStatus.Failed)]
     [InlineData("late", InvocationStatus.TimedOut)]
-    public void What_fails_leaves_nothing_and_no_turn(string how, InvocationStatus status)
+    public void A_failed_invocation_commits_nothing_and_holds_no_priority(
+        string how,
+        InvocationStatus status
+    )
     {
         _sim.App("app")
             .Function(
@@ -260,7 +263,7 @@ public sealed class RerunTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void The_pages_of_one_scan_are_one_range(bool reverse)
+    public void The_pages_of_one_scan_count_as_one_range(bool reverse)
     {
         var seen = 0;
         _sim.App("app")

@@ -20,7 +20,7 @@ public sealed class SerializabilityTests
     );
 
     [Fact]
-    public void Some_serial_order_explains_what_concurrent_functions_have_seen() =>
+    public void Concurrent_serializable_invocations_match_some_serial_order() =>
         Cases.Sample(
             (seed, programs) =>
                 Assert.True(IsExplained(seed, programs, IsolationMode.Serializable)),
@@ -28,7 +28,7 @@ public sealed class SerializabilityTests
         );
 
     [Fact]
-    public void The_property_tells_snapshot_isolation_from_it()
+    public void The_serializability_check_detects_anomalies_under_snapshot_isolation()
     {
         var unexplained = 0;
         Cases.Sample(

@@ -7,7 +7,7 @@ namespace Waverless.Dashboard.Actions;
 public sealed class CompareTests(Site site)
 {
     [FullRunFact]
-    public async Task Runs_are_shown_side_by_side_by_what_tells_them_apart()
+    public async Task Compared_runs_are_labelled_by_their_differing_settings()
     {
         await using var tab = await site.OpenAsync("compare");
         var files = tab.Page.Locator("input[type=file]");

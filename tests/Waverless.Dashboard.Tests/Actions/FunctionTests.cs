@@ -6,7 +6,7 @@ namespace Waverless.Dashboard.Actions;
 public sealed class FunctionTests(Site site)
 {
     [Fact]
-    public async Task A_function_is_tried_and_its_trace_followed_through_the_graph()
+    public async Task A_function_can_be_called_and_its_trace_stepped_through_in_the_graph()
     {
         await using var tab = await site.OpenAsync("apps/shop/order");
 
@@ -30,7 +30,7 @@ public sealed class FunctionTests(Site site)
     }
 
     [FullRunFact]
-    public async Task A_function_that_fails_when_it_is_tried_says_why()
+    public async Task Calling_a_failing_function_shows_the_reason()
     {
         await using var tab = await site.OpenAsync("apps/shop/mail");
 
@@ -46,7 +46,7 @@ public sealed class FunctionTests(Site site)
     }
 
     [FullRunFact]
-    public async Task A_trace_of_which_the_history_has_a_part_says_so()
+    public async Task A_partly_recorded_trace_shows_a_sampling_notice()
     {
         using var ran = await site.Client.GetAsync("longchain/chain_begin?wait=cascade");
         ran.EnsureSuccessStatusCode();
@@ -58,7 +58,7 @@ public sealed class FunctionTests(Site site)
     }
 
     [FullRunFact]
-    public async Task A_dry_run_shows_what_an_invocation_would_write()
+    public async Task A_dry_run_shows_its_writes_without_committing()
     {
         await site.OrderAsync("barbara");
         await using var tab = await site.OpenAsync("invocations?function=shop/order&text=barbara");

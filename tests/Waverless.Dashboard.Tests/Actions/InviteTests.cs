@@ -8,7 +8,7 @@ public sealed class InviteTests(Site site)
     private const string Address = "ADDRESS-OF-THE-NEW-NODE:PORT";
 
     [FullRunFact]
-    public async Task A_host_with_the_settings_of_the_page_becomes_a_node()
+    public async Task A_host_can_join_with_the_settings_shown_on_the_page()
     {
         await using var cluster = await LiveCluster.StartAsync(2);
         await using var tab = await site.OpenAsync("cluster", cluster.Address);

@@ -29,7 +29,7 @@ public sealed class KeyTests(Site site)
     }
 
     [FullRunFact]
-    public async Task Of_two_who_make_a_key_the_second_sees_the_first_and_may_replace_it()
+    public async Task A_conflicting_write_shows_the_current_value_and_can_be_submitted_again()
     {
         const string View = "data/shop?prefix=order_twice&key=order_twice";
         await using var first = await site.OpenAsync(View);
@@ -51,7 +51,7 @@ public sealed class KeyTests(Site site)
     }
 
     [FullRunFact]
-    public async Task A_value_that_was_to_expire_still_does_after_it_was_edited()
+    public async Task Editing_a_value_keeps_its_expiry()
     {
         const string Value = "/_waverless/api/v1/kv/shop/value?key=order_short";
         using var old = new StringContent("old");
@@ -79,7 +79,7 @@ public sealed class KeyTests(Site site)
     }
 
     [FullRunFact]
-    public async Task On_a_phone_one_is_taken_to_the_value_that_one_has_chosen()
+    public async Task Selecting_a_key_on_a_phone_scrolls_to_its_value()
     {
         await using var tab = await site.OpenAsync("data/shop", width: 390);
         // The list is longer than the screen, so the value is below it.
@@ -93,7 +93,7 @@ public sealed class KeyTests(Site site)
     }
 
     [FullRunFact]
-    public async Task Numbers_of_many_digits_are_shown_as_they_were_written()
+    public async Task Large_numbers_are_shown_without_rounding()
     {
         using var value = new StringContent("""{"id":9007199254740993123,"2":[],"1":"\u4e2d"}""");
         using var written = await site.Client.PutAsync(

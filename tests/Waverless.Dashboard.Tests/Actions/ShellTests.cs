@@ -11,7 +11,7 @@ namespace Waverless.Dashboard.Actions;
 public sealed partial class ShellTests(Site site)
 {
     [FullRunFact]
-    public async Task Everything_is_reached_by_keys()
+    public async Task Keyboard_shortcuts_open_views_help_and_search()
     {
         await using var tab = await site.OpenAsync("overview");
         await tab.SeeAsync("Activity");
@@ -35,7 +35,7 @@ public sealed partial class ShellTests(Site site)
     }
 
     [FullRunFact]
-    public async Task Of_a_thousand_apps_only_those_in_sight_are_drawn()
+    public async Task A_list_of_a_thousand_apps_renders_only_the_visible_rows()
     {
         await using var tab = await site.OpenAsync("overview");
         await tab.Page.RouteAsync(
@@ -53,7 +53,7 @@ public sealed partial class ShellTests(Site site)
     }
 
     [FullRunFact]
-    public async Task A_page_whose_node_is_gone_says_that_it_is_stale()
+    public async Task The_page_is_marked_stale_when_its_node_stops()
     {
         var node = await LiveCluster.StartAsync(1);
         try
@@ -74,7 +74,7 @@ public sealed partial class ShellTests(Site site)
     }
 
     [FullRunFact]
-    public async Task What_a_lost_connection_kept_back_is_there_when_it_is_back()
+    public async Task A_view_loads_its_data_after_the_connection_is_restored()
     {
         await using var tab = await site.OpenAsync("compare");
         await tab.Page.RouteAsync("**/events/stream*", route => route.AbortAsync());

@@ -25,7 +25,7 @@ public sealed class AssetTests
         );
 
     [Fact]
-    public void Everything_together_is_smaller_than_a_first_paint_may_be() =>
+    public void The_total_asset_size_is_within_the_first_paint_budget() =>
         Assert.InRange(Files("assets", IsAsset).Sum(SizeOf), 10_000, FirstPaintBytesMax);
 
     [Fact]

@@ -8,7 +8,7 @@ namespace Waverless.Dashboard.Serving;
 public sealed class PageTests(Site site)
 {
     [Fact]
-    public async Task The_page_may_run_and_load_only_what_the_node_serves()
+    public async Task The_content_security_policy_allows_only_resources_from_the_node()
     {
         using var answer = await site.Client.GetAsync("/_waverless/");
 
@@ -21,7 +21,7 @@ public sealed class PageTests(Site site)
     }
 
     [Fact]
-    public async Task A_client_that_takes_no_gzip_gets_the_same_page()
+    public async Task The_page_is_served_with_and_without_gzip()
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "/_waverless/");
         request.Headers.AcceptEncoding.Add(new StringWithQualityHeaderValue("gzip"));
@@ -33,7 +33,7 @@ public sealed class PageTests(Site site)
     }
 
     [Fact]
-    public async Task A_page_that_is_known_is_not_sent_again()
+    public async Task A_request_with_a_matching_etag_returns_304()
     {
         using var first = await site.Client.GetAsync("/_waverless/");
         using var request = new HttpRequestMessage(HttpMethod.Get, "/_waverless/");
@@ -45,7 +45,7 @@ public sealed class PageTests(Site site)
 
     [Fact]
     [ExpectsLog(LogId.ManagementRefused)]
-    public async Task A_foreign_name_for_this_machine_does_not_show_the_page()
+    public async Task A_request_with_a_DNS_rebinding_host_name_returns_403()
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "/_waverless/");
         request.Headers.Host = "rebound.example";
@@ -55,7 +55,7 @@ public sealed class PageTests(Site site)
     }
 
     [Fact]
-    public async Task A_file_of_another_version_is_not_there()
+    public async Task An_asset_of_another_version_returns_404()
     {
         using var answer = await site.Client.GetAsync("/_waverless/assets/index-old.js");
 

@@ -10,7 +10,7 @@ public sealed class RightsTests(Site site)
     private const string Key = "correct-horse";
 
     [FullRunFact]
-    public async Task Who_may_only_look_is_offered_nothing_else_until_a_key_lets_them()
+    public async Task A_view_only_user_cannot_call_functions_until_signing_in_with_a_key()
     {
         await using var node = await LiveCluster.StartAsync(
             1,

@@ -9,7 +9,7 @@ public sealed class SignInTests(Site site)
     private const string Key = "correct-horse";
 
     [FullRunFact]
-    public async Task A_key_opens_the_page_and_stays_out_of_the_address()
+    public async Task Signing_in_with_an_api_key_opens_the_page_and_keeps_the_key_out_of_the_url()
     {
         await using var node = await LiveCluster.StartAsync(
             1,

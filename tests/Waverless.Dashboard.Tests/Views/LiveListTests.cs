@@ -14,7 +14,10 @@ public sealed class LiveListTests(Site site)
     [FullRunTheory]
     [InlineData("invocations", true)]
     [InlineData("traces", false)]
-    public async Task A_list_grows_by_itself_but_not_while_one_points_at_it(string view, bool byKey)
+    public async Task A_live_list_pauses_updates_while_a_row_is_hovered_or_selected(
+        string view,
+        bool byKey
+    )
     {
         await using var tab = await site.OpenAsync($"{view}?app=shop");
         await tab.SeeAsync("shop/order");
@@ -35,7 +38,7 @@ public sealed class LiveListTests(Site site)
     }
 
     [FullRunFact]
-    public async Task Timers_stay_where_they_are_while_one_points_at_them()
+    public async Task The_timer_list_does_not_refresh_while_hovered()
     {
         await using var tab = await site.OpenAsync("timers");
         await tab.Page.Locator("tbody a").First.HoverAsync();
@@ -53,7 +56,7 @@ public sealed class LiveListTests(Site site)
     }
 
     [FullRunFact]
-    public async Task Traces_are_read_once_and_then_only_what_has_come_since()
+    public async Task The_trace_list_requests_only_new_entries_after_the_first_load()
     {
         await using var tab = await site.OpenAsync("traces?app=shop");
         await tab.SeeAsync("shop/order");
@@ -66,7 +69,7 @@ public sealed class LiveListTests(Site site)
     }
 
     [FullRunFact]
-    public async Task What_was_logged_while_the_page_was_hidden_is_in_the_log()
+    public async Task Lines_logged_while_the_page_was_hidden_appear_afterwards()
     {
         await using var tab = await site.OpenAsync("logs?app=shop");
         await tab.SeeAsync("an order of ada");
@@ -90,7 +93,7 @@ public sealed class LiveListTests(Site site)
     }
 
     [FullRunFact]
-    public async Task A_hidden_page_reads_nothing_and_is_up_to_date_when_it_is_seen_again()
+    public async Task A_hidden_page_sends_no_requests_and_refreshes_when_visible_again()
     {
         await using var tab = await site.OpenAsync("traces?app=shop");
         await tab.SeeAsync("shop/order");

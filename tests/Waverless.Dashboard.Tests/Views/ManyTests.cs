@@ -10,7 +10,7 @@ public sealed class ManyTests(Site site)
     private const int PageDefault = 100;
 
     [FullRunFact]
-    public async Task The_data_of_every_app_is_in_the_list()
+    public async Task The_data_view_lists_all_apps_across_several_pages()
     {
         await using var tab = await site.OpenAsync("overview");
         var apps = Names("tenant-", 250)
@@ -59,7 +59,7 @@ public sealed class ManyTests(Site site)
     }
 
     [FullRunFact]
-    public async Task Long_names_stay_in_their_place_in_the_graph()
+    public async Task Long_names_do_not_overflow_their_boxes_in_the_graph()
     {
         await using var tab = await site.OpenAsync("overview");
         var app = string.Concat(Enumerable.Repeat("customer-", 8));
@@ -105,7 +105,7 @@ public sealed class ManyTests(Site site)
     }
 
     [FullRunFact]
-    public async Task A_function_is_found_among_many_that_have_its_name_in_theirs()
+    public async Task A_function_is_found_although_many_other_names_contain_its_name()
     {
         await using var tab = await site.OpenAsync("overview");
         var functions = Names("shop/a-", 150)

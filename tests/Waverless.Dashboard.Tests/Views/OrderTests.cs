@@ -14,7 +14,7 @@ public sealed partial class OrderTests(Site site)
     private const int PageDefault = 100;
 
     [FullRunFact]
-    public async Task The_app_that_fails_is_the_first_of_a_thousand_after_one_click()
+    public async Task Apps_can_be_sorted_by_column_and_the_order_survives_a_reload()
     {
         await using var tab = await site.OpenAsync("overview");
         await tab.Page.RouteAsync(AppList(), AnswerAsync);

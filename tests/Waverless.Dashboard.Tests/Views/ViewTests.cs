@@ -31,7 +31,11 @@ public sealed class ViewTests(Site site)
 
     [FullRunTheory]
     [MemberData(nameof(Views))]
-    public async Task A_view_shows_data(string view, string text, string picture)
+    public async Task Each_view_shows_its_data_and_is_accessible(
+        string view,
+        string text,
+        string picture
+    )
     {
         await using var tab = await site.OpenAsync(view);
 
@@ -43,7 +47,7 @@ public sealed class ViewTests(Site site)
     }
 
     [FullRunFact]
-    public async Task The_overview_fits_a_phone_in_the_dark()
+    public async Task The_overview_fits_a_phone_screen_in_dark_mode()
     {
         await using var tab = await site.OpenAsync(
             "overview",
@@ -64,7 +68,7 @@ public sealed class ViewTests(Site site)
     }
 
     [FullRunFact]
-    public async Task A_node_without_apps_says_how_to_begin()
+    public async Task The_overview_of_a_node_without_apps_shows_an_empty_state()
     {
         await using var tab = await site.OpenAsync("compare");
         await tab.Page.RouteAsync("**/events/stream*", route => route.AbortAsync());
@@ -85,7 +89,7 @@ public sealed class ViewTests(Site site)
     }
 
     [FullRunFact]
-    public async Task What_strangers_send_is_text_wherever_it_is_shown()
+    public async Task Untrusted_markup_is_shown_as_text_in_data_logs_and_invocations()
     {
         foreach (var view in new[] { "data/shop", "logs?app=shop", "invocations?app=shop" })
         {

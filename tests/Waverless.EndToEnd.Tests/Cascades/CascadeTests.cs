@@ -11,7 +11,7 @@ public sealed class CascadeTests(SharedNode shared)
     private const int DepthMax = 10_000;
 
     [Fact]
-    public async Task An_endless_cycle_ends_at_the_depth_limit_with_a_dead_letter_that_says_so()
+    public async Task An_endless_cycle_stops_at_the_depth_limit_with_a_DepthExceeded_dead_letter()
     {
         var app = await DeployTriggersAsync("cycle");
 
@@ -59,7 +59,7 @@ public sealed class CascadeTests(SharedNode shared)
     }
 
     [Fact]
-    public async Task Many_waiters_each_hear_of_their_own_cascade()
+    public async Task Concurrent_callers_each_get_the_report_of_their_own_cascade()
     {
         var app = await DeployTriggersAsync("waiters");
 

@@ -14,7 +14,7 @@ public sealed class AttributeTests
     private const StringComparison Ordinal = StringComparison.Ordinal;
 
     [Fact]
-    public async Task Http_brings_json_in_and_out_and_the_write_starts_the_bill()
+    public async Task A_json_request_stores_an_order_and_triggers_the_billing_function()
     {
         await using var host = await DelegateHost.StartAsync();
 
@@ -34,7 +34,7 @@ public sealed class AttributeTests
     }
 
     [Fact]
-    public async Task What_is_not_the_declared_method_or_json_is_refused()
+    public async Task An_undeclared_method_returns_405_and_mismatched_json_returns_400()
     {
         await using var host = await DelegateHost.StartAsync();
 
@@ -50,7 +50,7 @@ public sealed class AttributeTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public async Task Messages_start_functions_with_json_and_bad_ones_are_dead_letters()
+    public async Task A_json_message_triggers_its_function_and_invalid_json_becomes_a_dead_letter()
     {
         await using var host = await DelegateHost.StartAsync();
 
@@ -64,7 +64,7 @@ public sealed class AttributeTests
     }
 
     [Fact]
-    public async Task The_hosts_own_code_calls_and_keeps_json_too()
+    public async Task Host_code_calls_functions_and_stores_values_as_typed_json()
     {
         await using var host = await DelegateHost.StartAsync();
         var invoker = host.Services.GetRequiredService<IFunctionInvoker>();
@@ -95,7 +95,7 @@ public sealed class AttributeTests
     }
 
     [Fact]
-    public async Task Keys_start_functions_with_their_parts()
+    public async Task Key_triggers_bind_key_parts_to_parameters()
     {
         await using var host = await DelegateHost.StartAsync();
         var (store, traces) = (host.Store("keys"), host.Traces);
@@ -121,7 +121,7 @@ public sealed class AttributeTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public async Task A_part_that_cannot_be_read_ends_in_a_dead_letter_and_others_go_on()
+    public async Task An_unparsable_key_part_becomes_a_dead_letter_and_other_events_still_run()
     {
         await using var host = await DelegateHost.StartAsync();
         await host.Store("keys").SetTextAsync("number_seven", "");
@@ -145,7 +145,7 @@ public sealed class AttributeTests
     }
 
     [Fact]
-    public async Task Parts_have_their_defaults_where_no_key_is()
+    public async Task A_key_part_parameter_has_its_default_value_in_an_http_call()
     {
         await using var host = await DelegateHost.StartAsync();
 
@@ -165,7 +165,7 @@ public sealed class AttributeTests
     }
 
     [Fact]
-    public async Task An_instance_is_made_for_each_invocation_and_disposed_after_it()
+    public async Task Each_invocation_creates_and_disposes_its_own_instance()
     {
         await using var host = await DelegateHost.StartAsync();
 
@@ -179,7 +179,7 @@ public sealed class AttributeTests
     }
 
     [Fact]
-    public async Task What_the_attributes_say_is_seen_in_the_graph()
+    public async Task Triggers_and_messages_declared_by_attributes_appear_in_the_graph()
     {
         await using var host = await DelegateHost.StartAsync();
 

@@ -11,7 +11,7 @@ public sealed class ClientTests
 {
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task Endpoints_get_values_or_pass_responses_on()
+    public async Task A_host_endpoint_can_use_the_value_of_a_typed_client_or_forward_its_response()
     {
         await using var host = await DelegateHost.StartAsync();
         var tea = new { item = "tea", count = 2 };
@@ -71,7 +71,7 @@ public sealed class ClientTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task Failures_are_exceptions_or_results()
+    public async Task A_failed_client_call_throws_unless_its_result_is_requested()
     {
         await using var host = await DelegateHost.StartAsync();
         var invoker = host.Services.GetRequiredService<IFunctionInvoker>();

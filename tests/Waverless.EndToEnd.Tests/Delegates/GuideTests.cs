@@ -11,7 +11,7 @@ namespace Waverless.EndToEnd.Delegates;
 public sealed class GuideTests
 {
     [Fact]
-    public async Task Functions_in_code_run_beside_those_by_attributes()
+    public async Task Functions_added_in_code_run_alongside_attributed_functions()
     {
         await using var host = await DelegateHost.StartAsync();
 
@@ -32,7 +32,7 @@ public sealed class GuideTests
     }
 
     [Fact]
-    public async Task Functions_have_routes_and_know_the_request()
+    public async Task Functions_bind_route_values_query_headers_and_user()
     {
         await using var host = await DelegateHost.StartAsync();
         host.Client.DefaultRequestHeaders.Add("X-Tenant", "acme");
@@ -48,7 +48,7 @@ public sealed class GuideTests
     }
 
     [Fact]
-    public async Task Functions_answer_with_a_status_and_check_their_input()
+    public async Task Functions_return_a_status_and_validate_their_input()
     {
         await using var host = await DelegateHost.StartAsync();
 
@@ -74,7 +74,7 @@ public sealed class GuideTests
     }
 
     [Fact]
-    public async Task Functions_answer_with_blobs()
+    public async Task A_function_returns_a_blob_with_range_support()
     {
         await using var host = await DelegateHost.StartAsync();
         using var content = new MemoryStream(new byte[2_000_000]);

@@ -128,7 +128,7 @@ public sealed class AuthorizationTests
     }
 
     [Fact]
-    public async Task A_caller_cannot_supply_the_value_of_a_type_that_binds_itself()
+    public async Task A_type_with_BindAsync_fails_the_host_start_unless_marked_FromBody()
     {
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
             WebHost.StartAsync(w => w.AddFunction("hr/pay", (Employee me) => me.Id))

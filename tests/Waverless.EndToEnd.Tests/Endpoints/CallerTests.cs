@@ -58,7 +58,7 @@ public sealed class CallerTests
     [InlineData("Kim", "User: sub=2;name=Lee", 200, 2)]
     [InlineData(null, "User: sub=1", 409, 1)]
     [InlineData(null, "Other: anonymous", 409, 1)]
-    public async Task A_key_of_an_earlier_release_takes_effect_once_and_is_revealed_only_by_name(
+    public async Task An_idempotency_key_of_an_earlier_release_returns_its_result_only_to_the_same_name(
         string? name,
         string caller,
         int status,
@@ -75,7 +75,7 @@ public sealed class CallerTests
     }
 
     [Fact]
-    public async Task A_host_without_sign_in_keeps_the_keys_of_an_earlier_release()
+    public async Task A_host_without_sign_in_honors_idempotency_keys_of_an_earlier_release()
     {
         await using var host = await WebHost.StartAsync(Add);
         await StoreAsEarlierReleaseAsync(host, null);
@@ -107,7 +107,7 @@ public sealed class CallerTests
     }
 
     [Fact]
-    public async Task A_function_can_ignore_the_preference_for_a_job()
+    public async Task DisableRespondAsync_makes_a_function_ignore_the_prefer_header()
     {
         await using var host = await WebHost.StartAsync(w =>
             w.AddFunction("a/now", () => "now", f => f.DisableRespondAsync())
@@ -118,7 +118,7 @@ public sealed class CallerTests
 
     [Fact]
     [ExpectsLog(LogId.ManagementRefused)]
-    public async Task An_operators_token_is_not_taken_for_a_wrong_api_key()
+    public async Task An_operator_bearer_token_does_not_count_as_a_wrong_api_key()
     {
         await using var host = await WebHost.StartAsync(
             Add,

@@ -23,7 +23,7 @@ public sealed class DefaultBindingTests
     }
 
     [Fact]
-    public async Task A_generated_function_responds_before_a_body_that_it_does_not_take_is_sent()
+    public async Task A_generated_function_without_a_body_parameter_responds_before_the_body_is_sent()
     {
         await using var host = await WebHost.StartAsync(w => w.AddOracleHandlers());
         var address = host.Client.BaseAddress!;

@@ -197,7 +197,7 @@ public sealed class InputTests
     }
 
     [Fact]
-    public async Task A_workflow_gets_json_with_a_byte_order_mark()
+    public async Task A_workflow_accepts_json_with_a_byte_order_mark()
     {
         var started = new TaskCompletionSource<int>();
         await using var host = await WebHost.StartAsync(w =>

@@ -12,7 +12,7 @@ public sealed class LargeResponseTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_large_file_is_sent_with_its_headers_while_it_is_read()
+    public async Task A_large_file_is_streamed_with_its_headers()
     {
         var file = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
         await using var host = await WebHost.StartAsync(w =>
@@ -37,7 +37,7 @@ public sealed class LargeResponseTests
     }
 
     [Fact]
-    public async Task A_response_that_must_be_collected_gets_503_while_another_fills_the_budget()
+    public async Task A_buffered_response_gets_503_while_another_response_fills_the_buffer_budget()
     {
         var (written, release) = (new TaskCompletionSource(), new TaskCompletionSource());
         await using var host = await WebHost.StartAsync(w =>

@@ -33,7 +33,7 @@ public sealed class MiddlewareTests
     }
 
     [Fact]
-    public async Task Conventions_for_all_routes_spare_the_health_probes()
+    public async Task Conventions_for_all_routes_do_not_apply_to_health_probes()
     {
         await using var host = await WebHost.StartAsync(
             w => w.AddFunction("a/f", () => "ok"),
@@ -271,7 +271,7 @@ public sealed class MiddlewareTests
     }
 
     [Fact]
-    public async Task Functions_whose_names_differ_in_case_are_told_apart()
+    public async Task Function_names_that_differ_only_in_case_are_routed_separately()
     {
         await using var host = await WebHost.StartAsync(w =>
             w.AddFunction("a/run", () => "lower").AddFunction("a/Run", () => "upper")

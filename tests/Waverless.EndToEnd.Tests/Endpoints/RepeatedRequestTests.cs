@@ -16,7 +16,7 @@ public sealed class RepeatedRequestTests
     [Theory]
     [InlineData("Other: 1", 200, Later)]
     [InlineData(Later, 202, "Other: 1")]
-    public async Task A_key_takes_effect_once_whether_or_not_the_caller_waits(
+    public async Task Reusing_an_idempotency_key_with_another_async_preference_returns_422(
         string first,
         int status,
         string second
@@ -33,7 +33,7 @@ public sealed class RepeatedRequestTests
     }
 
     [Fact]
-    public async Task A_key_is_not_valid_for_another_method()
+    public async Task Reusing_an_idempotency_key_with_another_method_returns_422()
     {
         await using var host = await StartAsync();
 

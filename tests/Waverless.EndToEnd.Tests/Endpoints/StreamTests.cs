@@ -57,7 +57,7 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public async Task A_function_that_has_read_its_stream_does_not_run_again_with_an_empty_one()
+    public async Task A_function_that_has_read_its_body_stream_is_not_retried_after_a_conflict()
     {
         var lengths = new List<long>();
         await using var host = await WebHost.StartAsync(w =>
@@ -88,7 +88,9 @@ public sealed class StreamTests
     [InlineData(true)]
     [InlineData(false)]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task Events_arrive_at_once_and_the_writes_commit_after_the_last(bool succeeds)
+    public async Task Server_sent_events_arrive_immediately_and_writes_commit_after_the_last_event(
+        bool succeeds
+    )
     {
         var items = Channel.CreateUnbounded<string>();
         await using var host = await WebHost.StartAsync(w =>
@@ -119,7 +121,7 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public async Task A_caller_without_a_connection_gets_the_whole_response()
+    public async Task A_streamed_response_is_buffered_for_host_code_and_idempotent_requests()
     {
         await using var host = await WebHost.StartAsync(w =>
             w.AddFunction("a/file", () => new MemoryStream("tea"u8.ToArray()))

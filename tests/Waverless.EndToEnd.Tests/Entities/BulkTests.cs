@@ -89,7 +89,7 @@ public sealed class BulkTests
     }
 
     [Fact]
-    public async Task A_range_of_any_length_is_deleted_and_starts_functions()
+    public async Task Deleting_a_large_range_removes_every_key_and_triggers_functions()
     {
         var deleted = 0;
         var mayRun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -135,7 +135,7 @@ public sealed class BulkTests
     }
 
     [Fact]
-    public async Task A_function_deletes_more_keys_than_a_commit_may_contain()
+    public async Task Deleting_more_keys_than_one_commit_allows_requires_immediate_commit()
     {
         await using var host = await GuideHost.StartAsync(waverless =>
         {

@@ -28,7 +28,7 @@ public sealed class ChangingValueTests
     }
 
     [Fact]
-    public async Task Every_change_finds_the_entries_of_rounded_and_computed_values()
+    public async Task Every_write_updates_the_index_entries_of_rounded_and_computed_values()
     {
         await using var host = await OperatedHost.StartAsync();
         await host.Store.SaveManyAsync(Enumerable.Range(1, 5).Select(id => new Gauge(id, 1.4)));
@@ -46,7 +46,7 @@ public sealed class ChangingValueTests
     }
 
     [Fact]
-    public async Task Entities_stay_readable_after_a_context_with_other_names_is_added()
+    public async Task Entities_stay_readable_after_adding_a_json_context_with_other_property_names()
     {
         await using var host = await OperatedHost.StartAsync();
         await host.Store.SaveAsync(new Pupil(1, "Ann"));
@@ -55,7 +55,7 @@ public sealed class ChangingValueTests
     }
 
     [Fact]
-    public async Task An_entity_that_could_not_be_read_is_not_saved()
+    public async Task Saving_an_entity_that_could_not_be_read_back_throws()
     {
         await using var host = await OperatedHost.StartAsync();
 
@@ -68,7 +68,7 @@ public sealed class ChangingValueTests
     }
 
     [Fact]
-    public async Task An_unreadable_entity_is_named()
+    public async Task Reading_an_invalid_entity_throws_an_error_that_names_its_key()
     {
         await using var host = await OperatedHost.StartAsync();
         await host.Store.SetTextAsync("pupil_7", """{"id":7,"firstName":1}""");

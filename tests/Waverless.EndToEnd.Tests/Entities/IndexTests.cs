@@ -12,7 +12,7 @@ namespace Waverless.EndToEnd.Entities;
 public sealed class IndexTests
 {
     [Fact]
-    public async Task Competing_writers_leave_index_and_data_equal()
+    public async Task Concurrent_writers_leave_the_indexes_consistent_with_the_data()
     {
         var rounds = FullRun.Choose(1, 20);
         var changes = new ConcurrentBag<string>();
@@ -122,7 +122,7 @@ public sealed class IndexTests
     }
 
     [Fact]
-    public async Task A_query_without_an_index_names_the_missing_one()
+    public async Task A_query_without_a_matching_index_throws_and_names_the_required_index()
     {
         await using var host = await GuideHost.StartAsync();
         var query = host.Store("shop").Query<Item>().Where(Item.By.Color == Color.Red);
@@ -169,7 +169,7 @@ public sealed class IndexTests
     }
 
     [Fact]
-    public async Task Index_entries_start_only_functions_that_name_them()
+    public async Task Index_entries_trigger_only_functions_whose_pattern_names_the_index()
     {
         var keys = new ConcurrentBag<string>();
         await using var host = await GuideHost.StartAsync(waverless =>
@@ -191,7 +191,7 @@ public sealed class IndexTests
     }
 
     [Fact]
-    public async Task A_new_index_is_built_while_others_write()
+    public async Task A_new_index_is_built_correctly_during_concurrent_writes()
     {
         await using var host = await GuideHost.StartAsync();
         var store = host.Store("shop");

@@ -175,7 +175,7 @@ public sealed class KeyEditTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Other_keys_that_match_the_pattern_are_written_as_they_are()
+    public async Task Non_entity_keys_that_match_the_pattern_are_written_unchanged()
     {
         await _host.Store.SaveAsync(new Hall("red", 5));
 

@@ -14,7 +14,7 @@ public sealed class MigrationTests
     private const string Migrated = "Last.2\n#3\n=Last.2 0=text";
 
     [Fact]
-    public async Task Earlier_entities_are_converted_when_they_are_read()
+    public async Task Entities_of_earlier_versions_are_converted_on_read()
     {
         await using var host = await GuideHost.StartAsync();
         var store = host.Store("shop");
@@ -94,7 +94,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public async Task An_earlier_program_cannot_overwrite_later_entities()
+    public async Task An_older_program_cannot_overwrite_migrated_entities()
     {
         await using var host = await GuideHost.StartAsync();
         var store = host.Store("shop");

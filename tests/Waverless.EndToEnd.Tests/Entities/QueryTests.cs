@@ -19,7 +19,7 @@ public sealed class QueryTests : IAsyncLifetime
     [Theory]
     [InlineData(1)]
     [InlineData(-1)]
-    public async Task A_loop_that_moves_entities_ahead_sees_each_once(int direction)
+    public async Task A_loop_that_changes_the_sort_key_visits_each_entity_once(int direction)
     {
         const int Count = 1_100;
         for (var number = 0; number < Count; number++)

@@ -9,7 +9,7 @@ namespace Waverless.EndToEnd.Entities;
 public sealed class SaveManyTests
 {
     [Fact]
-    public async Task A_function_imports_more_entities_than_it_may_read()
+    public async Task A_function_can_import_more_entities_than_its_read_limit()
     {
         var saved = Channel.CreateUnbounded<long>();
         await using var host = await OperatedHost.StartAsync(waverless =>
@@ -39,7 +39,7 @@ public sealed class SaveManyTests
     }
 
     [Fact]
-    public async Task Later_entities_see_the_keys_and_unique_values_of_earlier_ones()
+    public async Task Unique_checks_include_earlier_entities_of_the_same_call()
     {
         await using var host = await OperatedHost.StartAsync();
         await host.Store.SaveAsync(new Seat(1, "a", "ann"));
@@ -65,7 +65,7 @@ public sealed class SaveManyTests
     }
 
     [Fact]
-    public async Task An_entity_that_is_too_large_is_named()
+    public async Task An_oversized_entity_throws_an_error_that_names_its_key()
     {
         await using var host = await OperatedHost.StartAsync();
 

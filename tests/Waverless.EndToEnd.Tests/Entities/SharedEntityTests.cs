@@ -10,7 +10,7 @@ namespace Waverless.EndToEnd.Entities;
 public sealed class SharedEntityTests
 {
     [Fact]
-    public async Task An_app_reads_entities_that_another_one_shares_with_it()
+    public async Task An_app_reads_entities_shared_by_another_app()
     {
         await using var host = await GuideHost.StartAsync(waverless =>
             waverless

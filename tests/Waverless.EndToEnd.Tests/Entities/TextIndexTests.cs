@@ -101,7 +101,7 @@ public sealed class TextIndexTests
     }
 
     [Fact]
-    public async Task A_value_is_free_again_after_its_entity_is_deleted()
+    public async Task A_unique_value_can_be_reused_after_its_entity_is_deleted()
     {
         await using var host = await GuideHost.StartAsync();
         var store = host.Store("shop");

@@ -82,7 +82,7 @@ public sealed class TriggerEntityTests
     }
 
     [Fact]
-    public async Task With_the_value_at_the_event_a_function_receives_the_deleted_entity()
+    public async Task With_ValueAtEvent_a_function_receives_the_deleted_entity()
     {
         await using var host = await StartAsync(
             (Fare fare) => Receive(fare),

@@ -61,7 +61,7 @@ public sealed class DeadLetterTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
-    public async Task They_are_listed_inspected_replayed_after_the_fix_and_dropped()
+    public async Task Dead_letters_can_be_listed_inspected_replayed_and_dropped()
     {
         await using var node = await StartAsync();
         foreach (var payload in new[] { "1", "22", "333", "4444" })
@@ -106,7 +106,7 @@ public sealed class DeadLetterTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
-    public async Task Lists_go_page_by_page()
+    public async Task Dead_letters_are_listed_in_pages()
     {
         await using var node = await StartAsync();
         foreach (var payload in new[] { "1", "22", "333" })
@@ -133,7 +133,7 @@ public sealed class DeadLetterTests
     [InlineData("POST", "/drop", "filter")]
     [InlineData("POST", "/drop?parked=maybe", "parked")]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
-    public async Task What_is_not_understood_changes_nothing(
+    public async Task An_invalid_request_returns_400_and_keeps_the_dead_letters(
         string method,
         string rest,
         string named
@@ -150,7 +150,7 @@ public sealed class DeadLetterTests
 
     [Fact]
     [ExpectsLog(LogId.ManagementRefused)]
-    public async Task A_web_page_can_neither_see_nor_change_them()
+    public async Task Dead_letter_routes_reject_cross_site_requests()
     {
         await using var node = await StartAsync();
         foreach (var (method, path) in new[] { ("GET", ""), ("POST", "/drop?app=shop") })

@@ -12,7 +12,7 @@ public sealed class GuestRetryTests
     [InlineData("{attempts: 9, first: 1ms, on: {trapped: {attempts: 2}}}", 2)]
     [InlineData("{attempts: 9, first: 1ms, on: {trapped: never}}", 1)]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionOutput)]
-    public async Task A_trap_is_tried_again_as_the_manifest_says(string retry, int attempts)
+    public async Task A_trap_is_retried_according_to_the_manifest(string retry, int attempts)
     {
         await using var node = await LiveNode.StartAsync(_ => { });
         var manifest = $$"""

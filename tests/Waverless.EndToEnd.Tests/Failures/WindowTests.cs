@@ -10,7 +10,7 @@ public sealed class WindowTests
 {
     [Fact]
     [ExpectsLog(LogId.EventFailed)]
-    public async Task Events_come_in_windows_and_those_that_fail_come_again()
+    public async Task Events_run_in_batches_and_only_failed_events_are_retried()
     {
         var windows = new ConcurrentQueue<int>();
         var failedOnce = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);

@@ -11,7 +11,7 @@ namespace Waverless.EndToEnd.Guides;
 public sealed class DataGuide
 {
     [Fact]
-    public async Task Values_are_json()
+    public async Task Values_are_stored_and_read_as_json()
     {
         await using var host = await GuideHost.StartAsync();
         var store = host.Store("shop");
@@ -27,7 +27,7 @@ public sealed class DataGuide
     }
 
     [Fact]
-    public async Task Json_of_every_method_can_be_read()
+    public async Task Json_written_directly_or_in_a_batch_is_read_by_GetManyJson()
     {
         await using var host = await GuideHost.StartAsync();
         var store = host.Store("shop");
@@ -43,7 +43,7 @@ public sealed class DataGuide
     }
 
     [Fact]
-    public async Task Values_expire()
+    public async Task Values_can_be_written_with_a_lifetime_or_an_expiry_time()
     {
         await using var host = await GuideHost.StartAsync();
         var store = host.Store("shop");
@@ -64,7 +64,7 @@ public sealed class DataGuide
     }
 
     [Fact]
-    public async Task Conditions_decide()
+    public async Task A_commit_applies_only_if_its_conditions_hold()
     {
         await using var host = await GuideHost.StartAsync();
         var store = host.Store("shop");
@@ -92,7 +92,7 @@ public sealed class DataGuide
     }
 
     [Fact]
-    public async Task Scans_go_on_with_tokens()
+    public async Task A_scan_loop_ends_when_the_continuation_token_is_null()
     {
         await using var host = await GuideHost.StartAsync();
         var store = host.Store("shop");
@@ -129,7 +129,7 @@ public sealed class DataGuide
     }
 
     [Fact]
-    public async Task A_watch_continues_a_scan()
+    public async Task A_watch_returns_the_changes_made_after_a_scan()
     {
         await using var host = await GuideHost.StartAsync();
         var store = host.Store("shop");
@@ -144,7 +144,7 @@ public sealed class DataGuide
     }
 
     [Fact]
-    public async Task Changes_are_watched()
+    public async Task A_watch_returns_committed_changes()
     {
         await using var host = await GuideHost.StartAsync();
         var store = host.Store("shop");
@@ -196,7 +196,7 @@ public sealed class DataGuide
     }
 
     [Fact]
-    public async Task Blobs_have_types_and_names()
+    public async Task A_blob_keeps_its_content_type_and_file_name()
     {
         await using var host = await GuideHost.StartAsync();
         var store = host.Store("photos");

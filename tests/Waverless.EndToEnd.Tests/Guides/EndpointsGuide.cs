@@ -16,7 +16,7 @@ namespace Waverless.EndToEnd.Guides;
 public sealed class EndpointsGuide
 {
     [Fact]
-    public async Task The_functions_respond_as_the_guide_says()
+    public async Task The_functions_respond_as_documented_in_the_guide()
     {
         await using var host = await WebHost.StartAsync(
             Add,

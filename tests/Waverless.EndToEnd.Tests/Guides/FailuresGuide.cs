@@ -87,7 +87,7 @@ public sealed class FailuresGuide
     }
 
     [Fact]
-    public async Task A_renamed_function_takes_over_its_timers()
+    public async Task A_timer_for_the_former_name_of_a_function_runs_the_renamed_function()
     {
         await using var host = await GuideHost.StartAsync(Add);
         var timers = host.Services.GetRequiredKeyedService<ITimers>("shop");
@@ -129,7 +129,7 @@ public sealed class FailuresGuide
     static Task ChargeAsync(CancellationToken ct) => Task.Delay(Timeout.Infinite, ct);
 
     [Fact]
-    public async Task Windows_take_several_events()
+    public async Task A_batch_function_processes_every_event()
     {
         await using var host = await GuideHost.StartAsync(Add);
         await host.Store("shop")

@@ -9,7 +9,7 @@ namespace Waverless.EndToEnd.Guides;
 public sealed class IdempotencyGuide
 {
     [Fact]
-    public async Task What_is_repeated_takes_effect_once()
+    public async Task Repeated_calls_and_commits_with_an_idempotency_key_take_effect_once()
     {
         await using var host = await GuideHost.StartAsync(waverless =>
             waverless.AddFunction(

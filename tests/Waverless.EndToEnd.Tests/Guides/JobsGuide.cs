@@ -28,7 +28,7 @@ public sealed class JobsGuide
     }
 
     [Fact]
-    public async Task Jobs_continue_and_commit_with_data()
+    public async Task A_job_can_have_a_continuation_or_be_committed_with_data()
     {
         await using var host = await GuideHost.StartAsync(Add);
         var jobs = host.Services.GetRequiredService<IJobs>();

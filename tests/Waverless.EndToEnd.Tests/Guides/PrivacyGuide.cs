@@ -19,7 +19,7 @@ public sealed class PrivacyGuide
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Keys_and_entities_are_erased_with_their_past()
+    public async Task Keys_and_entities_are_erased_with_their_history()
     {
         await using var host = await GuideHost.StartAsync();
         var store = host.Store("hotel");

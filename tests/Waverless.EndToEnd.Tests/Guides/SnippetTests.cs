@@ -39,7 +39,11 @@ public sealed partial class SnippetTests
 
     [Theory]
     [MemberData(nameof(CSharp))]
-    public void A_snippet_of_code_is_code_of_these_tests(string guide, int line, string snippet) =>
+    public void Every_CSharp_snippet_in_the_docs_exists_in_the_guide_tests(
+        string guide,
+        int line,
+        string snippet
+    ) =>
         Assert.True(
             Code.Value.Contains(Squeeze(snippet), StringComparison.Ordinal),
             $"{guide}({line}) contains code that does not exist in the folders 'Guides' of the tests."
@@ -69,7 +73,7 @@ public sealed partial class SnippetTests
 
     [Theory]
     [MemberData(nameof(Yaml))]
-    public void A_snippet_of_a_manifest_loads(string guide, int line, string snippet)
+    public void Every_manifest_snippet_in_the_docs_is_valid(string guide, int line, string snippet)
     {
         var yaml = Encoding.UTF8.GetBytes(snippet);
         var app = Path.GetFileNameWithoutExtension(guide);

@@ -10,7 +10,7 @@ namespace Waverless.EndToEnd.Guides;
 public sealed partial class TransactionsGuide
 {
     [Fact]
-    public async Task Transfers_are_transactions()
+    public async Task Concurrent_transfers_keep_the_balances_consistent()
     {
         await using var host = await GuideHost.BuildAsync(builder =>
         {
@@ -44,7 +44,7 @@ public sealed partial class TransactionsGuide
     }
 
     [Fact]
-    public async Task Locks_are_held()
+    public async Task Functions_and_host_code_can_take_locks()
     {
         await using var host = await GuideHost.StartAsync(waverless =>
             waverless.AddFunction("app/report", ReportAsync, f => f.OnSet("go").Writes("report"))
@@ -55,7 +55,7 @@ public sealed partial class TransactionsGuide
     }
 
     [Fact]
-    public async Task Calls_run_at_once()
+    public async Task A_function_can_call_two_functions_concurrently()
     {
         var both = new CountdownEvent(2);
         await using var host = await GuideHost.StartAsync(waverless =>

@@ -25,7 +25,7 @@ public sealed class WebGuide : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    public Task The_program_of_the_readme_answers() =>
+    public Task The_readme_program_returns_a_greeting() =>
         RunAsync(
             Readme,
             async client =>
@@ -56,7 +56,7 @@ public sealed class WebGuide : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.ManagementRefused)]
-    public Task Management_asks_for_a_key() =>
+    public Task Management_routes_require_an_api_key() =>
         RunAsync(
             Keys,
             async client =>
@@ -72,7 +72,7 @@ public sealed class WebGuide : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.ManagementRefused)]
-    public Task A_role_bounds_what_a_key_may() =>
+    public Task A_role_limits_the_operations_of_an_api_key() =>
         RunAsync(
             Roles,
             async client =>
@@ -89,7 +89,7 @@ public sealed class WebGuide : IDisposable
         );
 
     [Fact]
-    public Task The_api_stays_without_the_dashboard() =>
+    public Task The_management_api_works_with_the_dashboard_disabled() =>
         RunAsync(
             NoDashboard,
             async client =>
@@ -102,7 +102,7 @@ public sealed class WebGuide : IDisposable
         );
 
     [Fact]
-    public Task Users_who_sign_in_have_policies_of_their_own() =>
+    public Task With_sign_in_policies_anonymous_calls_get_401_and_health_stays_open() =>
         RunAsync(
             SignIn,
             async client =>

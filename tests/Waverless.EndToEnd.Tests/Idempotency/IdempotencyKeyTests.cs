@@ -11,7 +11,7 @@ public sealed class IdempotencyKeyTests : IDisposable
     public void Dispose() => _bank.Dispose();
 
     [Fact]
-    public async Task The_same_key_gets_the_same_answer_also_after_a_restart()
+    public async Task The_same_key_returns_the_same_response_even_after_a_restart()
     {
         var first = "";
         await using (var node = await _bank.StartAsync())
@@ -39,7 +39,7 @@ public sealed class IdempotencyKeyTests : IDisposable
     }
 
     [Fact]
-    public async Task Another_payload_is_422_and_runs_nothing()
+    public async Task The_same_key_with_another_payload_returns_422_and_runs_nothing()
     {
         await using var node = await _bank.StartAsync();
         await TextAsync(node, "/bank/deposit", "a", "k");
@@ -50,7 +50,7 @@ public sealed class IdempotencyKeyTests : IDisposable
     }
 
     [Fact]
-    public async Task Duplicates_at_once_run_the_function_once()
+    public async Task Concurrent_duplicates_run_the_function_once()
     {
         await using var node = await _bank.StartAsync();
         var calls = Enumerable
@@ -65,7 +65,7 @@ public sealed class IdempotencyKeyTests : IDisposable
     }
 
     [Fact]
-    public async Task While_the_first_runs_a_duplicate_ends_with_409_at_its_deadline()
+    public async Task Duplicates_of_a_blocked_request_end_with_409_or_504()
     {
         await using var node = await _bank.StartAsync();
         var calls = Enumerable
@@ -82,7 +82,7 @@ public sealed class IdempotencyKeyTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task A_failure_is_not_remembered()
+    public async Task A_failed_request_runs_again_with_the_same_key()
     {
         await using var node = await _bank.StartAsync();
         using var failed = await Bank.PostAsync(node, "/bank/fickle", "a", "k");
@@ -96,7 +96,11 @@ public sealed class IdempotencyKeyTests : IDisposable
     [InlineData("/bank/immediate", "k", "commit: atomic")]
     [InlineData("/faults/echo", "k", "commit: atomic")]
     [InlineData("/bank/deposit", "", "0 bytes")]
-    public async Task What_cannot_be_honoured_is_400(string path, string key, string why)
+    public async Task An_empty_key_or_a_function_without_atomic_commit_returns_400(
+        string path,
+        string key,
+        string why
+    )
     {
         await using var node = await _bank.StartAsync();
         using var answer = await Bank.PostAsync(node, path, "a", key);
@@ -106,7 +110,7 @@ public sealed class IdempotencyKeyTests : IDisposable
     }
 
     [Fact]
-    public async Task A_key_that_is_too_long_is_400()
+    public async Task An_overlong_key_returns_400()
     {
         await using var node = await _bank.StartAsync();
         var key = new string('k', 256);

@@ -15,7 +15,7 @@ public sealed class AsyncCallTests : IDisposable
     public void Dispose() => _bank.Dispose();
 
     [Fact]
-    public async Task It_is_answered_with_202_and_an_id_and_runs_later()
+    public async Task An_async_call_returns_202_with_an_id_and_runs_later()
     {
         await using var node = await _bank.StartAsync();
         using var answer = await EnqueueAsync(node, "/bank/slow", "a");
@@ -31,7 +31,7 @@ public sealed class AsyncCallTests : IDisposable
     }
 
     [Fact]
-    public async Task A_restart_does_not_forget_it()
+    public async Task An_async_call_survives_a_restart()
     {
         await using (var node = await _bank.StartAsync())
         {
@@ -66,7 +66,7 @@ public sealed class AsyncCallTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_too_large_or_makes_no_sense_is_refused()
+    public async Task An_async_call_with_an_oversized_body_or_conflicting_options_is_rejected()
     {
         await using var node = await _bank.StartAsync();
         var large = new string('x', (1024 * 1024) + 1);

@@ -20,7 +20,7 @@ public sealed class AbortTests(SharedNode shared)
         """;
 
     [Fact]
-    public async Task A_caller_that_goes_away_in_the_middle_of_a_host_call_ends_the_invocation()
+    public async Task A_client_disconnect_during_a_host_call_cancels_the_invocation()
     {
         var node = shared.Node;
         await node.DeployAsync("abort", Zip.App(Manifest, TestApps.Wasm("store")));
@@ -39,7 +39,7 @@ public sealed class AbortTests(SharedNode shared)
     }
 
     [Fact]
-    public async Task A_caller_that_goes_away_in_the_middle_of_its_body_leaves_nothing_behind()
+    public async Task The_node_keeps_serving_after_a_client_disconnects_during_the_body()
     {
         using var caller = new CancellationTokenSource();
         var body = new EndlessStream();

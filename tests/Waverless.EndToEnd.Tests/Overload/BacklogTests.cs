@@ -12,7 +12,7 @@ public sealed class BacklogTests
     private const int BacklogMax = 8;
 
     [Fact]
-    public async Task At_the_bound_roots_are_refused_and_triggered_work_drains()
+    public async Task At_the_backlog_limit_new_calls_are_rejected_and_queued_events_still_run()
     {
         var gate = new TaskCompletionSource();
         var ended = new CountdownEvent(1);

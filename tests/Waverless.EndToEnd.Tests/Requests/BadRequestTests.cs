@@ -9,7 +9,7 @@ public sealed class BadRequestTests(SharedNode shared)
     private const int BodyMax = 16 << 20;
 
     [Fact]
-    public async Task An_unknown_app_is_named()
+    public async Task An_unknown_app_returns_404_with_its_name()
     {
         using var answer = await shared.Node.CallAsync("nowhere/fn2");
         await answer.AssertProblemAsync(404, "not_found", "'nowhere'");
@@ -17,7 +17,7 @@ public sealed class BadRequestTests(SharedNode shared)
     }
 
     [Fact]
-    public async Task An_unknown_function_is_named_with_those_there_are()
+    public async Task An_unknown_function_returns_404_listing_the_available_functions()
     {
         using var answer = await shared.Node.CallAsync("fn2/nothing");
         await answer.AssertProblemAsync(404, "not_found", "'fn2'", "'nothing'", "available: fn2");
@@ -32,7 +32,7 @@ public sealed class BadRequestTests(SharedNode shared)
     }
 
     [Fact]
-    public async Task A_wrong_method_is_answered_with_those_that_are_right()
+    public async Task A_wrong_method_returns_405_with_the_allowed_methods()
     {
         using var answer = await shared.Node.Client.GetAsync("/store/set");
         await answer.AssertProblemAsync(405, "method_not_allowed", "store/set", "GET", "POST");
@@ -41,7 +41,7 @@ public sealed class BadRequestTests(SharedNode shared)
     }
 
     [Fact]
-    public async Task A_wait_that_is_not_the_platforms_is_no_fault()
+    public async Task A_wait_parameter_other_than_cascade_is_accepted()
     {
         using var answer = await shared.Node.CallAsync("fn2/fn2?wait=forever");
         Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
@@ -50,7 +50,7 @@ public sealed class BadRequestTests(SharedNode shared)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_oversized_body_is_refused_declared_or_not(bool isChunked)
+    public async Task An_oversized_body_returns_413_with_or_without_a_content_length(bool isChunked)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, "/faults/echo");
         request.Content = new ByteArrayContent(new byte[BodyMax + 1]);
@@ -63,7 +63,7 @@ public sealed class BadRequestTests(SharedNode shared)
     }
 
     [Fact]
-    public async Task The_largest_body_is_taken()
+    public async Task A_body_of_exactly_the_maximum_size_is_accepted()
     {
         using var content = new ByteArrayContent(new byte[BodyMax]);
         using var answer = await shared.Node.Client.PostAsync("/faults/payload", content);
@@ -72,7 +72,7 @@ public sealed class BadRequestTests(SharedNode shared)
     }
 
     [Fact]
-    public async Task A_wasi_command_answers_over_http()
+    public async Task A_wasi_command_responds_over_http()
     {
         Assert.Equal(
             "WAVERLESS: ÄÖ",

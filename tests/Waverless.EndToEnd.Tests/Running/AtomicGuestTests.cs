@@ -12,9 +12,7 @@ public sealed class AtomicGuestTests
     [Theory]
     [InlineData("serializable")]
     [InlineData("snapshot")]
-    public async Task A_run_that_others_came_between_runs_again_and_no_update_is_lost(
-        string isolation
-    )
+    public async Task A_conflicting_invocation_is_retried_and_no_update_is_lost(string isolation)
     {
         var app = $"sums_{isolation}";
         var conflicts = 0L;

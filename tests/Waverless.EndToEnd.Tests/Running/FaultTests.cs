@@ -15,7 +15,7 @@ public sealed class FaultTests(SharedNode shared)
     [InlineData("recurse", "", 500, "stack_exhausted", "524288 bytes")]
     [InlineData("overflow", "", 500, "trapped", "out of bounds")]
     [InlineData("exhaust", "", 500, "out_of_memory", "limits: memory")]
-    public async Task A_fault_is_answered_with_what_and_where(
+    public async Task A_guest_fault_returns_its_cause_and_the_function_name(
         string function,
         string payload,
         int status,
@@ -31,7 +31,7 @@ public sealed class FaultTests(SharedNode shared)
     [Theory]
     [InlineData("faults/flood", "50000000")]
     [InlineData("command_faults/main", "flood 50000000")]
-    public async Task A_flood_of_result_is_too_large(string function, string payload)
+    public async Task A_result_above_the_size_limit_returns_500(string function, string payload)
     {
         using var answer = await shared.Node.CallAsync(function, payload);
         await answer.AssertProblemAsync(500, "too_large", "The result", "16777216");
@@ -39,7 +39,7 @@ public sealed class FaultTests(SharedNode shared)
     }
 
     [Fact]
-    public async Task Memory_grows_up_to_its_limit_and_a_guest_may_live_with_that()
+    public async Task A_guest_can_grow_its_memory_to_the_limit_and_still_complete()
     {
         Assert.Equal("64", await shared.Node.TextAsync("faults/grow"));
         await shared.Node.AssertAliveAsync();
@@ -48,7 +48,7 @@ public sealed class FaultTests(SharedNode shared)
     [Theory]
     [InlineData("1")]
     [InlineData("abcdefgh")]
-    public async Task An_allocator_that_answers_nonsense_is_a_trap(string payload)
+    public async Task An_allocator_that_returns_an_invalid_pointer_causes_a_trap(string payload)
     {
         using var answer = await shared.Node.CallAsync("bad_allocate/main", payload);
         await answer.AssertProblemAsync(500, "trapped", "allocate", "429496729");
@@ -59,7 +59,7 @@ public sealed class FaultTests(SharedNode shared)
     [InlineData("exit 3", 500, "failed", "3")]
     [InlineData("abort", 500, "trapped", "command_faults/main")]
     [InlineData("spin", 504, "timed_out", "command_faults/main")]
-    public async Task A_command_that_misbehaves_ends_alone(
+    public async Task A_failing_wasi_command_returns_an_error_and_the_node_keeps_serving(
         string order,
         int status,
         string code,
@@ -72,7 +72,7 @@ public sealed class FaultTests(SharedNode shared)
     }
 
     [Fact]
-    public async Task Many_faults_at_once_leave_the_others_alone()
+    public async Task Concurrent_faults_do_not_affect_other_calls()
     {
         string[] faults = ["trap", "recurse", "exhaust", "stray", "overflow", "divide"];
         var calls = Enumerable

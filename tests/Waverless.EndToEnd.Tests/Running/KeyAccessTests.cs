@@ -10,7 +10,7 @@ public sealed class KeyAccessTests(SharedNode shared)
     [InlineData("undeclared_set", "set")]
     [InlineData("undeclared_delete", "delete")]
     [InlineData("undeclared_lock", "lock")]
-    public async Task An_undeclared_access_is_named_and_changes_nothing(
+    public async Task An_undeclared_access_fails_naming_the_key_and_changes_nothing(
         string function,
         string operation
     )
@@ -31,7 +31,7 @@ public sealed class KeyAccessTests(SharedNode shared)
     }
 
     [Fact]
-    public async Task A_batch_that_reaches_beyond_the_manifest_writes_nothing()
+    public async Task A_batch_with_an_undeclared_key_writes_nothing()
     {
         await shared.Node.TextAsync("store/delete", "note_b");
 
@@ -45,7 +45,7 @@ public sealed class KeyAccessTests(SharedNode shared)
     [InlineData("lock_and_trap", 500, "trapped", "store/lock_and_trap")]
     [InlineData("lock_and_spin", 504, "timed_out", "store/lock_and_spin")]
     [InlineData("lock_twice", 504, "timed_out", "'note_lock'")]
-    public async Task A_lock_is_free_when_its_holder_ended_badly(
+    public async Task A_lock_is_released_when_its_holder_traps_or_times_out(
         string function,
         int status,
         string code,
@@ -60,7 +60,7 @@ public sealed class KeyAccessTests(SharedNode shared)
     }
 
     [Fact]
-    public async Task An_unlock_of_what_was_never_locked_is_a_trap()
+    public async Task Unlocking_an_unknown_lock_causes_a_trap()
     {
         using var answer = await shared.Node.CallAsync("store/unlock_only");
         await answer.AssertProblemAsync(500, "trapped", "12345");

@@ -25,7 +25,7 @@ public sealed class PointerTests(SharedNode shared)
     [InlineData("write_result", "1 end", "ptr refers to")]
     [InlineData("write_result", "-1 2", "ptr refers to")]
     [InlineData("write_result", "free -2147483648", "ptr refers to")]
-    public async Task A_bad_argument_of_an_import_is_a_trap_that_names_it(
+    public async Task An_invalid_import_argument_causes_a_trap_that_names_the_argument(
         string import,
         string arguments,
         string named
@@ -71,7 +71,7 @@ public sealed class PointerTests(SharedNode shared)
     [InlineData("../../../../etc/passwd")]
     [InlineData("/etc/passwd")]
     [InlineData("a/../../app.wasm")]
-    public async Task A_path_that_climbs_out_of_the_files_folder_opens_nothing(string path)
+    public async Task A_path_outside_the_files_folder_cannot_be_opened(string path)
     {
         Assert.Equal("refused", await shared.Node.TextAsync("calls/open_named", path));
     }

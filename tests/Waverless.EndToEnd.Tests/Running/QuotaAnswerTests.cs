@@ -29,7 +29,7 @@ public sealed class QuotaAnswerTests
     [Theory]
     [InlineData("immediate")]
     [InlineData("atomic")]
-    public async Task A_guest_over_its_quota_is_answered_with_507_and_goes_on_after_a_deletion(
+    public async Task A_guest_over_its_quota_gets_507_and_can_write_again_after_a_deletion(
         string commit
     )
     {
@@ -51,7 +51,7 @@ public sealed class QuotaAnswerTests
     }
 
     [Fact]
-    public async Task A_delegate_over_its_quota_is_answered_with_507()
+    public async Task A_delegate_over_its_quota_gets_507()
     {
         await using var node = await LiveNode.StartAsync(waverless =>
             waverless

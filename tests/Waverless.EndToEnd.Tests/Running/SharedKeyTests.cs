@@ -12,7 +12,7 @@ public sealed class SharedKeyTests
     private const StringComparison Ordinal = StringComparison.Ordinal;
 
     [Fact]
-    public async Task A_guest_writes_reads_and_deletes_what_is_shared_and_nothing_else()
+    public async Task A_guest_can_access_only_the_shared_keys_of_another_app()
     {
         var heard = new TaskCompletionSource<string>();
         await using var node = await StartAsync(heard);
@@ -47,7 +47,7 @@ public sealed class SharedKeyTests
     [InlineData("commit: atomic\n", "'set' has 'commit: atomic'")]
     [InlineData("", "requests Get, Set, Delete, but 'shop' shares Get, Set")]
     [ExpectsLog(LogId.UploadRejected)]
-    public async Task What_can_never_work_is_refused_when_it_is_uploaded(
+    public async Task An_upload_with_invalid_access_to_shared_keys_is_rejected(
         string setting,
         string expected
     )
@@ -73,7 +73,7 @@ public sealed class SharedKeyTests
     }
 
     [Fact]
-    public async Task Delegates_write_what_is_shared_with_them_by_immediate_commits()
+    public async Task A_delegate_with_immediate_commit_can_write_shared_keys()
     {
         var heard = new TaskCompletionSource<string>();
         await using var node = await StartAsync(

@@ -8,7 +8,7 @@ public sealed class AuditLogTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("waverless-audit-").FullName;
 
     [Fact]
-    public void It_survives_a_restart_and_a_line_that_was_cut_off()
+    public void The_audit_log_survives_a_restart_and_a_truncated_line()
     {
         Open().Add(new AuditEntry("ann", "::1", "POST x", "one", 200));
         File.AppendAllText(Path.Combine(_folder, "audit.jsonl"), "{\"id\":\"000");
@@ -18,7 +18,7 @@ public sealed class AuditLogTests : IDisposable
     }
 
     [Fact]
-    public void Beyond_the_bound_the_oldest_entries_go()
+    public void The_oldest_entries_are_dropped_above_the_size_limit()
     {
         var log = Open();
         var target = new string('x', 2 * AuditLog.TargetCharsMax);

@@ -11,7 +11,7 @@ namespace Waverless.Hosting.Checks;
 public sealed class BackgroundWorkTests
 {
     [Fact]
-    public async Task Failing_work_shows_in_health_doctor_and_the_overview_until_it_succeeds()
+    public async Task A_background_failure_shows_in_health_doctor_and_the_overview_until_cleared()
     {
         await using var node = await TestNode.StartAsync(w => w.UseMemory());
         var partition = new PartitionId("shop", 0);

@@ -13,7 +13,7 @@ public sealed class FindingTests
     [InlineData("10.0.3", "10.0.2", "Ok")]
     [InlineData("10.0.3", null, "Ok")]
     [InlineData("10.0.3", "10.0.15", "Warning")]
-    public void An_old_runtime_is_one_that_lacks_patches(
+    public void A_runtime_older_than_the_build_runtime_produces_a_warning(
         string runs,
         string? built,
         string standing
@@ -22,24 +22,26 @@ public sealed class FindingTests
     [Theory]
     [InlineData(50, "Ok")]
     [InlineData(4, "Warning")]
-    public void Little_room_on_the_disk_is_told(long free, string standing) =>
+    public void Low_disk_space_produces_a_warning(long free, string standing) =>
         Check(MachineChecks.CheckDiskSpace(free, 100), standing);
 
     [Theory]
     [InlineData(1, "Ok")]
     [InlineData(30, "Warning")]
-    public void A_slow_disk_is_told(int ms, string standing) =>
+    public void A_slow_disk_flush_produces_a_warning(int ms, string standing) =>
         Check(MachineChecks.CheckFlushTime(TimeSpan.FromMilliseconds(ms)), standing);
 
     [Theory]
     [InlineData(100, "Ok")]
     [InlineData(10, "Warning")]
     [InlineData(-1, "Problem")]
-    public void A_certificate_is_to_be_renewed_in_time(int days, string standing) =>
-        Check(NodeChecks.CheckCertificate(Now.AddDays(days), Now), standing);
+    public void An_expiring_certificate_is_a_warning_and_an_expired_certificate_is_a_problem(
+        int days,
+        string standing
+    ) => Check(NodeChecks.CheckCertificate(Now.AddDays(days), Now), standing);
 
     [Fact]
-    public async Task A_node_looks_for_CRIU_where_checkpoints_do()
+    public async Task The_machine_checks_include_the_CRIU_check()
     {
         await using var node = await TestNode.StartAsync(w => w.UseMemory());
         var findings = node.Services.GetRequiredService<MachineChecks>().RunAll();

@@ -41,7 +41,7 @@ public sealed class JoinedFolderTests : IDisposable
     }
 
     [Fact]
-    public void What_was_not_written_to_its_end_does_not_count()
+    public void Partly_written_join_files_are_ignored()
     {
         _folder.OpenKey().Dispose();
         File.WriteAllText(Path.Combine(Place, "node.pem"), "-----BEGIN CERTIFICATE-----\nMIIB");

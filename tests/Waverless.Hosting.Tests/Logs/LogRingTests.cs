@@ -10,7 +10,7 @@ public sealed class LogRingTests : IDisposable
     private readonly LogRing _ring = new(TimeProvider.System);
 
     [Fact]
-    public void The_oldest_lines_go()
+    public void A_full_ring_drops_its_oldest_lines()
     {
         Assert.Empty(_ring.After(0));
         var log = _ring.CreateLogger("Waverless.X");
@@ -27,7 +27,7 @@ public sealed class LogRingTests : IDisposable
     }
 
     [Fact]
-    public void Who_followed_the_node_before_its_restart_gets_all_lines_since()
+    public void A_position_from_before_a_restart_returns_all_lines()
     {
         _ring.CreateLogger("Waverless.X").LogInformation("first");
         Assert.Equal("first", Assert.Single(_ring.After(5_000)).Text);
@@ -36,7 +36,7 @@ public sealed class LogRingTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.None)]
-    public void A_long_text_is_cut_and_an_exception_is_kept()
+    public void Long_messages_and_exception_texts_are_truncated()
     {
         var failure = new InvalidOperationException(new string('y', 2 * LogRing.TextCharsMax));
         var text = new string('x', 2 * LogRing.TextCharsMax);
@@ -52,7 +52,7 @@ public sealed class LogRingTests : IDisposable
     }
 
     [Fact]
-    public void A_line_names_the_function_that_wrote_it()
+    public void A_line_records_its_function_and_invocation()
     {
         var log = _ring.CreateLogger(LogFilter.Functions + "shop/buy");
         log.LogInformation("[{Invocation}] {Message}", 7UL, "bought");

@@ -11,7 +11,7 @@ public sealed class ReplacedLoggingTests
 {
     [Fact]
     [ExpectsLog(LogId.FunctionOutput)]
-    public async Task It_works_after_the_providers_were_cleared()
+    public async Task The_node_log_works_after_the_log_providers_are_cleared()
     {
         await using var node = await StartAsync(services =>
             services.AddLogging(logging => logging.ClearProviders())
@@ -24,7 +24,9 @@ public sealed class ReplacedLoggingTests
     [InlineData(false)]
     [InlineData(true)]
     [ExpectsLog(LogId.FunctionOutput)]
-    public async Task It_works_once_with_another_library_in_the_place_of_the_logging(bool passesOn)
+    public async Task The_node_log_records_each_line_once_with_a_replaced_logger_factory(
+        bool passesOn
+    )
     {
         await using var node = await StartAsync(services =>
             services.AddSingleton<ILoggerFactory>(provider => new OtherLogging(
@@ -36,7 +38,7 @@ public sealed class ReplacedLoggingTests
     }
 
     [Fact]
-    public async Task The_levels_that_the_host_sets_hold_for_it()
+    public async Task The_minimum_level_of_the_host_applies_to_the_node_log()
     {
         await using var node = await StartAsync(services =>
         {

@@ -33,7 +33,7 @@ public sealed class StoppingTests
     [InlineData("Waverless.Events", LogLevel.Error, LogLevel.Debug)]
     [InlineData("Waverless.Events", LogLevel.Critical, LogLevel.Critical)]
     [InlineData("Waverless.Functions.shop/order", LogLevel.Error, LogLevel.Error)]
-    public void Failures_of_a_closing_node_are_logged_for_debugging(
+    public void Failures_of_a_closing_node_are_logged_at_debug_level(
         string category,
         LogLevel level,
         LogLevel expected

@@ -13,7 +13,7 @@ public sealed class AppFilesTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void A_packages_files_are_written_and_others_stay()
+    public void Writing_package_files_keeps_the_other_files_of_the_app()
     {
         Provide();
         File.WriteAllText(_folder["files/a/mine"], "kept");
@@ -53,7 +53,7 @@ public sealed class AppFilesTests : IDisposable
     }
 
     [Fact]
-    public void What_is_in_the_way_of_files_is_named()
+    public void Each_file_or_folder_that_conflicts_with_a_package_file_is_reported()
     {
         Provide();
         Directory.CreateDirectory(_folder["files/a/one"]);
@@ -66,7 +66,7 @@ public sealed class AppFilesTests : IDisposable
     }
 
     [Fact]
-    public void Delegates_have_no_folder()
+    public void An_app_of_delegates_has_no_files_folder()
     {
         var package = AppPackage.Create(Package().Manifest);
         Assert.Null(_files.Provide(package).FilesFolder);

@@ -10,7 +10,7 @@ public sealed class AppFinderTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void A_folder_of_apps_holds_folders_and_zips()
+    public void App_folders_and_zips_are_found_in_a_parent_folder()
     {
         TestPackages.WriteHello(_folder["b"], "1");
         Directory.CreateDirectory(_folder["empty"]);
@@ -29,7 +29,7 @@ public sealed class AppFinderTests : IDisposable
     }
 
     [Fact]
-    public void Where_no_app_is_the_path_is_named()
+    public void A_path_without_apps_throws_an_error_that_names_the_path()
     {
         foreach (var path in new[] { _folder.Path, _folder["missing"] })
         {
@@ -39,7 +39,7 @@ public sealed class AppFinderTests : IDisposable
     }
 
     [Fact]
-    public void A_host_may_name_a_folder_before_there_are_apps()
+    public void FindAny_accepts_an_empty_or_missing_folder_but_not_a_missing_zip()
     {
         Assert.Empty(AppFinder.FindAny(_folder.Path, PackageLimits.Default));
         Assert.Empty(AppFinder.FindAny(_folder["missing"], PackageLimits.Default));
@@ -49,7 +49,7 @@ public sealed class AppFinderTests : IDisposable
     }
 
     [Fact]
-    public void A_zip_that_is_none_is_rejected()
+    public void An_invalid_zip_is_rejected()
     {
         File.WriteAllText(_folder["a.zip"], "not a zip");
         Assert.Throws<PackageException>(() => Find(_folder.Path));

@@ -17,7 +17,7 @@ public sealed class CodeVersionTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    public void Copies_of_a_build_have_one_version_and_a_changed_library_changes_it()
+    public void The_version_is_equal_for_copies_of_a_build_and_differs_for_a_changed_library()
     {
         var version = ProgramVersion.Of([Copy(One, "a/App.dll"), Copy(One, "a/Lib.dll")], null);
 
@@ -32,7 +32,7 @@ public sealed class CodeVersionTests : IDisposable
     }
 
     [Fact]
-    public void The_framework_and_files_that_cannot_be_read_do_not_count()
+    public void Framework_assemblies_and_unreadable_files_do_not_affect_the_version()
     {
         var app = Copy(One, "a/App.dll");
         string[] others =
@@ -75,7 +75,7 @@ public sealed class CodeVersionTests : IDisposable
     [InlineData(0, true)]
     [InlineData(366, true)]
     [InlineData(367, false)]
-    public void The_timeout_for_missing_functions_has_a_range(int days, bool isValid)
+    public void MissingFunctionTimeout_must_be_between_0_and_366_days(int days, bool isValid)
     {
         var options = new WaverlessOptions { MissingFunctionTimeout = TimeSpan.FromDays(days) };
         var result = new WaverlessOptionsValidator().Validate(Options.DefaultName, options);

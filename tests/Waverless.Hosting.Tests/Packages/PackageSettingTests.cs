@@ -30,7 +30,7 @@ public sealed class PackageSettingTests
     [Theory]
     [InlineData(0)]
     [InlineData(65_535)]
-    public void A_limit_that_no_zip_can_have_is_refused(int entries)
+    public void An_entry_limit_outside_the_zip_range_is_rejected(int entries)
     {
         var options = new WaverlessOptions { Packages = new() { EntriesMax = entries } };
         var result = new WaverlessOptionsValidator().Validate(null, options);
@@ -38,7 +38,7 @@ public sealed class PackageSettingTests
     }
 
     [Fact]
-    public void Links_are_packed_and_come_back()
+    public void Links_survive_packing_and_unpacking()
     {
         var manifest = ManifestReader.Parse("fns: {f: }", "app.yaml", "shop")[0];
         var package = AppPackage.Create(

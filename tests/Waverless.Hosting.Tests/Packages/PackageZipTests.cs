@@ -9,7 +9,7 @@ public sealed class PackageZipTests
     private static readonly AppManifest Manifest = TestPackages.Hello("1").Manifest;
 
     [Fact]
-    public void What_is_packed_comes_back_as_it_was()
+    public void Packing_and_unpacking_preserves_the_content_hash()
     {
         var yaml = TestPackages.Hello("1").Files["app.yaml"];
         var names = Gen.Char["abcxyz019_-/"].Array[1, 12].Select(chars => new string(chars));
@@ -34,7 +34,7 @@ public sealed class PackageZipTests
     }
 
     [Fact]
-    public void A_current_version_that_was_not_written_so_is_none()
+    public void Parsing_an_invalid_current_version_file_returns_null()
     {
         Gen.String.Sample(text =>
             Assert.Null(CurrentVersion.TryParse(System.Text.Encoding.UTF8.GetBytes(text)))

@@ -18,7 +18,7 @@ public sealed class PartitionSettingsTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task An_upload_that_would_miss_data_changes_nothing()
+    public async Task An_upload_that_changes_the_partition_count_of_stored_data_is_rejected()
     {
         await using (var node = await TestNode.StartAsync(_ => { }, _settings))
         {
@@ -35,7 +35,7 @@ public sealed class PartitionSettingsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_host_whose_own_app_would_miss_data_does_not_start()
+    public async Task A_host_app_that_changes_the_partition_count_of_stored_data_fails_the_start()
     {
         Write(16);
         await using (var node = await StartOwnAsync())
@@ -53,7 +53,7 @@ public sealed class PartitionSettingsTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.PackageFileFailed)]
-    public async Task A_damaged_file_does_not_prevent_a_start()
+    public async Task A_damaged_partitions_file_does_not_prevent_a_start()
     {
         Write(16);
         await using (var node = await StartOwnAsync())

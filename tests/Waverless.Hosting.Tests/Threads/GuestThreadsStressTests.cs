@@ -20,10 +20,11 @@ public sealed class GuestThreadsStressTests
     );
 
     [Fact]
-    public void All_work_finishes_within_the_bounds() => Cases.Sample(Run, iter: 150, threads: 1);
+    public void Random_workloads_finish_within_the_thread_and_permit_limits() =>
+        Cases.Sample(Run, iter: 150, threads: 1);
 
     [Fact]
-    public void Threads_that_end_and_start_all_the_time_lose_nothing()
+    public void No_work_is_lost_while_threads_constantly_exit_and_start()
     {
         // The pauses between jobs are about as long as the idle timeout of threads, and threads
         // wake up late.

@@ -5,7 +5,7 @@ namespace Waverless.Hosting.Threads;
 public sealed class GuestThreadsTests
 {
     [Fact]
-    public async Task Only_its_own_threads_are_guest_threads()
+    public async Task IsGuestThread_is_true_only_on_threads_of_the_same_pool()
     {
         using var threads = new GuestThreads(4, 2);
         using var others = new GuestThreads(4, 2);
@@ -16,7 +16,7 @@ public sealed class GuestThreadsTests
     }
 
     [Fact]
-    public async Task A_thread_is_used_again()
+    public async Task Consecutive_jobs_reuse_a_thread()
     {
         using var threads = new GuestThreads(4, 1);
         for (var i = 0; i < 20; i++)
@@ -30,7 +30,7 @@ public sealed class GuestThreadsTests
     }
 
     [Fact]
-    public async Task A_thread_that_waits_lets_another_one_work()
+    public async Task A_waiting_thread_releases_its_permit_to_another_thread()
     {
         using var threads = new GuestThreads(8, 1);
         using var release = new ManualResetEventSlim();
@@ -54,7 +54,7 @@ public sealed class GuestThreadsTests
     }
 
     [Fact]
-    public async Task A_thread_that_resumes_goes_before_queued_work()
+    public async Task A_resuming_thread_runs_before_queued_work()
     {
         using var threads = new GuestThreads(8, 1);
         using var waiting = new ManualResetEventSlim();
@@ -96,7 +96,7 @@ public sealed class GuestThreadsTests
     }
 
     [Fact]
-    public async Task Work_beyond_the_bound_of_the_queue_is_refused()
+    public async Task Work_above_the_queue_limit_is_rejected()
     {
         using var threads = new GuestThreads(1, 1);
         using var release = new ManualResetEventSlim();
@@ -124,7 +124,7 @@ public sealed class GuestThreadsTests
     }
 
     [Fact]
-    public void As_many_run_inline_as_there_are_permits()
+    public void Inline_runs_are_limited_by_the_number_of_permits()
     {
         using var threads = new GuestThreads(4, 2);
         Assert.True(threads.TryEnterInline());
@@ -145,7 +145,7 @@ public sealed class GuestThreadsTests
     }
 
     [Fact]
-    public async Task Disposal_ends_threads_and_lets_those_that_wait_finish()
+    public async Task Disposal_lets_waiting_jobs_finish_and_then_ends_all_threads()
     {
         var threads = new GuestThreads(16, 2, TimeSpan.FromHours(1));
         using var release = new ManualResetEventSlim();
@@ -171,7 +171,7 @@ public sealed class GuestThreadsTests
     }
 
     [Fact]
-    public async Task Disposal_runs_what_is_queued_and_then_ends_all_threads()
+    public async Task Disposal_runs_queued_jobs_and_then_ends_all_threads()
     {
         var threads = new GuestThreads(4, 1, TimeSpan.FromHours(1));
         using var release = new ManualResetEventSlim();

@@ -8,7 +8,7 @@ public sealed class LookoutTests
     private int _wakeUps;
 
     [Fact]
-    public async Task A_lookout_takes_the_next_work_without_being_woken_again()
+    public async Task A_thread_woken_by_ExpectWork_takes_the_next_job_without_another_wake_up()
     {
         using var threads = await ParkedAsync(permits: 2, parked: 1, TimeSpan.FromMinutes(1));
         threads.ExpectWork();
@@ -19,7 +19,7 @@ public sealed class LookoutTests
     }
 
     [Fact]
-    public async Task One_looks_out_at_a_time()
+    public async Task Repeated_ExpectWork_calls_wake_only_one_thread()
     {
         using var threads = await ParkedAsync(permits: 4, parked: 2, TimeSpan.FromMinutes(1));
         threads.ExpectWork();
@@ -28,7 +28,7 @@ public sealed class LookoutTests
     }
 
     [Fact]
-    public async Task Without_work_its_permit_comes_back()
+    public async Task A_thread_woken_by_ExpectWork_releases_its_permit_if_no_work_arrives()
     {
         using var threads = await ParkedAsync(permits: 1, parked: 1, TimeSpan.Zero);
         threads.ExpectWork();
@@ -37,7 +37,7 @@ public sealed class LookoutTests
     }
 
     [Fact]
-    public async Task A_thread_that_resumes_gets_the_permit_of_a_lookout()
+    public async Task A_resuming_thread_gets_the_permit_of_a_thread_woken_by_ExpectWork()
     {
         using var threads = await ParkedAsync(permits: 1, parked: 1, TimeSpan.FromMinutes(1));
         using var waiting = new ManualResetEventSlim();
@@ -61,7 +61,7 @@ public sealed class LookoutTests
     }
 
     [Fact]
-    public void Nobody_is_started_to_look_out()
+    public void ExpectWork_starts_no_new_thread()
     {
         using var threads = new GuestThreads(4, 2);
         threads.ExpectWork();

@@ -27,7 +27,7 @@ public sealed class PreciseTimeProviderTests : IDisposable
     }
 
     [Fact]
-    public void A_timer_fires_once_and_not_before_its_moment()
+    public void A_timer_fires_once_and_not_before_its_due_time()
     {
         var began = _clock.GetTimestamp();
         using var timer = Create("one", Soon);
@@ -38,7 +38,7 @@ public sealed class PreciseTimeProviderTests : IDisposable
     }
 
     [Fact]
-    public void An_earlier_one_that_comes_later_goes_first()
+    public void Timers_fire_by_due_time_regardless_of_creation_order()
     {
         using var late = Create("late", Soon * 10);
         using var early = Create("early", Soon);
@@ -47,7 +47,7 @@ public sealed class PreciseTimeProviderTests : IDisposable
     }
 
     [Fact]
-    public void Those_of_the_same_moment_all_fire()
+    public void Timers_with_the_same_due_time_all_fire()
     {
         var timers = Enumerable
             .Range(0, 500)
@@ -63,7 +63,7 @@ public sealed class PreciseTimeProviderTests : IDisposable
     }
 
     [Fact]
-    public void A_change_takes_the_place_of_what_was_set()
+    public void Changing_a_timer_replaces_its_due_time()
     {
         using var timer = Create("changed", TimeSpan.FromHours(1));
         using var stopped = Create("stopped", Soon);
@@ -75,7 +75,7 @@ public sealed class PreciseTimeProviderTests : IDisposable
     }
 
     [Fact]
-    public void A_period_fires_again_until_the_timer_is_disposed()
+    public void A_periodic_timer_fires_until_disposed()
     {
         var timer = Create("again", TimeSpan.Zero, TimeSpan.FromMilliseconds(1));
         for (var times = 0; times < 5; times++)
@@ -89,7 +89,7 @@ public sealed class PreciseTimeProviderTests : IDisposable
     }
 
     [Fact]
-    public void Nothing_is_armed_after_the_clock_is_disposed()
+    public void Disposing_the_clock_disarms_all_timers()
     {
         using var timer = Create("none", TimeSpan.FromHours(1));
         _clock.Dispose();

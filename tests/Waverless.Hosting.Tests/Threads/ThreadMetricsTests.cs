@@ -8,7 +8,7 @@ namespace Waverless.Hosting.Threads;
 public sealed class ThreadMetricsTests
 {
     [Fact]
-    public async Task Threads_and_what_waits_for_them_are_measured()
+    public async Task Thread_counts_and_queue_length_are_measured()
     {
         await using var provider = new ServiceCollection().AddMetrics().BuildServiceProvider();
         var meters = provider.GetRequiredService<IMeterFactory>();

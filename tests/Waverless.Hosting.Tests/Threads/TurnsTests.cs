@@ -5,7 +5,7 @@ namespace Waverless.Hosting.Threads;
 public sealed class TurnsTests
 {
     [Fact]
-    public async Task Guests_that_never_end_by_themselves_let_new_work_in()
+    public async Task Endless_guests_do_not_starve_new_work()
     {
         const int Endless = 16;
         using var threads = new GuestThreads(Endless + 8, 2);
@@ -29,7 +29,7 @@ public sealed class TurnsTests
     }
 
     [Fact]
-    public async Task Every_guest_gets_its_turn_while_new_work_never_ends()
+    public async Task Continuous_new_work_does_not_starve_running_guests()
     {
         using var threads = new GuestThreads(8, 1);
         var turns = new int[3];
@@ -50,7 +50,7 @@ public sealed class TurnsTests
     }
 
     [Fact]
-    public async Task With_one_permit_new_work_is_in_after_a_few_turns_of_a_guest()
+    public async Task With_one_permit_new_work_runs_while_a_guest_keeps_yielding()
     {
         using var threads = new GuestThreads(4, 1);
         var work = new ThreadJob(() => (true, true));
@@ -75,7 +75,7 @@ public sealed class TurnsTests
     }
 
     [Fact]
-    public async Task With_every_thread_taken_those_that_compute_go_on()
+    public async Task Yielding_guests_finish_when_all_threads_are_in_use()
     {
         using var threads = new GuestThreads(2, 1);
         var turns = new int[4];

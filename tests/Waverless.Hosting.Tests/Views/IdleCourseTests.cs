@@ -11,7 +11,7 @@ namespace Waverless.Hosting.Views;
 public sealed class IdleCourseTests
 {
     [Fact]
-    public async Task An_idle_node_knows_its_memory_in_each_step()
+    public async Task An_idle_node_records_its_memory_in_each_time_series_step()
     {
         const int Steps = 6;
         var time = new FakeTimeProvider();

@@ -10,7 +10,7 @@ namespace Waverless.Hosting.Views;
 public sealed class OverviewMergeTests
 {
     [Fact]
-    public void What_several_nodes_tell_of_an_app_is_one_thing_to_look_at()
+    public void Alerts_of_several_nodes_for_the_same_app_are_merged()
     {
         var merged = Merge(
             Answer(1, "1.0", Concern("dead_letters", "shop", 2)),
@@ -24,7 +24,7 @@ public sealed class OverviewMergeTests
     }
 
     [Fact]
-    public void Of_very_many_things_to_look_at_errors_come_first()
+    public void Alerts_are_capped_with_errors_listed_first()
     {
         var many = Enumerable
             .Range(0, 2 * OverviewMerge.AlertsMax)
@@ -36,7 +36,7 @@ public sealed class OverviewMergeTests
     }
 
     [Fact]
-    public void A_lost_disk_comes_before_the_functions_that_fail_because_of_it()
+    public void An_empty_store_alert_is_listed_before_failing_function_alerts()
     {
         var failing = Enumerable
             .Range(0, OverviewMerge.AlertsMax)

@@ -17,7 +17,7 @@ public sealed class RequestQueueTests : IDisposable
     public RequestQueueTests() => _connection = _channel.Connect();
 
     [Fact]
-    public async Task What_waits_is_given_up_also_if_it_ends_on_the_thread_that_says_so()
+    public async Task Closing_cancels_pending_requests_even_if_cancellation_completes_synchronously()
     {
         var isWaiting = new TaskCompletionSource(
             TaskCreationOptions.RunContinuationsAsynchronously
@@ -49,7 +49,7 @@ public sealed class RequestQueueTests : IDisposable
     }
 
     [Fact]
-    public async Task A_host_that_fails_answers_all_the_same()
+    public async Task A_host_exception_is_returned_as_a_Failed_response()
     {
         var host = new TestHost { Before = _ => throw new IOException("The disk failed.") };
         var queue = new RequestQueue("tested", host, _connection);

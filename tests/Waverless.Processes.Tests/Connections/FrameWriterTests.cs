@@ -20,7 +20,7 @@ public sealed class FrameWriterTests : IDisposable
     }
 
     [Fact]
-    public async Task They_go_out_when_all_who_were_expected_have_come()
+    public async Task Buffered_frames_are_sent_together_after_all_expected_writers_have_resumed()
     {
         _writer.ExpectWriter();
         _writer.ExpectWriter();
@@ -36,7 +36,7 @@ public sealed class FrameWriterTests : IDisposable
     }
 
     [Fact]
-    public async Task One_that_is_not_of_many_takes_them_along()
+    public async Task An_unbuffered_write_also_sends_the_buffered_frames()
     {
         _writer.ExpectWriter();
         _writer.Write(Ping(1), isOneOfMany: true);
@@ -46,7 +46,7 @@ public sealed class FrameWriterTests : IDisposable
     }
 
     [Fact]
-    public async Task Flushing_waits_for_nobody()
+    public async Task Flush_does_not_wait_for_expected_writers()
     {
         _writer.ExpectWriter();
         _writer.Write(Ping(1), isOneOfMany: true);
@@ -55,7 +55,7 @@ public sealed class FrameWriterTests : IDisposable
     }
 
     [Fact]
-    public async Task None_is_left_behind_whoever_comes_when()
+    public async Task Concurrent_writers_leave_no_frame_unsent()
     {
         const int Writers = 4;
         const int Frames = 20_000;

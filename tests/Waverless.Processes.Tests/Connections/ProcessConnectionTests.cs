@@ -6,7 +6,7 @@ namespace Waverless.Processes.Connections;
 public sealed class ProcessConnectionTests
 {
     [Fact]
-    public async Task A_process_is_idle_since_the_end_of_its_last_call()
+    public async Task Idle_time_is_measured_from_the_end_of_the_last_call()
     {
         using var connection = new RecordingChannel().Connect();
         var running = connection.Begin("tested", new TestHost());

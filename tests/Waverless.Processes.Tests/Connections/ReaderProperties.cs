@@ -30,7 +30,7 @@ public sealed class ReaderProperties
     );
 
     [Fact]
-    public Task Frames_of_the_protocol() =>
+    public Task FrameReader_returns_frames_or_throws_ProtocolException_for_random_input() =>
         SampleAsync(
             _body.Select(body => Framed(body, [])),
             socket =>
@@ -41,7 +41,7 @@ public sealed class ReaderProperties
         );
 
     [Fact]
-    public Task Frames_of_the_original() =>
+    public Task OriginalReader_returns_frames_or_throws_ProtocolException_for_random_input() =>
         SampleAsync(
             Gen.Select(_body, Gen.Byte[0, 7], (body, kind) => Framed(body, [kind, 0, 0, 0, 1])),
             socket =>

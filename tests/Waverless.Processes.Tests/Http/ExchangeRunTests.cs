@@ -10,7 +10,7 @@ namespace Waverless.Processes.Http;
 public sealed class ExchangeRunTests
 {
     [Fact]
-    public async Task A_process_that_answers_by_HTTP_alone_is_sound_too()
+    public async Task A_forwarded_HTTP_exchange_counts_as_a_completed_call_of_the_process()
     {
         var ct = TestContext.Current.CancellationToken;
         var channel = new RecordingChannel();

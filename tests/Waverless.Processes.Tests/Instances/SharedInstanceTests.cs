@@ -7,7 +7,7 @@ namespace Waverless.Processes.Instances;
 public sealed class SharedInstanceTests
 {
     [Fact]
-    public async Task A_start_that_nobody_waits_for_any_more_does_not_keep_the_app_from_being_unloaded()
+    public async Task A_start_whose_caller_has_cancelled_does_not_block_disposal()
     {
         for (var round = 0; round < 2_000; round++)
         {
@@ -20,7 +20,7 @@ public sealed class SharedInstanceTests
     }
 
     [Fact]
-    public async Task A_process_that_is_being_learned_from_is_not_idle()
+    public async Task Trimming_does_not_stop_a_process_during_startup_optimization()
     {
         var source = new Source { IsCurious = true };
         await using var instance = Share(source);

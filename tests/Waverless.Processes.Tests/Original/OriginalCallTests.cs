@@ -12,7 +12,9 @@ public sealed class OriginalCallTests
     [Theory]
     [InlineData("io/serverless_lib/UdsBackend.class")]
     [InlineData("BOOT-INF/lib/serverless-lib-core-0.0.1-SNAPSHOT.jar")]
-    public async Task It_is_told_socket_and_name_by_arguments(string entry)
+    public async Task A_jar_with_the_original_library_gets_the_socket_and_app_name_as_arguments(
+        string entry
+    )
     {
         await using var original = await OriginalNode.StartAsync(entry: entry);
         var calling = original.Node.CallAsync("echo", "{}");
@@ -26,7 +28,7 @@ public sealed class OriginalCallTests
     }
 
     [Fact]
-    public async Task Another_jar_speaks_the_protocol()
+    public async Task A_jar_without_the_original_library_is_started_for_the_standard_protocol()
     {
         await using var other = await OriginalNode.StartAsync(entry: "org/other/UdsBackend.class");
         var calling = other.Node.CallAsync("echo", "{}", TimeSpan.FromSeconds(1));
@@ -37,7 +39,7 @@ public sealed class OriginalCallTests
     }
 
     [Fact]
-    public async Task A_call_goes_out_and_its_answer_comes_back_with_the_agents_times()
+    public async Task A_call_returns_the_response_with_the_agent_timestamps_added()
     {
         await using var original = await OriginalNode.StartAsync();
         var before = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
@@ -58,7 +60,7 @@ public sealed class OriginalCallTests
     }
 
     [Fact]
-    public async Task Frames_are_those_of_the_original_to_the_byte()
+    public async Task Frames_match_the_original_protocol_byte_for_byte()
     {
         await using var original = await OriginalNode.StartAsync("f: {rpc: , kvs: {k: [get]}}");
         var calling = original.Node.CallAsync("f");
@@ -80,7 +82,7 @@ public sealed class OriginalCallTests
     }
 
     [Fact]
-    public async Task A_function_with_call_direct_is_called_as_others_are()
+    public async Task A_function_declared_with_call_direct_is_invoked_normally()
     {
         await using var original = await OriginalNode.StartAsync(
             "echo: {http.post: {call: direct}}"
@@ -92,7 +94,7 @@ public sealed class OriginalCallTests
     }
 
     [Fact]
-    public async Task Answers_in_any_order_find_their_calls()
+    public async Task Out_of_order_responses_are_matched_to_their_calls()
     {
         await using var original = await OriginalNode.StartAsync();
         var calling = Enumerable
@@ -124,7 +126,7 @@ public sealed class OriginalCallTests
     }
 
     [Fact]
-    public async Task A_payload_that_the_library_could_not_read_is_refused()
+    public async Task A_payload_that_is_not_JSON_returns_BadPayload()
     {
         await using var original = await OriginalNode.StartAsync();
         var calling = original.Node.CallAsync("echo", "plain text");
@@ -133,7 +135,7 @@ public sealed class OriginalCallTests
     }
 
     [Fact]
-    public async Task A_function_that_never_answers_ends_at_its_deadline_and_others_go_on()
+    public async Task A_call_without_a_response_times_out_and_the_next_call_succeeds()
     {
         await using var original = await OriginalNode.StartAsync();
         var lost = original.Node.CallAsync("echo", "{}", TimeSpan.FromSeconds(1));
@@ -152,7 +154,7 @@ public sealed class OriginalCallTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed)]
-    public async Task An_event_whose_function_never_answers_runs_again_at_the_limit()
+    public async Task An_event_without_a_response_is_retried_after_the_timeout()
     {
         await using var original = await OriginalNode.StartAsync(
             """seen: {condition: {kv_set: 0}, kvs: {"item_{}": [get]}, limits: {timeout: 1s}}"""

@@ -9,7 +9,7 @@ namespace Waverless.Processes.Original;
 public sealed class OriginalHostileTests
 {
     [Fact]
-    public async Task Strangers_are_sent_away_and_the_process_is_still_awaited()
+    public async Task Invalid_handshakes_are_rejected_and_the_real_process_can_still_connect()
     {
         await using var original = await OriginalNode.StartAsync();
         var calling = original.Node.CallAsync("echo");
@@ -34,7 +34,7 @@ public sealed class OriginalHostileTests
 
     [Fact]
     [ExpectsLog(LogId.ProcessStartFailed)]
-    public async Task Another_app_is_named_and_refused()
+    public async Task A_handshake_for_another_app_is_rejected_with_the_app_name()
     {
         await using var original = await OriginalNode.StartAsync();
         var calling = original.Node.CallAsync("echo");
@@ -51,7 +51,7 @@ public sealed class OriginalHostileTests
     [InlineData(new byte[] { 0, 0, 0, 0, 200, 0, 0, 0, 1 })]
     [InlineData(new byte[] { 0, 0, 0, 2, 3, 0, 0, 0, 1, 0x0A, 9 })]
     [InlineData(new byte[] { 0, 0, 0, 0, 5, 0, 0, 0, 1 })]
-    public async Task What_is_no_frame_ends_the_process_and_its_calls(byte[] garbage)
+    public async Task An_invalid_frame_fails_the_running_call_as_Trapped(byte[] garbage)
     {
         await using var original = await OriginalNode.StartAsync();
         var calling = original.Node.CallAsync("echo");
@@ -63,7 +63,7 @@ public sealed class OriginalHostileTests
     }
 
     [Fact]
-    public async Task A_key_with_more_values_than_the_original_allows_ends_the_process()
+    public async Task Setting_more_than_ValuesMax_values_fails_the_call_as_Trapped()
     {
         await using var original = await OriginalNode.StartAsync();
         var calling = original.Node.CallAsync("echo");
@@ -78,7 +78,7 @@ public sealed class OriginalHostileTests
     }
 
     [Fact]
-    public async Task Half_a_frame_and_then_nothing_ends_its_calls()
+    public async Task A_disconnect_in_the_middle_of_a_frame_fails_the_call_as_Trapped()
     {
         await using var original = await OriginalNode.StartAsync();
         var calling = original.Node.CallAsync("echo");
@@ -93,7 +93,7 @@ public sealed class OriginalHostileTests
     }
 
     [Fact]
-    public async Task An_answer_that_comes_byte_by_byte_is_whole()
+    public async Task A_response_sent_byte_by_byte_is_reassembled()
     {
         await using var original = await OriginalNode.StartAsync();
         var calling = original.Node.CallAsync("echo");

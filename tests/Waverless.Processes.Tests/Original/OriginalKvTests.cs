@@ -15,7 +15,7 @@ public sealed class OriginalKvTests
         """;
 
     [Fact]
-    public async Task Values_come_back_by_index_and_go_with_their_key()
+    public async Task Values_are_read_by_index_and_deleted_with_their_key()
     {
         await using var original = await OriginalNode.StartAsync(
             """work: {rpc: , kvs: {"item_{}": [set, get, delete]}}"""
@@ -78,7 +78,7 @@ public sealed class OriginalKvTests
     }
 
     [Fact]
-    public async Task With_commit_atomic_a_function_that_is_ended_has_written_nothing()
+    public async Task An_aborted_atomic_function_commits_no_writes()
     {
         await using var original = await OriginalNode.StartAsync(
             """
@@ -102,7 +102,7 @@ public sealed class OriginalKvTests
     }
 
     [Fact]
-    public async Task Who_may_delete_but_not_read_a_key_deletes_it()
+    public async Task Deleting_a_key_needs_no_read_permission()
     {
         await using var original = await OriginalNode.StartAsync(
             """drop: {rpc: , kvs: {"item_{}": [delete]}}"""
@@ -130,7 +130,7 @@ public sealed class OriginalKvTests
     }
 
     [Fact]
-    public async Task Requests_of_no_call_are_answered_with_nothing()
+    public async Task A_read_for_an_unknown_call_gets_an_empty_response()
     {
         await using var original = await OriginalNode.StartAsync();
         var calling = original.Node.CallAsync("echo");

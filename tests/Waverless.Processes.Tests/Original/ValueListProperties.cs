@@ -11,7 +11,7 @@ public sealed class ValueListProperties
     );
 
     [Fact]
-    public void What_was_joined_is_split_into_the_same_values() =>
+    public void Splitting_joined_values_returns_the_same_values() =>
         _value
             .Array[0, 5]
             .Sample(values =>
@@ -21,7 +21,7 @@ public sealed class ValueListProperties
             });
 
     [Fact]
-    public void One_value_is_kept_as_it_is_and_any_value_can_be_read()
+    public void A_single_value_is_stored_unchanged_and_any_bytes_can_be_split()
     {
         var plain = ByteString.CopyFromUtf8("plain");
         Assert.Equal(plain, ValueList.Join([plain]));

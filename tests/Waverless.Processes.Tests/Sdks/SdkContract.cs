@@ -16,14 +16,14 @@ public abstract class SdkContract<TApp>(TApp app) : IClassFixture<TApp>
     private ProcessNode Node => app.Node;
 
     [Fact]
-    public async Task A_body_of_many_megabytes_comes_back_whole()
+    public async Task A_body_of_many_megabytes_is_echoed_unchanged()
     {
         var body = string.Concat(Enumerable.Range(0, 1_500_000).Select(n => $"ä{n % 10_000:D4}ß"));
         Assert.Equal(body, await Node.TextAsync("echo", body));
     }
 
     [Fact]
-    public async Task A_key_that_is_set_starts_a_function_with_it()
+    public async Task Setting_a_key_triggers_a_function_that_receives_the_key()
     {
         await Node.TextAsync("set", "item_a one");
         Assert.Equal("one", await Node.TextAsync("get", "item_a"));
@@ -61,14 +61,14 @@ public abstract class SdkContract<TApp>(TApp app) : IClassFixture<TApp>
     }
 
     [Fact]
-    public async Task A_condition_that_does_not_hold_is_a_result()
+    public async Task A_failed_commit_condition_is_returned_as_a_result()
     {
         Assert.Equal("committed", await Node.TextAsync("condition", "once_b"));
         Assert.Equal("condition 1 failed", await Node.TextAsync("condition", "once_b"));
     }
 
     [Fact]
-    public async Task A_scan_goes_on_over_pages()
+    public async Task A_scan_returns_the_entries_of_all_pages()
     {
         var count = (2 * new KvLimits().PageEntriesMax) + 1;
         var store = Node.Services.GetRequiredKeyedService<IKvStore>("tested");
@@ -101,7 +101,7 @@ public abstract class SdkContract<TApp>(TApp app) : IClassFixture<TApp>
     }
 
     [Fact]
-    public async Task Functions_call_others_and_hear_of_their_failures()
+    public async Task A_nested_call_returns_the_result_or_error_of_the_called_function()
     {
         Assert.Equal("hi there", await Node.TextAsync("call", "tested/echo hi there"));
         var result = await Node.CallAsync("call", "tested/fail out of ink");
@@ -117,7 +117,7 @@ public abstract class SdkContract<TApp>(TApp app) : IClassFixture<TApp>
     }
 
     [Fact]
-    public async Task A_key_that_the_manifest_does_not_declare_is_refused_by_name()
+    public async Task Reading_an_undeclared_key_returns_PermissionDenied_and_names_the_key()
     {
         var result = await Node.CallAsync("get", "secret_1");
         Assert.Equal(InvocationStatus.PermissionDenied, result.Status);
@@ -127,7 +127,10 @@ public abstract class SdkContract<TApp>(TApp app) : IClassFixture<TApp>
     [Theory]
     [InlineData("fail", InvocationStatus.Failed)]
     [InlineData("bad_payload", InvocationStatus.BadPayload)]
-    public async Task A_failure_comes_with_its_text(string function, InvocationStatus status)
+    public async Task A_failed_call_returns_the_status_and_error_message_of_the_function(
+        string function,
+        InvocationStatus status
+    )
     {
         var result = await Node.CallAsync(function, "out of ink");
         Assert.Equal(status, result.Status);
@@ -144,7 +147,7 @@ public abstract class SdkContract<TApp>(TApp app) : IClassFixture<TApp>
     }
 
     [Fact]
-    public async Task While_a_function_computes_others_are_answered()
+    public async Task A_busy_function_does_not_block_other_calls()
     {
         using var enough = new CancellationTokenSource();
         var busy = Node.CallAsync("busy", ct: enough.Token);
@@ -156,7 +159,7 @@ public abstract class SdkContract<TApp>(TApp app) : IClassFixture<TApp>
     }
 
     [Fact]
-    public async Task A_process_that_is_asked_to_ends_with_code_0()
+    public async Task A_drained_process_exits_with_code_0()
     {
         var process = await app.StartAloneAsync();
         process.Connection.Send(new Frame { Drain = new Drain() });
@@ -165,7 +168,7 @@ public abstract class SdkContract<TApp>(TApp app) : IClassFixture<TApp>
     }
 
     [Fact]
-    public async Task A_process_that_loses_its_node_ends_with_code_1()
+    public async Task A_process_disconnected_from_its_node_exits_with_code_1()
     {
         var process = await app.StartAloneAsync();
         process.Connection.Dispose();

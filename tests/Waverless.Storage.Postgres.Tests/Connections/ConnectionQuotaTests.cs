@@ -41,7 +41,7 @@ public sealed class ConnectionQuotaTests
     }
 
     [FullRunFact]
-    public async Task Work_that_ignores_its_cancellation_does_not_keep_its_place()
+    public async Task Work_that_ignores_cancellation_releases_its_connection_slot_on_timeout()
     {
         await using var source = NpgsqlDataSource.Create(SharedServer.NewSchema());
         await using var quota = new ConnectionQuota(source, 1, settings: null);

@@ -41,7 +41,7 @@ public sealed class ConnectionStringTests
         "Server=db; User Id=app; PWD='a;b=c'; MaxPoolSize=9;",
         "Server=db;User Id=app;PWD='a;b=c';MaxPoolSize=9"
     )]
-    public void A_text_has_the_settings_that_Npgsql_reads_from_its_equivalent(
+    public void Parse_returns_the_same_settings_as_the_equivalent_Npgsql_connection_string(
         string text,
         string expected
     )
@@ -74,7 +74,10 @@ public sealed class ConnectionStringTests
         "postgres://app:s3cret@db/d?target_session_attrs=standby",
         "'target_session_attrs'"
     )]
-    public void An_invalid_text_is_rejected_without_its_password(string text, string hint)
+    public void An_invalid_connection_string_is_rejected_without_revealing_the_password(
+        string text,
+        string hint
+    )
     {
         var error = Assert
             .Throws<ClusterSetupException>(() => ConnectionString.Parse(text))

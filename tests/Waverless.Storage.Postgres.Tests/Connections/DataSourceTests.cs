@@ -100,7 +100,7 @@ public sealed class DataSourceTests
     }
 
     [Fact]
-    public async Task A_URL_works_although_the_data_source_of_the_application_cannot_read_it()
+    public async Task A_URL_works_even_if_the_data_source_of_the_application_cannot_parse_URLs()
     {
         var (server, schema) = (SharedServer.Server, SharedServer.NewName());
         var url =
@@ -141,7 +141,7 @@ public sealed class DataSourceTests
     }
 
     [Fact]
-    public async Task The_node_commits_and_renews_its_lease_while_the_application_has_emptied_the_pool()
+    public async Task The_node_commits_and_renews_its_lease_while_the_application_exhausts_the_pool()
     {
         await using var source = NpgsqlDataSource.Create($"{_database};Maximum Pool Size=8");
         await using var host = await PostgresHost.StartAsync(w => w.UsePostgres(source));
@@ -154,7 +154,7 @@ public sealed class DataSourceTests
     }
 
     [Fact]
-    public async Task More_functions_than_connections_all_commit()
+    public async Task All_calls_commit_when_there_are_more_calls_than_connections()
     {
         await using var source = NpgsqlDataSource.Create($"{_database};Maximum Pool Size=8");
         await using var host = await PostgresHost.StartAsync(w =>
@@ -286,7 +286,7 @@ public sealed class DataSourceTests
 
     [Fact]
     [ExpectsLog(LogId.PostgresSettingUnknown)]
-    public async Task The_configuration_has_the_settings_and_an_unknown_key_is_logged()
+    public async Task Settings_are_read_from_configuration_and_an_unknown_key_is_logged()
     {
         var schema = SharedServer.NewName();
         var configuration = new ConfigurationBuilder()

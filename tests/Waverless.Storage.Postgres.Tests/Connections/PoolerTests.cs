@@ -18,7 +18,9 @@ public sealed class PoolerTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Each_row_exists_once_and_no_setting_stays_in_a_session(bool isShared)
+    public async Task Behind_a_pooler_rows_are_written_once_and_no_session_state_leaks(
+        bool isShared
+    )
     {
         var (name, direct) = await SharedServer.NewDatabaseAsync();
         await SqlDatabase.RunAsync(
@@ -87,7 +89,7 @@ public sealed class PoolerTests
 
     [FullRunFact]
     [ExpectsLog(LogId.PoolerExhausted, LogId.DatabaseUnreachable)]
-    public async Task Functions_that_hold_all_server_connections_give_way_to_the_node()
+    public async Task Functions_that_hold_all_pooler_connections_do_not_deadlock_the_node()
     {
         var (name, direct) = await SharedServer.NewDatabaseAsync();
         await SqlDatabase.RunAsync(direct, SqlDatabase.Tables);

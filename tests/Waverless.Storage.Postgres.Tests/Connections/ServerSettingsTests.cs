@@ -47,7 +47,7 @@ public sealed class ServerSettingsTests
     }
 
     [Fact]
-    public async Task A_role_without_the_functions_of_administrators_works()
+    public async Task A_role_without_access_to_admin_SQL_functions_can_commit()
     {
         var (role, (_, database)) = (
             await SharedServer.NewRoleAsync(),

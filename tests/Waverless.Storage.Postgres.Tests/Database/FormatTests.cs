@@ -13,7 +13,7 @@ public sealed class FormatTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Tables_of_format_1_open_whole_and_change_their_format_after_a_day()
+    public async Task Tables_of_format_1_open_with_all_data_and_are_upgraded_after_a_day()
     {
         var database = SharedServer.NewSchema();
         var dump = Path.Combine(AppContext.BaseDirectory, "Database", "format-1.sql");
@@ -87,7 +87,7 @@ public sealed class FormatTests
     }
 
     [Fact]
-    public async Task New_tables_contain_no_key_and_newer_ones_are_rejected()
+    public async Task New_tables_contain_no_authority_key_and_a_newer_format_is_rejected()
     {
         var database = SharedServer.NewSchema();
         await (await PostgresHost.StartAsync(database)).DisposeAsync();

@@ -19,9 +19,7 @@ public sealed class RestoreTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_restored_dump_rejects_old_revisions_and_waits_with_its_triggers(
-        bool isInPlace
-    )
+    public async Task A_restored_dump_rejects_old_revisions_and_pauses_triggers(bool isInPlace)
     {
         var (name, database) = await SharedServer.NewDatabaseAsync();
         var scan = new KvScan { Range = KvRange.Prefix("", limit: 1) };
@@ -78,7 +76,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public async Task A_database_that_is_marked_as_restored_has_the_same_protections()
+    public async Task Marking_a_database_as_restored_starts_a_new_incarnation_and_pauses_triggers()
     {
         var database = SharedServer.NewSchema();
         var empty = await Assert.ThrowsAsync<StorageException>(() =>
@@ -107,7 +105,7 @@ public sealed class RestoreTests
 
     [Fact]
     [ExpectsLog(LogId.Evicted, LogId.DatabaseUnreachable, LogId.CatalogUnreachable)]
-    public async Task A_host_that_runs_during_a_restore_stops_serving_and_a_new_one_starts()
+    public async Task A_host_running_during_a_restore_fails_liveness_and_a_new_host_can_start()
     {
         var (name, database) = await SharedServer.NewDatabaseAsync();
         await using var running = await StartAsync(database);
@@ -129,7 +127,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public async Task Rewriting_the_tables_is_no_restore()
+    public async Task Rewriting_the_tables_is_not_detected_as_a_restore()
     {
         var database = SharedServer.NewSchema();
         await (await StartAsync(database)).DisposeAsync();
@@ -146,7 +144,7 @@ public sealed class RestoreTests
     [InlineData(9, 2, 3, 9, true, "a new server has assigned the same object ids")]
     [InlineData(1, 2, 9, 9, true, "restored in place")]
     [InlineData(1, 9, 3, 4, true, "created from a template")]
-    public void A_copy_is_told_from_the_original(
+    public void IsCopied_distinguishes_a_copied_database_from_the_original(
         long system,
         long database,
         long table,

@@ -56,7 +56,7 @@ public sealed class SchemaTests
     }
 
     [Fact]
-    public async Task A_cluster_of_format_1_behind_a_missing_schema_needs_the_setting()
+    public async Task Joining_a_format_1_cluster_behind_a_missing_schema_requires_the_Schema_option()
     {
         var (production, missing) = (SharedServer.NewName(), SharedServer.NewName());
         await WriteAsync(PathOf(production));
@@ -119,7 +119,7 @@ public sealed class SchemaTests
         "CREATE SCHEMA SCHEMA_; GRANT USAGE ON SCHEMA SCHEMA_ TO PUBLIC",
         "may not create tables in"
     )]
-    public async Task A_missing_right_is_named_with_its_fix(string setup, string hint)
+    public async Task A_missing_privilege_is_reported_with_the_fix(string setup, string hint)
     {
         var (role, schema) = (await SharedServer.NewRoleAsync(), SharedServer.NewName());
         await SqlDatabase.RunAsync(
@@ -137,7 +137,7 @@ public sealed class SchemaTests
     }
 
     [Fact]
-    public async Task A_name_that_cannot_be_used_is_rejected()
+    public async Task An_invalid_schema_or_cluster_name_is_rejected()
     {
         var database = SharedServer.NewSchema();
         Assert.Contains(

@@ -40,7 +40,7 @@ public sealed class DbContextTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Changes_are_committed_only_if_the_function_returns_and_retries_stay_on_outside()
+    public async Task Changes_commit_only_if_the_function_returns_and_retries_apply_only_outside()
     {
         await StartAsync(AddShop);
 
@@ -277,7 +277,9 @@ public sealed class DbContextTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_context_can_configure_itself_unless_it_enables_retries(bool retries)
+    public async Task A_self_configuring_context_works_in_functions_unless_retries_are_enabled(
+        bool retries
+    )
     {
         await StartAsync(services =>
             services
@@ -329,7 +331,7 @@ public sealed class DbContextTests : IAsyncDisposable
 
     [Fact]
     [ExpectsLog(LogId.ContextNotJoined)]
-    public async Task Without_UsePostgres_the_context_is_ordinary_in_functions()
+    public async Task Without_UsePostgres_a_context_in_a_function_saves_changes_immediately()
     {
         await StartAsync(AddShop, usesPostgres: false);
 
@@ -345,7 +347,7 @@ public sealed class DbContextTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_interceptor_that_would_not_run_is_refused_unless_it_handles_the_join(
+    public async Task A_connection_interceptor_that_does_not_handle_the_transaction_join_is_rejected(
         bool handlesJoin
     )
     {

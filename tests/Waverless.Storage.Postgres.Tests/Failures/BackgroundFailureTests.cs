@@ -17,7 +17,7 @@ public sealed class BackgroundFailureTests
 
     [Fact]
     [ExpectsLog(LogId.CheckpointFailed)]
-    public async Task A_host_cuts_a_long_log_in_portions_without_new_commits()
+    public async Task A_host_truncates_a_long_log_in_several_checkpoints_without_new_commits()
     {
         var database = SharedServer.NewSchema();
         await using (var first = await PostgresHost.StartAsync(database))

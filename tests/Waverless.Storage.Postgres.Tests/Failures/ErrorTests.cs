@@ -50,7 +50,7 @@ public sealed class ErrorTests
     }
 
     [Fact]
-    public async Task A_read_only_transaction_that_writes_a_key_is_named()
+    public async Task Writing_a_key_in_a_read_only_transaction_fails_with_the_reason()
     {
         await using var host = await PostgresHost.StartAsync(
             SharedServer.NewSchema(),
@@ -91,7 +91,7 @@ public sealed class ErrorTests
     }
 
     [Fact]
-    public async Task A_copy_rejects_a_folder_without_a_store_and_a_target_with_one()
+    public async Task Attach_rejects_a_folder_without_a_store_and_detach_rejects_an_existing_store()
     {
         var (database, folder) = (
             SharedServer.NewSchema(),

@@ -41,7 +41,7 @@ public sealed class OutageTests
     private int _requests;
 
     [FullRunFact]
-    public async Task Every_path_returns_503_on_the_owner_and_on_another_node()
+    public async Task During_an_outage_reads_and_writes_return_503_on_the_owner_and_on_another_node()
     {
         Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
         using var server = PostgresServer.Start("fsync=off");
@@ -76,7 +76,7 @@ public sealed class OutageTests
     }
 
     [FullRunFact]
-    public async Task Every_path_returns_503_on_a_host_whose_lease_has_expired_before_a_write()
+    public async Task Reads_and_writes_return_503_after_the_lease_has_expired_during_an_outage()
     {
         Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
         using var server = PostgresServer.Start("fsync=off");

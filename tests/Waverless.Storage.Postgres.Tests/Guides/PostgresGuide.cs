@@ -10,7 +10,7 @@ namespace Waverless.Storage.Postgres.Guides;
 public sealed class PostgresGuide
 {
     [Fact]
-    public void A_host_needs_one_call()
+    public void AddWaverless_with_UsePostgres_registers_a_node()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddWaverless(waverless =>

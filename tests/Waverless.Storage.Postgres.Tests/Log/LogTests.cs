@@ -43,7 +43,7 @@ public sealed class LogTests
     }
 
     [Fact]
-    public async Task A_new_owner_waits_for_an_entry_in_an_open_transaction_and_reads_it()
+    public async Task A_new_owner_waits_for_and_reads_an_entry_of_an_open_transaction()
     {
         await using var place = new PostgresPlace();
         var (log, head) = await OpenAsync(place, Schema.Format);
@@ -68,7 +68,7 @@ public sealed class LogTests
     }
 
     [Fact]
-    public async Task Commits_leave_no_old_row_versions_for_an_open_snapshot_to_keep()
+    public async Task Appending_log_entries_does_not_update_the_partition_row()
     {
         await using var place = new PostgresPlace();
         var (log, head) = await OpenAsync(place, Schema.Format);
@@ -112,7 +112,7 @@ public sealed class LogTests
     }
 
     [Fact]
-    public async Task Entries_of_more_partitions_than_connections_each_get_their_own_outcome()
+    public async Task Each_entry_gets_its_own_outcome_when_there_are_more_partitions_than_connections()
     {
         await using var place = new PostgresPlace();
         var log = await place.OpenLogAsync();
@@ -170,7 +170,7 @@ public sealed class LogTests
     }
 
     [Fact]
-    public async Task A_late_checkpoint_does_not_replace_the_records_of_a_later_one()
+    public async Task A_delayed_checkpoint_does_not_overwrite_a_newer_checkpoint()
     {
         await using var place = new PostgresPlace();
         var (log, head) = await OpenAsync(place, Schema.Format);
@@ -187,7 +187,7 @@ public sealed class LogTests
     }
 
     [Fact]
-    public async Task An_entry_without_an_answer_may_be_stored_although_the_owner_has_changed()
+    public async Task A_possibly_stored_entry_resolves_to_Unknown_after_the_owner_has_changed()
     {
         await using var place = new PostgresPlace();
         var (log, head) = await OpenAsync(place, Schema.Format);

@@ -24,7 +24,7 @@ public sealed class PeerTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Hosts_of_different_databases_reject_each_other_although_they_have_one_authority()
+    public async Task Hosts_of_different_databases_reject_each_other_despite_a_shared_authority()
     {
         var (name, database) = await SharedServer.NewDatabaseAsync();
         await (await PostgresHost.StartAsync(database)).DisposeAsync();
@@ -72,7 +72,7 @@ public sealed class PeerTests
     }
 
     [Fact]
-    public async Task The_key_in_tables_of_format_1_admits_no_process_that_is_not_registered()
+    public async Task An_unregistered_process_is_rejected_despite_a_format_1_authority_certificate()
     {
         var database = SharedServer.NewSchema();
         await (await PostgresHost.StartAsync(database)).DisposeAsync();
@@ -91,7 +91,7 @@ public sealed class PeerTests
 
     [FullRunFact]
     [ExpectsLog(LogId.RemovingNode)]
-    public async Task A_host_of_format_1_is_accepted_once_it_has_renewed_its_registration()
+    public async Task A_host_of_format_1_is_accepted_after_renewing_its_registration()
     {
         var database = SharedServer.NewSchema();
         await (await PostgresHost.StartAsync(database)).DisposeAsync();
@@ -121,7 +121,7 @@ public sealed class PeerTests
 
     [Fact]
     [ExpectsLog(LogId.Evicted, LogId.CatalogUnreachable)]
-    public async Task A_host_whose_id_was_given_to_another_fails_liveness_and_leaves_the_registration_alone()
+    public async Task A_host_whose_id_was_reassigned_fails_liveness_and_does_not_unregister_the_id()
     {
         var database = SharedServer.NewSchema();
         await using (var host = await PostgresHost.StartAsync(database))
@@ -167,7 +167,7 @@ public sealed class PeerTests
     }
 
     [Fact]
-    public async Task A_renewal_after_a_node_has_left_does_not_register_it_again()
+    public async Task A_renewal_after_leaving_throws_and_does_not_register_the_node_again()
     {
         var database = SharedServer.NewSchema();
         await using var host = await PostgresHost.StartAsync(database);

@@ -34,7 +34,7 @@ public sealed class CrashTests : IDisposable
 
     [FullRunFact]
     [ExpectsLog(Faults.Peers, LogId.RemovingNode)]
-    public async Task Rows_and_messages_never_part_when_the_host_is_killed()
+    public async Task Rows_and_messages_stay_consistent_when_the_host_is_killed()
     {
         for (var round = 1; round <= Rounds; round++)
         {

@@ -15,7 +15,7 @@ public sealed class ServerCrashTests
     [Fact]
     [ExpectsLog(Faults.Database | Faults.Store)]
     [ExpectsLog(LogId.FunctionThrew, LogId.CatalogUnreachable)]
-    public async Task Rows_and_keys_never_part_when_the_database_crashes()
+    public async Task Rows_and_keys_stay_consistent_when_the_database_crashes()
     {
         Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
         using var server = PostgresServer.Start();

@@ -185,7 +185,7 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_error_that_the_function_hides_is_reported()
+    public async Task A_SQL_error_that_the_function_catches_still_fails_the_invocation()
     {
         await StartAsync(
             async (int id, FunctionContext context, NpgsqlTransaction sql) =>
@@ -201,7 +201,7 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_function_must_not_end_the_transaction()
+    public async Task A_function_that_ends_its_transaction_fails()
     {
         await StartAsync(
             async (int id, FunctionContext context, NpgsqlTransaction sql) =>
@@ -217,7 +217,7 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_lost_connection_leaves_nothing()
+    public async Task A_lost_connection_returns_Unavailable_and_stores_no_rows_or_keys()
     {
         await StartAsync(
             async (int id, FunctionContext context, NpgsqlTransaction sql) =>
@@ -299,7 +299,7 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_host_without_postgres_names_the_missing_call()
+    public async Task A_SQL_function_without_UsePostgres_fails_startup_and_names_the_missing_call()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddWaverless(waverless =>
@@ -314,7 +314,7 @@ public sealed class TransactionTests : IAsyncDisposable
 
     [Fact]
     [ExpectsLog(Faults.Peers)]
-    public async Task Calls_run_on_the_owner_of_their_partition()
+    public async Task SQL_calls_through_either_host_store_each_row_and_message_once()
     {
         await StartAsync(
             async (int id, FunctionContext context, NpgsqlTransaction sql) =>

@@ -24,7 +24,7 @@ public sealed class WorkflowSqlTests : IAsyncDisposable
 
     [Fact]
     [ExpectsLog(LogId.StepRetried)]
-    public async Task Rows_of_a_step_are_stored_before_the_next_step_and_those_of_failed_attempts_never()
+    public async Task Rows_of_a_step_commit_before_the_next_step_and_failed_attempts_roll_back()
     {
         var attempts = 0;
         var workflow = await RunAsync(async flow =>
@@ -63,7 +63,7 @@ public sealed class WorkflowSqlTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_step_whose_node_stops_during_the_next_one_is_not_repeated()
+    public async Task A_completed_step_is_not_repeated_if_the_node_stops_during_the_next_step()
     {
         var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         async Task<long> CodeAsync(WorkflowContext flow)

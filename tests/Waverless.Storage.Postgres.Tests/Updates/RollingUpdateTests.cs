@@ -266,7 +266,7 @@ public sealed class RollingUpdateTests : IAsyncDisposable
 
     [FullRunFact]
     [ExpectsLog(LogId.FunctionAwaited, LogId.FunctionMissing, LogId.DeadLetter)]
-    public async Task An_event_whose_function_no_host_has_shows_in_health_until_it_is_a_dead_letter()
+    public async Task An_event_for_a_missing_function_degrades_health_and_becomes_a_dead_letter()
     {
         var old = await StartAsync(waverless =>
             waverless.AddFunction("hotel/gone", () => { }, f => f.OnMessage())

@@ -24,7 +24,7 @@ public sealed class UnreachableHostTests
         LogId.NodeUnreachable,
         LogId.CatalogUnreachable
     )]
-    public async Task The_host_is_not_ready_names_the_cause_and_takes_over_when_the_owner_stops()
+    public async Task A_host_that_cannot_reach_the_owner_is_unhealthy_until_the_owner_leaves()
     {
         // The owner is registered and renews its registration, but its node never listens.
         var database = SharedServer.NewSchema();

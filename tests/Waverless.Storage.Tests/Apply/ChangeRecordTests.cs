@@ -12,7 +12,7 @@ public sealed class ChangeRecordTests
         select (set, key, value);
 
     [Fact]
-    public void A_record_reads_back_what_was_written() =>
+    public void A_record_round_trips_through_its_encoding() =>
         Gen.Select(Gen.Long, GenChange.Array[0, 20])
             .Sample((time, changes) => AssertReadsBack(time, changes));
 
@@ -34,7 +34,7 @@ public sealed class ChangeRecordTests
     [Theory]
     [InlineData(ChangeRecord.ValueBytesMax, true)]
     [InlineData(ChangeRecord.ValueBytesMax + 1, false)]
-    public void Values_are_kept_up_to_the_bound(int bytes, bool kept)
+    public void A_record_includes_a_value_only_up_to_the_size_limit(int bytes, bool kept)
     {
         var record = new ChangeRecord();
         record.Begin(0);
@@ -47,7 +47,7 @@ public sealed class ChangeRecordTests
     }
 
     [Fact]
-    public void Random_bytes_are_a_record_or_a_typed_error() =>
+    public void Random_bytes_decode_as_a_record_or_throw_a_Corrupted_error() =>
         Gen
             .Byte.Array[0, 60]
             .Sample(bytes =>
@@ -67,7 +67,7 @@ public sealed class ChangeRecordTests
             });
 
     [Fact]
-    public void A_cut_off_record_is_a_typed_error()
+    public void A_truncated_record_throws_a_Corrupted_error()
     {
         var record = new ChangeRecord();
         record.Begin(0);

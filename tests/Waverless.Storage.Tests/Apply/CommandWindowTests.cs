@@ -10,7 +10,7 @@ public sealed class CommandWindowTests
     private ulong _revision;
 
     [Fact]
-    public void A_new_command_is_unknown_and_a_recorded_one_is_found()
+    public void Find_returns_a_revision_only_for_a_recorded_command()
     {
         var window = CommandWindow.Load(_keyspace, Keys);
         Assert.Equal(0u, window.Find(new CommandId(1, 5)));
@@ -21,7 +21,7 @@ public sealed class CommandWindowTests
     }
 
     [Fact]
-    public void Exactly_the_window_is_remembered()
+    public void Only_the_last_SlotsPerClient_commands_of_a_client_are_kept()
     {
         var window = CommandWindow.Load(_keyspace, Keys);
         for (ulong i = 1; i <= CommandWindow.SlotsPerClient + 1; i++)
@@ -36,7 +36,7 @@ public sealed class CommandWindowTests
     }
 
     [Fact]
-    public void The_silentest_client_is_forgotten_also_on_disk()
+    public void Exceeding_ClientsMax_evicts_the_least_recent_client_from_memory_and_disk()
     {
         var window = CommandWindow.Load(_keyspace, Keys);
         for (ulong client = 1; client <= CommandWindow.ClientsMax; client++)

@@ -33,7 +33,7 @@ public sealed class GroupIndexTests
     }
 
     [Fact]
-    public void A_deletion_is_found_as_one()
+    public void A_deleted_key_is_found_as_a_delete_record()
     {
         _batch.Put("a"u8, "1"u8);
         "a"u8.CopyTo(_batch.Delete(1));

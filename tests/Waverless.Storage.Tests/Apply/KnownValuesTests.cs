@@ -5,7 +5,7 @@ namespace Waverless.Storage.Apply;
 public sealed class KnownValuesTests
 {
     [Fact]
-    public void Changes_replace_known_headers_only()
+    public void A_commit_updates_only_headers_that_are_already_cached()
     {
         var known = new ValueHeaderCache();
         known.Add("put"u8, new OldValue(1, 0, 5));
@@ -29,7 +29,7 @@ public sealed class KnownValuesTests
     }
 
     [Fact]
-    public void Beyond_the_bound_all_keys_are_replaced()
+    public void Adding_a_key_to_a_full_cache_evicts_all_other_keys()
     {
         var known = new ValueHeaderCache();
         for (var key = 0; key < ValueHeaderCache.KeysMax; key++)

@@ -7,7 +7,7 @@ namespace Waverless.Storage.Apply;
 public sealed class OutboxRecordTests
 {
     [Fact]
-    public void Random_bytes_are_a_record_or_a_typed_error() =>
+    public void Random_bytes_decode_as_a_record_or_throw_a_Corrupted_error() =>
         Gen
             .Byte.Array[0, 60]
             .Sample(bytes =>
@@ -24,7 +24,7 @@ public sealed class OutboxRecordTests
             });
 
     [Fact]
-    public void A_record_keeps_by_what_it_is_accepted_once() =>
+    public void A_record_preserves_its_deduplication_key_lifetime_and_fingerprint() =>
         Gen.Select(Gen.Byte.Array[1, 40], Gen.Long[1, long.MaxValue], Gen.Byte.Array[0, 64])
             .Sample(
                 (key, lifetimeMs, fingerprint) =>
@@ -48,7 +48,7 @@ public sealed class OutboxRecordTests
             );
 
     [Fact]
-    public void A_record_reads_back_what_was_written() =>
+    public void A_record_round_trips_through_its_encoding() =>
         Gen.Select(Gen.Int[0, 255], Gen.Byte, Gen.Long[0, long.MaxValue], Gen.Byte.Array[0, 99])
             .Sample(
                 (number, priority, dueMs, payload) =>

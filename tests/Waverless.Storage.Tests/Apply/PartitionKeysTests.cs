@@ -17,7 +17,7 @@ public sealed class PartitionKeysTests
         select new EventPosition(due, priority, revision, ordinal);
 
     [Fact]
-    public void Positions_read_back() =>
+    public void Positions_round_trip_through_their_encoding() =>
         GenPosition.Sample(position =>
         {
             Span<byte> bytes = stackalloc byte[PartitionKeys.PositionBytes];
@@ -26,7 +26,7 @@ public sealed class PartitionKeysTests
         });
 
     [Fact]
-    public void Byte_order_of_due_records_is_running_order() =>
+    public void Keys_of_due_records_sort_in_execution_order() =>
         Gen.Select(GenPosition, GenPosition)
             .Sample(
                 (a, b) =>
@@ -61,7 +61,7 @@ public sealed class PartitionKeysTests
         });
 
     [Fact]
-    public void Records_of_one_function_never_stand_among_those_of_another() =>
+    public void Event_keys_of_different_functions_never_interleave() =>
         Gen.Select(Gen.String[1, 5], Gen.String[1, 5], GenPosition, GenPosition)
             .Sample(
                 (f, g, a, b) =>

@@ -11,14 +11,14 @@ public sealed class PartitionStateTests
     private readonly MemoryKeyspace _keyspace = new(new MemoryVolume());
 
     [Fact]
-    public void A_partition_without_records_is_at_the_beginning()
+    public void An_empty_partition_loads_with_zero_revision_time_and_floor()
     {
         var state = PartitionState.Load(_keyspace, Keys);
         Assert.Equal((0u, 0L, 0u), (state.LastRevision, state.StoreTimeMs, state.ChangeLogFloor));
     }
 
     [Fact]
-    public void Store_time_never_goes_back_and_is_recovered()
+    public void Store_time_never_decreases_and_is_recovered_on_load()
     {
         Commit(1000);
         Assert.Equal(1000, PartitionState.Load(_keyspace, Keys).StoreTimeMs);

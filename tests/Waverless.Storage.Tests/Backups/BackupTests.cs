@@ -13,7 +13,7 @@ public sealed class BackupTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _place.DisposeAsync();
 
     [Fact]
-    public async Task A_backup_lists_what_it_holds()
+    public async Task Verifying_a_backup_reports_its_partitions_files_and_size()
     {
         await _place.PrepareAsync();
         var report = await StoreBackup.VerifyAsync(_place.Backup, Ct);
@@ -33,7 +33,7 @@ public sealed class BackupTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Nothing_is_left_beside_the_store_or_the_backup()
+    public async Task A_backup_leaves_no_temporary_files()
     {
         await _place.PrepareAsync();
         Assert.Equal(
@@ -43,7 +43,7 @@ public sealed class BackupTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_backup_under_load_shows_one_moment_of_all_partitions()
+    public async Task A_backup_under_load_is_consistent_across_partitions()
     {
         // In each pair, the second value is written after the first was acknowledged.
         await using var engine = await _place.OpenAsync();
@@ -70,7 +70,7 @@ public sealed class BackupTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_existing_folder_is_not_written_to()
+    public async Task A_backup_to_an_existing_folder_is_rejected()
     {
         await using var engine = await _place.OpenAsync();
         Directory.CreateDirectory(_place.Backup);
@@ -81,7 +81,7 @@ public sealed class BackupTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_an_interrupted_backup_left_is_no_obstacle()
+    public async Task Leftovers_of_an_interrupted_backup_do_not_block_the_next_backup()
     {
         await using var engine = await _place.OpenAsync();
         Directory.CreateDirectory(BackupLayout.Partial(_place.Backup));
@@ -91,7 +91,7 @@ public sealed class BackupTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_cancelled_backup_leaves_nothing()
+    public async Task A_cancelled_backup_leaves_no_folder()
     {
         await using var engine = await _place.OpenAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
@@ -101,7 +101,7 @@ public sealed class BackupTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_closed_engine_makes_no_backup()
+    public async Task Backing_up_a_closed_engine_throws()
     {
         var engine = await _place.OpenAsync();
         await engine.DisposeAsync();
@@ -112,7 +112,7 @@ public sealed class BackupTests : IAsyncDisposable
     [Theory]
     [InlineData("store/CURRENT")]
     [InlineData("*.sst")]
-    public async Task A_changed_file_is_named(string pattern)
+    public async Task Verifying_a_backup_reports_a_changed_or_missing_file(string pattern)
     {
         await _place.PrepareAsync();
         var name = Path.GetFileName(pattern);
@@ -137,7 +137,7 @@ public sealed class BackupTests : IAsyncDisposable
     [InlineData("\"store\"\n", "\"etc\"\n", StorageError.BackupInvalid, "etc")]
     [InlineData("{", "[", StorageError.BackupInvalid, "cannot be read")]
     [InlineData("\"files\": [", "\"files\": null, \"x\": [", StorageError.BackupInvalid, "read")]
-    public async Task A_manifest_from_outside_is_not_believed(
+    public async Task An_invalid_manifest_fails_verify_and_restore_and_leaves_the_store_unchanged(
         string from,
         string to,
         StorageError expected,

@@ -20,7 +20,7 @@ public sealed class RestoreCrashTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Steps))]
-    public async Task A_restore_that_ends_at_a_step_leaves_old_or_new(
+    public async Task An_exception_at_any_restore_step_leaves_the_old_or_the_restored_store(
         string stepName,
         bool withPackages
     )
@@ -37,7 +37,7 @@ public sealed class RestoreCrashTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Steps))]
-    public async Task A_process_that_dies_at_a_step_leaves_old_or_new(
+    public async Task A_crash_at_any_restore_step_leaves_the_old_or_the_restored_store(
         string stepName,
         bool withPackages
     )

@@ -34,7 +34,7 @@ public sealed class RestoreTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_moved_backup_is_restored_where_there_was_no_store()
+    public async Task A_moved_backup_can_be_restored_to_a_new_folder()
     {
         await _place.PrepareAsync();
         var moved = Path.Combine(_place.Root, "elsewhere", "copy");
@@ -47,7 +47,7 @@ public sealed class RestoreTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Revisions_of_before_are_refused_after_a_restore()
+    public async Task Revisions_issued_before_a_restore_are_rejected()
     {
         var before = await _place.PrepareAsync();
         await StoreBackup.RestoreAsync(_place.Backup, _place.Store, TimeProvider.System, Ct);
@@ -71,7 +71,7 @@ public sealed class RestoreTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_watch_goes_on_with_what_is_written_after_a_restore()
+    public async Task A_watch_returns_changes_written_after_a_restore()
     {
         await _place.PrepareAsync();
         await StoreBackup.RestoreAsync(_place.Backup, _place.Store, TimeProvider.System, Ct);
@@ -86,7 +86,7 @@ public sealed class RestoreTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Every_restore_is_an_incarnation_of_its_own()
+    public async Task Every_restore_gets_a_higher_incarnation()
     {
         await _place.PrepareAsync();
         var time = new Microsoft.Extensions.Time.Testing.FakeTimeProvider(

@@ -15,7 +15,7 @@ public sealed class GroupBoundTests
     [InlineData(7, int.MaxValue, 10, 7)]
     [InlineData(1_000, 50_000, 10_000, 4)]
     [InlineData(1_000, 50_000, 60_000, 1)]
-    public async Task Commits_that_wait_are_written_in_groups_of_the_bound(
+    public async Task Waiting_commits_are_written_in_groups_up_to_the_count_and_size_limits(
         int commitsMax,
         int bytesMax,
         int valueBytes,

@@ -24,7 +24,7 @@ public sealed class PageMemoryTests
             );
 
     [Fact]
-    public void Small_ones_share_an_array_and_large_ones_do_not()
+    public void Small_entries_share_an_array_and_large_entries_do_not()
     {
         var memory = default(PageMemory);
         var one = ArrayOf(memory.Copy(new byte[10]));
@@ -35,7 +35,7 @@ public sealed class PageMemoryTests
     }
 
     [Fact]
-    public void An_entry_keeps_no_more_than_its_array()
+    public void A_small_entry_retains_an_array_of_at_most_SharedBytes()
     {
         var memory = default(PageMemory);
         for (var index = 0; index < 1_000; index++)

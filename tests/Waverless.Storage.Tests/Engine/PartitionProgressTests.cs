@@ -14,7 +14,7 @@ public sealed class PartitionProgressTests
     }
 
     [Fact]
-    public void What_is_there_already_is_not_waited_for() =>
+    public void Waiting_for_a_revision_already_reached_completes_immediately() =>
         Assert.True(
             new PartitionProgress(5, 0, storeTimeMs: 0).WaitAboveAsync(4, default).IsCompleted
         );
@@ -45,7 +45,7 @@ public sealed class PartitionProgressTests
     }
 
     [Fact]
-    public async Task Who_comes_after_the_end_waits_for_nothing()
+    public async Task End_completes_pending_and_later_waits()
     {
         var progress = new PartitionProgress(5, 0, storeTimeMs: 0);
         var wait = progress.WaitAboveAsync(5, default);
@@ -55,7 +55,7 @@ public sealed class PartitionProgressTests
     }
 
     [Fact]
-    public async Task Waiting_can_be_given_up()
+    public async Task A_wait_can_be_cancelled()
     {
         using var stop = new CancellationTokenSource();
         var wait = new PartitionProgress(0, 0, storeTimeMs: 0).WaitAboveAsync(0, stop.Token);

@@ -24,14 +24,14 @@ public sealed class FormatTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _place.DisposeAsync();
 
     [Fact]
-    public async Task A_folder_of_format_1_opens_with_everything_in_it()
+    public async Task A_folder_of_format_1_opens_with_all_its_data()
     {
         await using var engine = await OpenSampleAsync("format-1.zip");
         await AssertSampleAsync(engine);
     }
 
     [Fact]
-    public async Task An_older_folder_is_raised_to_the_format_of_what_is_written_into_it()
+    public async Task Opening_an_older_folder_upgrades_its_format()
     {
         await using (await OpenSampleAsync("format-1.zip"))
         {
@@ -46,7 +46,7 @@ public sealed class FormatTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_folder_of_this_version_holds_the_same()
+    public async Task A_folder_of_the_current_format_reopens_with_all_sample_data()
     {
         await using (var engine = new RocksDbStorageEngine(Options))
         {

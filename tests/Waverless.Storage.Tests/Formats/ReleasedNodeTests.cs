@@ -28,7 +28,7 @@ public sealed class ReleasedNodeTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _place.DisposeAsync();
 
     [Fact]
-    public async Task The_folder_opens_with_everything_in_it()
+    public async Task A_data_folder_of_a_released_node_opens_with_all_its_data()
     {
         var zip = Path.Combine(AppContext.BaseDirectory, "Formats", "Samples", "format-4.zip");
         await ZipFile.ExtractToDirectoryAsync(zip, _place.Folder, Ct);

@@ -19,7 +19,7 @@ public sealed class FileHistoryStoreTests : HistoryStoreContract, IDisposable
     private string Newest => Directory.EnumerateFiles(_folder).Order().Last();
 
     [Fact]
-    public void What_was_kept_is_there_after_a_restart_and_goes_on()
+    public void Records_survive_a_restart_and_new_records_are_appended_to_the_same_file()
     {
         using (var before = Open())
         {
@@ -34,7 +34,7 @@ public sealed class FileHistoryStoreTests : HistoryStoreContract, IDisposable
     }
 
     [Fact]
-    public async Task What_was_kept_survives_the_kill_of_the_process()
+    public async Task Appended_records_survive_a_process_kill()
     {
         ulong last = 0;
         using (var child = ChildProcess.Start(ChildProcess.HistoryRole, _folder))
@@ -60,7 +60,7 @@ public sealed class FileHistoryStoreTests : HistoryStoreContract, IDisposable
     [InlineData(1)]
     [InlineData(9)]
     [InlineData(60)]
-    public void A_record_that_was_half_written_is_cut_off(int missing)
+    public void A_partially_written_record_is_discarded_on_open(int missing)
     {
         using (var before = Open())
         {
@@ -105,7 +105,7 @@ public sealed class FileHistoryStoreTests : HistoryStoreContract, IDisposable
     }
 
     [Fact]
-    public void Where_nothing_can_be_written_records_are_refused_and_nothing_else_happens()
+    public void Append_returns_false_if_the_folder_is_not_writable()
     {
         var blocked = Path.Combine(_folder, "file");
         File.WriteAllText(blocked, "");

@@ -15,7 +15,7 @@ public sealed class HistoryDiskFullTests
     private readonly Warnings _log = new();
 
     [Fact]
-    public async Task A_full_disk_is_told_once_is_not_filled_further_and_heals()
+    public async Task A_full_disk_is_logged_once_is_not_filled_further_and_appends_resume_later()
     {
         using var disk = TmpfsMount.OrSkip(mebibytes: 2);
         var folder = Path.Combine(disk.Folder, "history");
@@ -50,7 +50,7 @@ public sealed class HistoryDiskFullTests
     }
 
     [Fact]
-    public void A_folder_that_somebody_has_deleted_comes_back()
+    public void A_deleted_history_folder_is_recreated()
     {
         var folder = Directory.CreateTempSubdirectory("waverless-history-").FullName;
         var time = new FakeTimeProvider();

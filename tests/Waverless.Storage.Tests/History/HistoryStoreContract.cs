@@ -64,7 +64,7 @@ public abstract class HistoryStoreContract
     }
 
     [Fact]
-    public void The_newest_record_comes_first()
+    public void Records_are_read_newest_first()
     {
         using var store = Open();
         Assert.True(store.Append([Record(1), Record(2)]));
@@ -74,7 +74,7 @@ public abstract class HistoryStoreContract
     }
 
     [Fact]
-    public void The_ring_takes_no_more_bytes_than_it_may()
+    public void The_store_drops_the_oldest_records_to_stay_within_BytesMax()
     {
         var options = Large with { BytesMax = 1 << 20 };
         using var store = Open(options);
@@ -90,7 +90,7 @@ public abstract class HistoryStoreContract
     }
 
     [Fact]
-    public void What_is_too_old_goes()
+    public void Records_older_than_the_retention_period_are_deleted()
     {
         using var store = Open(Large with { Retention = TimeSpan.FromHours(16) });
         for (var hour = 1; hour <= 100; hour++)
@@ -105,7 +105,7 @@ public abstract class HistoryStoreContract
     }
 
     [Fact]
-    public async Task A_page_of_a_hundred_thousand_entries_is_found_anywhere()
+    public async Task Paging_filtering_and_lookup_work_with_100000_entries()
     {
         using var store = Open();
         for (var batch = 0; batch < 100; batch++)
@@ -150,7 +150,7 @@ public abstract class HistoryStoreContract
     }
 
     [Fact]
-    public async Task A_clock_that_is_set_back_hides_nothing()
+    public async Task Setting_the_clock_back_hides_no_entries()
     {
         using var store = Open();
         var number = 0;

@@ -7,7 +7,7 @@ namespace Waverless.Storage.Integrity;
 public sealed class HistoryCheckTests
 {
     [Fact]
-    public void It_compares_the_last_change_of_so_many_keys_and_of_no_more()
+    public void The_check_compares_the_last_change_of_at_most_ComparedKeysMax_keys()
     {
         const int More = 10;
         using var empty = new MemoryKeyspace(new MemoryVolume());

@@ -69,7 +69,7 @@ public sealed class IntegrityTests
     }
 
     [Fact]
-    public async Task An_event_that_the_registry_does_not_know_is_found()
+    public async Task An_event_without_a_registry_entry_is_found()
     {
         await FillAsync();
         PutEvent("unknown", Encode());
@@ -87,7 +87,7 @@ public sealed class IntegrityTests
     }
 
     [Fact]
-    public async Task A_deadline_that_is_not_listed_is_found()
+    public async Task A_deadline_missing_from_the_index_is_found()
     {
         await FillAsync();
         Put(KeySpace.Values, "mortal"u8, [1, 2, 0, 0, 0, 0, 0, 0, 0, 9, 9, 0, 0, 0, 0, 0, 0]);
@@ -95,7 +95,7 @@ public sealed class IntegrityTests
     }
 
     [Fact]
-    public async Task A_value_that_the_change_log_does_not_lead_to_is_found()
+    public async Task A_value_that_contradicts_the_change_log_is_found()
     {
         await FillAsync();
         Put(KeySpace.Values, "k"u8, [0, 2, 0, 0, 0, 0, 0, 0, 0, 1]);
@@ -125,7 +125,7 @@ public sealed class IntegrityTests
     }
 
     [Fact]
-    public async Task Defects_beyond_the_bound_are_counted()
+    public async Task Defects_beyond_DefectsMax_are_counted_but_not_listed()
     {
         await FillAsync();
         for (var i = 0; i < IntegrityReport.DefectsMax + 20; i++)

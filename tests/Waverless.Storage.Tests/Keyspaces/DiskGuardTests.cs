@@ -6,7 +6,7 @@ public sealed class DiskGuardTests
     private int _looks;
 
     [Fact]
-    public void Above_the_reserve_it_looks_only_now_and_then()
+    public void Free_space_is_checked_rarely_while_far_above_the_reserve()
     {
         var guard = new DiskGuard(1_000_000, Free);
         for (var written = 0; written < 4_000_000; written += 1_000)
@@ -18,7 +18,7 @@ public sealed class DiskGuardTests
     }
 
     [Fact]
-    public void What_would_go_below_the_reserve_is_refused_until_there_is_room()
+    public void A_write_that_would_use_the_reserve_is_rejected_until_space_is_freed()
     {
         var guard = new DiskGuard(1_000_000, Free);
         _free = 1_000_500;
@@ -33,7 +33,7 @@ public sealed class DiskGuardTests
     }
 
     [Fact]
-    public void Without_a_reserve_or_when_nobody_tells_everything_is_taken()
+    public void All_writes_are_allowed_if_the_reserve_is_zero_or_free_space_is_unknown()
     {
         _free = 0;
         Assert.Null(new DiskGuard(0, Free).CheckWrite(1_000));

@@ -32,7 +32,7 @@ public sealed class RecordBatchTests
             });
 
     [Fact]
-    public void Long_keys_and_values_have_long_lengths()
+    public void Key_and_value_lengths_round_trip_at_varint_boundaries()
     {
         foreach (var bytes in new[] { 127, 128, 16_383, 16_384, 2_097_152 })
         {
@@ -48,7 +48,7 @@ public sealed class RecordBatchTests
     }
 
     [Fact]
-    public void Both_key_spaces_take_a_batch_the_same_way()
+    public void Memory_and_RocksDB_keyspaces_apply_a_batch_identically()
     {
         var folder = Directory.CreateTempSubdirectory("waverless-storage-").FullName;
         try

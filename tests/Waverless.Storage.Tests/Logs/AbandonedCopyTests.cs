@@ -18,7 +18,7 @@ public sealed class AbandonedCopyTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Later_commits_and_checkpoints_do_not_depend_on_the_missing_records()
+    public async Task Deleting_the_local_copy_rejects_waiting_commits_and_writes_no_checkpoint()
     {
         var log = new TestLog();
         var listener = new RecordingListener();

@@ -26,7 +26,7 @@ public sealed class UnconfirmedCommitTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _engine.DisposeAsync();
 
     [Fact]
-    public async Task Only_early_reads_return_them()
+    public async Task Only_early_reads_return_unconfirmed_commits()
     {
         await OpenAsync();
         await SetAsync("tea", "1");
@@ -55,7 +55,7 @@ public sealed class UnconfirmedCommitTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task They_are_sent_in_one_entry_and_see_each_other()
+    public async Task Queued_commits_share_a_log_entry_and_their_conditions_include_earlier_writes()
     {
         await OpenAsync();
         var (gate, before) = (Hold(), _log.Entries);
@@ -110,7 +110,7 @@ public sealed class UnconfirmedCommitTests : IAsyncDisposable
     [Theory]
     [InlineData(false, CommitStatus.Rejected)]
     [InlineData(true, CommitStatus.Unknown)]
-    public async Task They_disappear_if_the_log_does_not_store_them(
+    public async Task Unconfirmed_commits_are_discarded_if_the_log_append_fails(
         bool isUnknown,
         CommitStatus status
     )
@@ -131,7 +131,7 @@ public sealed class UnconfirmedCommitTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Checkpoints_do_not_contain_them()
+    public async Task Checkpoints_exclude_unconfirmed_commits()
     {
         await OpenAsync(checkpointEntries: 2);
         var gate = Hold();

@@ -10,11 +10,11 @@ public sealed class NativeFailureTests
     [InlineData("Corruption: checksum mismatch", "Corrupt")]
     [InlineData("IO error: While fsync: x: Input/output error", "InputOutput")]
     [InlineData("something nobody has seen", "InputOutput")]
-    public void A_message_tells_its_kind(string message, string kind) =>
+    public void A_native_error_is_classified_by_its_message(string message, string kind) =>
         Assert.Equal(kind, $"{NativeFailure.Classify(message)}");
 
     [Fact]
-    public void The_library_is_looked_for_by_the_names_it_has_in_the_package()
+    public void The_resolver_returns_the_library_file_name_for_each_platform()
     {
         Assert.Equal(["rocksdb.dll"], NativeLibraryResolver.FileNames(true, false, false));
         Assert.Equal(["librocksdb.dylib"], NativeLibraryResolver.FileNames(false, true, false));

@@ -68,7 +68,7 @@ public sealed class RocksDatabaseTests : IDisposable
     }
 
     [Fact]
-    public void An_open_cursor_outlives_the_closing()
+    public void An_open_cursor_stays_valid_after_the_database_is_disposed()
     {
         var database = Open(0);
         var batch = new Keyspaces.RecordBatch();
@@ -87,7 +87,7 @@ public sealed class RocksDatabaseTests : IDisposable
     }
 
     [Fact]
-    public void A_pinned_value_outlives_its_replacement_and_the_closing()
+    public void A_pinned_value_stays_valid_after_an_overwrite_and_database_disposal()
     {
         var database = Open(0);
         var large = new byte[300_000];

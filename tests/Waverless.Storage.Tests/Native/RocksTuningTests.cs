@@ -21,13 +21,13 @@ public sealed class RocksTuningTests
     [InlineData(100, 2)]
     [InlineData(1024, 6)]
     [InlineData(1 << 20, 6)]
-    public void Each_part_of_the_block_cache_holds_the_filter_of_a_table(
+    public void The_number_of_block_cache_shards_depends_on_the_cache_size(
         long mebibytes,
         int bits
     ) => Assert.Equal(bits, new RocksTuning(mebibytes << 20, 1, 1).CacheShardBits);
 
     [Fact]
-    public void By_default_pieces_are_too_large_for_the_allocator_to_keep()
+    public void Default_arena_blocks_are_too_large_for_the_allocator_to_retain()
     {
         var buffer = new RocksDbStorageOptions { Folder = "none" }.WriteBufferBytes;
         Assert.True(Of(buffer).ArenaBlockBytes > KeptByAllocatorMax);
@@ -35,14 +35,14 @@ public sealed class RocksTuningTests
     }
 
     [Fact]
-    public void Small_buffers_are_left_to_the_database()
+    public void Small_write_buffers_use_the_RocksDB_default_arena_block_size()
     {
         Assert.Equal(0, RocksTuning.Small.ArenaBlockBytes);
         Assert.Equal(0, Of(KeptByAllocatorMax).ArenaBlockBytes);
     }
 
     [Fact]
-    public void A_buffer_of_large_pieces_is_full_at_about_its_size()
+    public void A_write_buffer_with_large_arena_blocks_fills_near_its_configured_size()
     {
         const int ValueBytes = 64 * 1024;
         const long Buffer = 64L << 20;
@@ -72,7 +72,7 @@ public sealed class RocksTuningTests
     }
 
     [Fact]
-    public void Blocks_that_are_read_take_no_more_than_the_cache()
+    public void Block_cache_usage_stays_near_its_configured_size_during_reads()
     {
         const long Cache = 1L << 20;
         const int Values = 4_000;

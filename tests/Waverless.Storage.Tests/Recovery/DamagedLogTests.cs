@@ -19,7 +19,9 @@ public sealed class DamagedLogTests : IAsyncDisposable
     [InlineData("truncated")]
     [InlineData("truncated to a whole record")]
     [InlineData("deleted")]
-    public async Task A_damaged_log_is_refused_by_name_and_repaired(string how)
+    public async Task A_damaged_log_fails_the_open_with_the_file_name_and_can_be_repaired(
+        string how
+    )
     {
         await _store.WriteAsync(1000, partitions: 2);
         var log = _store.Logs()[^1];
@@ -79,7 +81,7 @@ public sealed class DamagedLogTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_store_that_begins_anew_keeps_its_data_and_repeats_no_revision()
+    public async Task Starting_a_new_incarnation_keeps_the_data_and_repeats_no_revision()
     {
         await _store.WriteAsync(20, partitions: 1);
         uint before;
@@ -101,7 +103,7 @@ public sealed class DamagedLogTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_torn_last_record_opens_without_it()
+    public async Task A_store_with_a_torn_last_record_opens_without_data_loss()
     {
         await _store.WriteAsync(300);
         var log = _store.Logs()[^1];
@@ -117,7 +119,7 @@ public sealed class DamagedLogTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task After_a_crash_of_the_system_what_was_not_synced_may_be_missing()
+    public async Task After_a_system_crash_only_unsynced_commits_may_be_missing()
     {
         await _store.WriteAsync(300);
         var log = _store.Logs()[^1];

@@ -15,7 +15,7 @@ public sealed class FileFaultTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Whatever_happens_to_a_file_nothing_is_lost_in_silence()
+    public async Task Random_file_faults_never_cause_silent_data_loss()
     {
         for (var seed = First; seed < First + Seeds; seed++)
         {

@@ -34,7 +34,7 @@ public sealed class TestingGuide
     }
 
     [Fact]
-    public async Task An_order_that_is_not_paid_is_forgotten()
+    public async Task An_unpaid_order_expires()
     {
         await using var host = await WaverlessTestHost.StartAsync<Program>();
         await host.Invoke("shop/order", new Order("1", "tea", "ann@example.org"));
@@ -111,7 +111,7 @@ public sealed class TestingGuide
     }
 
     [Fact]
-    public async Task A_host_can_have_functions_of_its_own()
+    public async Task A_test_host_can_add_functions_without_a_program()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless.AddFunction("text/upper", (string text) => text.ToUpperInvariant())

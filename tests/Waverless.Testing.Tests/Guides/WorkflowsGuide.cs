@@ -30,7 +30,7 @@ public sealed class WorkflowsGuide
     }
 
     [Fact]
-    public async Task A_change_separates_new_code_from_old()
+    public async Task A_new_workflow_runs_the_code_behind_a_named_change()
     {
         var checks = 0;
         await using var host = await WaverlessTestHost.StartAsync(waverless =>

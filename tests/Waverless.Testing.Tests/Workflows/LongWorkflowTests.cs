@@ -11,7 +11,7 @@ public sealed class LongWorkflowTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_code_does_not_run_again_for_each_call()
+    public async Task A_long_workflow_is_not_replayed_for_each_call()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
@@ -36,7 +36,7 @@ public sealed class LongWorkflowTests
     }
 
     [Fact]
-    public async Task Code_that_holds_services_gets_new_ones_after_each_wait()
+    public async Task Workflow_code_gets_new_scoped_services_after_a_wait()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
@@ -88,7 +88,7 @@ public sealed class LongWorkflowTests
     [Theory]
     [InlineData(1_001, 0)]
     [InlineData(5, 200_000)]
-    public async Task The_oldest_workflows_leave_the_memory_and_continue_from_the_store(
+    public async Task The_oldest_workflow_is_evicted_from_memory_and_resumes_from_the_store(
         int workflows,
         int bytesPerStep
     )

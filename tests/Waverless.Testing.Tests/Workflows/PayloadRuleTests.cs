@@ -121,7 +121,7 @@ public sealed partial class PayloadRuleTests
     }
 
     [Fact]
-    public async Task A_context_that_can_only_write_keeps_working()
+    public async Task A_serialization_only_json_context_can_write_values()
     {
         await using var host = await WaverlessTestHost.StartAsync(_ => { });
 
@@ -154,7 +154,7 @@ public sealed partial class PayloadRuleTests
     }
 
     [Fact]
-    public async Task A_value_that_reading_would_change_is_refused()
+    public async Task A_value_that_would_change_in_a_json_round_trip_is_rejected()
     {
         static async Task<string> RefusalOfAsync<T>(T value) =>
             (

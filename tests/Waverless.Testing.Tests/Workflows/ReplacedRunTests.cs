@@ -61,7 +61,7 @@ public sealed class ReplacedRunTests
     }
 
     [Fact]
-    public async Task A_retry_terminates_the_children_that_it_starts_again()
+    public async Task A_retry_terminates_the_previous_child_workflow_and_starts_a_new_child()
     {
         await using var flow = await FlowHost.StartAsync(
             (context, input) =>

@@ -18,7 +18,7 @@ public sealed class RunningStepTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_cancellation_lets_the_step_finish_compensates_it_and_starts_no_other()
+    public async Task Cancelling_finishes_and_compensates_the_running_step_and_starts_no_further_step()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
@@ -133,7 +133,7 @@ public sealed class RunningStepTests
     }
 
     [Fact]
-    public async Task A_pause_can_win_against_a_step()
+    public async Task A_sleep_can_finish_before_a_running_step()
     {
         FlowHost flow = null!;
         await using var owner = flow = await FlowHost.StartAsync(
@@ -181,7 +181,7 @@ public sealed class RunningStepTests
     }
 
     [Fact]
-    public async Task Events_that_arrive_during_a_step_are_received_once_and_in_order_across_a_new_start()
+    public async Task Events_raised_during_a_step_arrive_once_and_in_order_across_ContinueAsNew()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, seen) =>
@@ -249,7 +249,7 @@ public sealed class RunningStepTests
     }
 
     [Fact]
-    public async Task A_step_that_the_code_does_not_await_before_it_returns_still_runs()
+    public async Task A_step_that_is_not_awaited_still_runs()
     {
         await using var flow = await FlowHost.StartAsync(
             (context, input) =>

@@ -43,7 +43,7 @@ public sealed class TypedClientTests : IAsyncLifetime
     [InlineData("")]
     [InlineData("null")]
     [InlineData("\"quoted\"")]
-    public async Task A_workflow_keeps_any_string(string? text) =>
+    public async Task A_workflow_returns_any_string_input_unchanged(string? text) =>
         Assert.Equal(text, await (await Client.StartTrackAsync(text)).GetResultAsync());
 
     [Fact]

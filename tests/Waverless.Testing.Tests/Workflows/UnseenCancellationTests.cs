@@ -46,7 +46,7 @@ public sealed class UnseenCancellationTests
     }
 
     [Fact]
-    public async Task WhenAny_does_not_take_the_cancellation_for_a_timeout()
+    public async Task A_cancellation_during_WhenAny_is_not_treated_as_a_timeout()
     {
         var state = await CancelAsync(async context =>
         {
@@ -84,7 +84,7 @@ public sealed class UnseenCancellationTests
     }
 
     [Fact]
-    public async Task Cleanup_runs_after_it_has_waited_for_another_cancelled_branch()
+    public async Task Cleanup_can_wait_for_another_cancelled_branch()
     {
         await CancelAsync(async context =>
         {
@@ -111,7 +111,7 @@ public sealed class UnseenCancellationTests
     }
 
     [Fact]
-    public async Task Code_that_checks_the_token_continues()
+    public async Task Code_that_checks_the_cancellation_token_can_run_cleanup_steps()
     {
         await CancelAsync(async context =>
         {

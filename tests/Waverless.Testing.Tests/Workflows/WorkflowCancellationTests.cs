@@ -13,7 +13,7 @@ public sealed class WorkflowCancellationTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed)]
-    public async Task A_call_that_is_under_way_ends_first_and_is_compensated()
+    public async Task Cancelling_waits_for_a_pending_call_and_then_runs_its_compensation()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
@@ -42,7 +42,7 @@ public sealed class WorkflowCancellationTests
     }
 
     [Fact]
-    public async Task A_child_that_compensates_is_not_cancelled()
+    public async Task A_child_workflow_started_by_a_compensation_is_not_cancelled()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, input) =>
@@ -113,7 +113,9 @@ public sealed class WorkflowCancellationTests
     [InlineData("return")]
     [InlineData("write")]
     [InlineData("call")]
-    public async Task Changed_code_has_no_effect_but_its_compensations(string instead)
+    public async Task Cancelling_a_workflow_with_changed_code_runs_only_its_compensations(
+        string instead
+    )
     {
         async Task<string> CodeAsync(WorkflowContext context, string next)
         {

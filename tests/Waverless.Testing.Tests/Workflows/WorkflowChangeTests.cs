@@ -10,7 +10,7 @@ public sealed class WorkflowChangeTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_named_change_applies_only_to_workflows_that_have_not_passed_it()
+    public async Task A_named_change_applies_only_to_workflows_that_have_not_passed_its_position()
     {
         await using var flow = await FlowHost.StartAsync(OldAsync);
         var old = await flow.BeginAsync();
@@ -70,7 +70,7 @@ public sealed class WorkflowChangeTests
 
     [Fact]
     [ExpectsLog(LogId.WorkflowStuck)]
-    public async Task A_stopped_workflow_continues_by_itself_when_the_code_matches_again()
+    public async Task A_stuck_workflow_resumes_automatically_when_the_code_matches_again()
     {
         await using var flow = await FlowHost.StartAsync(OldAsync);
         var id = await flow.BeginAsync();
@@ -88,7 +88,7 @@ public sealed class WorkflowChangeTests
 
     [Fact]
     [ExpectsLog(LogId.WorkflowStuck)]
-    public async Task Workflows_continue_with_the_version_with_which_they_began()
+    public async Task Workflows_continue_with_their_initial_version()
     {
         await using var flow = await FlowHost.StartAsync(OldAsync);
         var (first, late) = (await flow.BeginAsync(), await flow.BeginAsync());
@@ -180,7 +180,7 @@ public sealed class WorkflowChangeTests
 
     [Fact]
     [ExpectsLog(LogId.WorkflowStuck)]
-    public async Task A_stopped_workflow_goes_on_from_a_step()
+    public async Task A_stuck_workflow_can_be_retried_from_a_step()
     {
         await using var flow = await FlowHost.StartAsync(OldAsync);
         var id = await flow.BeginAsync();
@@ -198,7 +198,7 @@ public sealed class WorkflowChangeTests
 
     [Fact]
     [ExpectsLog(LogId.WorkflowStuck)]
-    public async Task A_stopped_workflow_is_cancelled_with_its_compensations()
+    public async Task Cancelling_a_stuck_workflow_runs_its_compensations()
     {
         await using var flow = await FlowHost.StartAsync(OldAsync);
         var id = await flow.BeginAsync();
@@ -214,7 +214,7 @@ public sealed class WorkflowChangeTests
 
     [Fact]
     [ExpectsLog(LogId.WorkflowStuck)]
-    public async Task Code_that_waits_for_something_else_is_reported()
+    public async Task Awaiting_a_task_outside_the_context_marks_the_workflow_as_NeedsAttention()
     {
         await using var flow = await FlowHost.StartAsync(
             async (_, _) =>
@@ -232,7 +232,7 @@ public sealed class WorkflowChangeTests
     }
 
     [Fact]
-    public async Task Code_can_leave_its_context_for_its_own_tasks()
+    public async Task Workflow_tasks_can_be_awaited_with_ConfigureAwait_false()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>

@@ -10,7 +10,7 @@ public sealed class WorkflowFailureTests
 
     [Fact]
     [ExpectsLog(LogId.StepRetried, LogId.WorkflowFailed)]
-    public async Task A_failed_step_is_retried_and_then_compensated_in_reverse_order()
+    public async Task A_step_that_exhausts_its_retries_runs_the_compensations_in_reverse_order()
     {
         var (attempts, log) = (0, new List<string>());
         await using var flow = await FlowHost.StartAsync(
@@ -51,7 +51,7 @@ public sealed class WorkflowFailureTests
     }
 
     [Fact]
-    public async Task A_step_can_refuse_to_be_retried()
+    public async Task A_step_that_throws_StepFailedException_is_not_retried()
     {
         var attempts = 0;
         await using var flow = await FlowHost.StartAsync(

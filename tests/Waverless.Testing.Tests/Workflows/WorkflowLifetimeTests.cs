@@ -45,7 +45,9 @@ public sealed class WorkflowLifetimeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_id_starts_again_only_on_request_and_after_its_end(bool isFromHost)
+    public async Task A_workflow_id_is_reused_only_with_RestartIfEnded_after_the_run_has_ended(
+        bool isFromHost
+    )
     {
         var again = new WorkflowOptions { Id = "7", RestartIfEnded = true };
         await using var flow = await FlowHost.StartAsync(
@@ -144,7 +146,7 @@ public sealed class WorkflowLifetimeTests
     }
 
     [Fact]
-    public async Task A_test_runs_through_new_starts_without_moving_the_clock()
+    public async Task ContinueAsNew_loops_finish_without_advancing_the_clock()
     {
         await using var flow = await FlowHost.StartAsync(
             (context, input) =>
@@ -162,7 +164,7 @@ public sealed class WorkflowLifetimeTests
     }
 
     [Fact]
-    public async Task A_wait_that_cannot_end_in_a_test_names_what_the_workflow_waits_for()
+    public async Task A_timed_out_wait_names_the_event_that_the_workflow_awaits()
     {
         WaverlessTestOptions options = null!;
         await using var flow = await FlowHost.StartAsync(

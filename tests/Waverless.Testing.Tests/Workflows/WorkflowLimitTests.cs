@@ -10,7 +10,7 @@ public sealed class WorkflowLimitTests
 
     [Fact]
     [ExpectsLog(LogId.WorkflowFailed)]
-    public async Task Beyond_the_number_of_steps_only_compensations_have_room()
+    public async Task Exceeding_the_step_limit_fails_the_workflow_and_still_runs_compensations()
     {
         var undone = 0;
         await using var flow = await FlowHost.StartAsync(
@@ -36,7 +36,7 @@ public sealed class WorkflowLimitTests
 
     [Fact]
     [ExpectsLog(LogId.WorkflowFailed)]
-    public async Task Beyond_the_size_of_the_history_only_compensations_have_room()
+    public async Task Exceeding_the_history_size_fails_the_workflow_and_still_runs_compensations()
     {
         var undone = 0;
         await using var flow = await FlowHost.StartAsync(
@@ -111,7 +111,7 @@ public sealed class WorkflowLimitTests
     }
 
     [Fact]
-    public async Task Many_calls_at_once_take_several_commits()
+    public async Task A_workflow_completes_510_concurrent_calls()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
@@ -130,7 +130,7 @@ public sealed class WorkflowLimitTests
 
     [Fact]
     [ExpectsLog(LogId.WorkflowFailed)]
-    public async Task Long_errors_are_cut()
+    public async Task Long_errors_are_truncated()
     {
         await using var flow = await FlowHost.StartAsync(
             (_, _) => throw new InvalidOperationException(new string('x', 2_000))

@@ -123,7 +123,7 @@ public sealed class WorkflowRaceTests
     }
 
     [Fact]
-    public async Task A_punctual_timer_does_not_overtake_a_waiting_cancellation()
+    public async Task A_due_timer_does_not_overtake_an_earlier_cancellation()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>

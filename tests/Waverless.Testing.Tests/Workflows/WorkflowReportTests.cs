@@ -44,7 +44,7 @@ public sealed class WorkflowReportTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.WorkflowFailed)]
-    public async Task An_end_whose_commit_is_repeated_is_reported_once()
+    public async Task A_workflow_failure_is_reported_once_although_its_commit_is_retried()
     {
         await using var flow = await StartAsync((_, _) => throw new IOException("no bank"));
         flow.Host.Faults.CrashBeforeCommit(FlowHost.Function, times: 2);

@@ -40,7 +40,7 @@ public sealed class WorkflowTests
     }
 
     [Fact]
-    public async Task An_event_is_received_once_and_also_if_it_came_early()
+    public async Task An_event_is_received_exactly_once_even_if_raised_before_the_wait()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
@@ -65,7 +65,7 @@ public sealed class WorkflowTests
     }
 
     [Fact]
-    public async Task Branches_run_at_the_same_time_and_the_first_one_can_win()
+    public async Task Concurrent_branches_can_be_awaited_with_WhenAll_and_WhenAny()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
@@ -89,7 +89,7 @@ public sealed class WorkflowTests
     }
 
     [Fact]
-    public async Task Time_ids_and_random_numbers_repeat()
+    public async Task Time_ids_and_random_numbers_are_the_same_on_replay()
     {
         var seen = new HashSet<string>();
         await using var flow = await FlowHost.StartAsync(
@@ -141,7 +141,7 @@ public sealed class WorkflowTests
     }
 
     [Fact]
-    public async Task A_workflow_waits_for_another_one()
+    public async Task A_workflow_awaits_the_result_of_a_child_workflow()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, input) =>
@@ -197,7 +197,7 @@ public sealed class WorkflowTests
     }
 
     [Fact]
-    public async Task One_id_starts_one_workflow()
+    public async Task Starting_the_same_id_twice_runs_one_workflow()
     {
         var starts = 0;
         await using var flow = await FlowHost.StartAsync(

@@ -14,7 +14,9 @@ public sealed class WorkflowWaitTests
     [InlineData("event")]
     [InlineData("cancel")]
     [InlineData("terminate")]
-    public async Task The_timeouts_of_ended_waits_do_not_use_up_the_delayed_messages(string how)
+    public async Task Timeouts_of_ended_waits_do_not_count_against_the_delayed_message_limit(
+        string how
+    )
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) => await context.WaitForEvent<string>("go", 7 * Day) ?? "late",
@@ -43,7 +45,7 @@ public sealed class WorkflowWaitTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_wait_that_was_given_up_leaves_the_next_event_to_a_later_wait(bool isRace)
+    public async Task An_abandoned_wait_does_not_consume_the_next_event(bool isRace)
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
@@ -133,7 +135,7 @@ public sealed class WorkflowWaitTests
     }
 
     [Fact]
-    public async Task A_time_in_the_past_ends_at_once_and_an_infinite_one_never()
+    public async Task A_negative_wait_ends_immediately_and_an_infinite_wait_never_times_out()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>

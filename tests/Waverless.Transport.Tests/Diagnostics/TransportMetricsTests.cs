@@ -37,7 +37,7 @@ public sealed class TransportMetricsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Answers_and_their_bytes_are_counted_on_both_sides()
+    public async Task Responses_are_counted_and_both_nodes_count_the_transferred_bytes()
     {
         for (var i = 0; i < 3; i++)
         {
@@ -55,7 +55,7 @@ public sealed class TransportMetricsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Requests_in_flight_and_refusals_are_told()
+    public async Task Active_and_rejected_requests_are_counted()
     {
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -88,7 +88,7 @@ public sealed class TransportMetricsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Connections_are_told_with_what_came_of_them()
+    public async Task Connection_attempts_are_counted_by_outcome()
     {
         (await AskAsync([1])).Dispose();
         Assert.Equal(1, _board.Sum(Connections + " outcome=connected"));

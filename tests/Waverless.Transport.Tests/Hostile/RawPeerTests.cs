@@ -25,7 +25,7 @@ public sealed class RawPeerTests : TransportContract
         "CA5359:Do not disable certificate validation",
         Justification = "The stranger of this test trusts anybody."
     )]
-    public async Task Nobody_without_a_certificate_gets_a_byte()
+    public async Task A_client_without_a_certificate_receives_no_data()
     {
         using var client = new TcpClient();
         await client.ConnectAsync(Two.Local.Host, Two.Local.Port);
@@ -50,7 +50,7 @@ public sealed class RawPeerTests : TransportContract
     }
 
     [Fact]
-    public async Task A_stranger_that_says_nothing_holds_up_nobody()
+    public async Task Silent_connections_do_not_block_other_clients()
     {
         List<TcpClient> silent = [];
         for (var index = 0; index < 20; index++)
@@ -65,7 +65,7 @@ public sealed class RawPeerTests : TransportContract
     }
 
     [Fact]
-    public async Task A_request_waits_for_a_frozen_node_only_as_long_as_it_says()
+    public async Task A_request_to_a_frozen_node_fails_after_its_ConnectTimeout()
     {
         // The operating system accepts the connection, but no process answers.
         using var frozen = new TcpListener(IPAddress.Loopback, 0);
@@ -83,7 +83,7 @@ public sealed class RawPeerTests : TransportContract
     }
 
     [Fact]
-    public async Task A_version_that_is_not_spoken_is_refused_with_a_reason()
+    public async Task An_unsupported_protocol_version_is_rejected_with_the_reason()
     {
         using var peer = await ConnectAsync();
         var hello = RawPeer.Hello(Two.Local, WirePlace.Cluster);
@@ -97,7 +97,7 @@ public sealed class RawPeerTests : TransportContract
     }
 
     [Fact]
-    public async Task A_newer_node_that_still_speaks_ours_is_welcome_in_ours()
+    public async Task A_newer_node_is_accepted_with_the_common_protocol_version()
     {
         using var peer = await ConnectAsync();
         var hello = RawPeer.Hello(Two.Local, WirePlace.Cluster);
@@ -144,7 +144,7 @@ public sealed class RawPeerTests : TransportContract
     [InlineData("0200000004020008FF")]
     [InlineData("0100000000000000")]
     [InlineData("0200000005020008010000000000000000")]
-    public async Task Frames_that_are_none_end_the_link_and_nothing_else(string hex)
+    public async Task An_invalid_frame_closes_only_its_own_connection(string hex)
     {
         using var peer = await ConnectAsync();
         await peer.SendAsync(RawPeer.Hello(Two.Local, WirePlace.Cluster));

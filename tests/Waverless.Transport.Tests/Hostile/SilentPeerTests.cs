@@ -11,7 +11,7 @@ public sealed class SilentPeerTests : TransportContract
         new WirePlace(TransportKind.Tcp) { DeadAfter = TimeSpan.FromSeconds(1) };
 
     [Fact]
-    public async Task A_half_open_connection_in_a_frame_ends_by_silence()
+    public async Task A_connection_that_stalls_in_the_middle_of_a_frame_is_closed()
     {
         var place = (WirePlace)Place;
         using var peer = await RawPeer.ConnectAsync(

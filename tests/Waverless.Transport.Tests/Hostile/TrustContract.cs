@@ -28,7 +28,7 @@ public abstract class TrustContract : TransportContract
     }
 
     [Fact]
-    public async Task A_stranger_who_trusts_this_cluster_is_refused_by_it()
+    public async Task A_foreign_client_that_trusts_the_cluster_is_still_rejected()
     {
         using var other = ClusterAuthority.Create(WirePlace.Cluster);
         var stranger = other.Issue(WirePlace.Cluster, new(1));
@@ -50,7 +50,7 @@ public abstract class TrustContract : TransportContract
         );
 
     [Fact]
-    public async Task Another_node_than_the_expected_one_is_not_trusted()
+    public async Task A_node_with_an_unexpected_id_is_not_trusted()
     {
         var wrong = Two.Local with { Id = new NodeId(3) };
         using var reply = await One.SendAsync(wrong, Message([1]), default);
@@ -58,7 +58,7 @@ public abstract class TrustContract : TransportContract
     }
 
     [Fact]
-    public async Task A_certificate_that_only_serves_cannot_ask()
+    public async Task A_server_only_certificate_is_rejected_as_a_client_certificate()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=server only", key, HashAlgorithmName.SHA256);
@@ -80,7 +80,7 @@ public abstract class TrustContract : TransportContract
     }
 
     [Fact]
-    public async Task A_clock_that_is_hours_behind_still_trusts()
+    public async Task A_node_whose_clock_is_hours_behind_still_accepts_certificates()
     {
         var behind = new FixedOffset(TimeSpan.FromHours(-20));
         await using var three = Wire.Make(

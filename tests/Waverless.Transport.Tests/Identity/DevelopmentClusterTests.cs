@@ -10,7 +10,7 @@ public sealed class DevelopmentClusterTests : IDisposable
     public void Dispose() => Directory.Delete(Path.GetDirectoryName(_folder)!, recursive: true);
 
     [Fact]
-    public async Task Those_who_open_a_folder_at_once_get_one_authority()
+    public async Task Concurrent_opens_of_a_folder_return_the_same_authority()
     {
         var opened = await Task.WhenAll(
             Enumerable
@@ -42,7 +42,7 @@ public sealed class DevelopmentClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task A_file_of_something_else_is_an_error_that_names_it()
+    public async Task An_invalid_authority_file_throws_with_the_file_path()
     {
         Directory.CreateDirectory(_folder);
         var path = Path.Combine(_folder, "authority.pem");
@@ -76,7 +76,7 @@ public sealed class DevelopmentClusterTests : IDisposable
     [InlineData("Upper")]
     [InlineData("with space")]
     [InlineData("with/slash")]
-    public void A_name_that_no_certificate_can_carry_is_refused(string cluster) =>
+    public void A_cluster_name_that_is_invalid_in_certificates_is_rejected(string cluster) =>
         Assert.Throws<ArgumentException>(() => ClusterAuthority.Create(cluster));
 
     [Theory]

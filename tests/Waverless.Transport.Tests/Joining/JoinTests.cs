@@ -48,7 +48,7 @@ public sealed class JoinTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_token_is_used_once()
+    public async Task A_used_token_is_rejected()
     {
         var token = await _endpoint.IssueAsync(Three, TimeSpan.FromHours(1));
         await JoinAsync(token.ToString());
@@ -56,7 +56,7 @@ public sealed class JoinTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_lost_what_a_token_gave_joins_again_with_the_same_key_and_nobody_else_does()
+    public async Task A_token_can_be_reused_only_with_the_same_key_and_before_expiry()
     {
         var token = await _endpoint.IssueAsync(Three, TimeSpan.FromHours(1));
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -74,7 +74,7 @@ public sealed class JoinTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Of_those_who_use_a_token_at_once_one_joins()
+    public async Task Exactly_one_of_several_concurrent_joins_with_the_same_token_succeeds()
     {
         var token = await _endpoint.IssueAsync(Three, TimeSpan.FromHours(1));
         var joins = Enumerable.Range(0, 8).Select(_ => TryJoinAsync(token.ToString()));
@@ -101,7 +101,7 @@ public sealed class JoinTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_server_of_another_authority_gets_no_node_and_cannot_use_what_it_heard()
+    public async Task A_server_of_another_authority_is_not_trusted_and_the_token_stays_valid()
     {
         var token = await _endpoint.IssueAsync(Three, TimeSpan.FromHours(1));
         using var evil = ClusterAuthority.Create(WirePlace.Cluster);
@@ -135,7 +135,7 @@ public sealed class JoinTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task No_more_tokens_than_the_bound_are_given_out_until_some_expire()
+    public async Task Issuing_more_than_TokensMax_tokens_fails_until_some_expire()
     {
         for (var index = 0; index < MemoryJoinTokenStore.TokensMax; index++)
         {
@@ -151,7 +151,7 @@ public sealed class JoinTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_joins_is_told_of_the_nodes()
+    public async Task A_join_returns_the_nodes_of_the_cluster()
     {
         var token = await _endpoint.IssueAsync(Three, TimeSpan.FromHours(1));
         var node = Assert.Single((await JoinWholeAsync(token.ToString())).Nodes);
@@ -160,7 +160,7 @@ public sealed class JoinTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Where_nobody_takes_joins_the_token_stays_good()
+    public async Task A_token_stays_valid_after_a_join_to_an_unreachable_endpoint()
     {
         var token = await _endpoint.IssueAsync(Three, TimeSpan.FromHours(1));
         await using (var gone = Open(_master, _authority))
@@ -181,7 +181,7 @@ public sealed class JoinTests : IAsyncDisposable
     [InlineData("wvl1.a.1.b.c")]
     [InlineData("wvl2.a.1.b.c")]
     [InlineData("....")]
-    public void A_text_that_is_no_token_is_told_from_one(string? text) =>
+    public void TryParse_returns_null_for_an_invalid_token(string? text) =>
         Assert.Null(JoinToken.TryParse(text));
 
     private static async Task RefusedAsync(JoinError error, Func<Task> join) =>

@@ -58,7 +58,7 @@ public abstract class ProcessContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_killed_node_fails_what_was_in_flight_and_is_reached_after_its_restart()
+    public async Task A_killed_node_fails_pending_requests_and_is_reachable_after_a_restart()
     {
         var (process, two) = await StartAsync();
         await UntilAnsweredAsync(two);
@@ -76,7 +76,7 @@ public abstract class ProcessContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_frozen_node_is_found_dead_and_reached_again_when_it_goes_on()
+    public async Task A_frozen_node_fails_pending_requests_and_is_reachable_after_resuming()
     {
         var (process, two) = await StartAsync();
         await UntilAnsweredAsync(two);
@@ -114,7 +114,7 @@ public abstract class ProcessContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_killed_node_is_no_end_of_its_streams()
+    public async Task Reading_a_stream_from_a_killed_node_throws_instead_of_completing()
     {
         var (process, two) = await StartAsync();
         await UntilAnsweredAsync(two);

@@ -18,7 +18,7 @@ public sealed class FrameTests
     );
 
     [Fact]
-    public void Frames_in_pieces_of_any_size_are_the_frames_that_were_written() =>
+    public void Frames_are_read_correctly_from_chunks_of_any_size() =>
         Gen.Select(Frames.Array[0, 30], Gen.Int[1, 3000])
             .Sample(
                 async (frames, piece) =>
@@ -42,7 +42,7 @@ public sealed class FrameTests
     [InlineData(64 * 1024 - 7)]
     [InlineData(64 * 1024)]
     [InlineData(BodyBytesMax)]
-    public async Task A_frame_larger_than_the_buffer_arrives_whole_between_small_ones(int length)
+    public async Task A_frame_larger_than_the_buffer_is_read_intact_between_small_frames(int length)
     {
         var body = new byte[length];
         Random.Shared.NextBytes(body);
@@ -59,7 +59,7 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void Random_bytes_are_frames_or_a_typed_error_and_nothing_else() =>
+    public void Random_bytes_decode_as_frames_or_throw_a_Malformed_error() =>
         Gen.Select(Gen.Byte.Array[0, 400], Gen.Int[1, 100])
             .Sample(
                 async (bytes, piece) =>
@@ -78,7 +78,7 @@ public sealed class FrameTests
             );
 
     [Fact]
-    public void Random_handshakes_are_a_typed_error_and_nothing_else()
+    public void A_random_handshake_throws_WireException()
     {
         using var authority = Identity.ClusterAuthority.Create("test");
         var options = new TransportOptions { Identity = authority.Issue("test", new(2)) };
@@ -100,7 +100,7 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void Random_chunks_are_bytes_or_a_typed_error_and_nothing_else() =>
+    public void Random_chunks_decode_as_a_body_or_throw_WireException() =>
         Gen
             .Byte.Array[0, 200]
             .Sample(
@@ -125,7 +125,7 @@ public sealed class FrameTests
             );
 
     [Fact]
-    public void A_frame_above_the_bound_is_refused_by_its_first_bytes()
+    public void A_frame_over_the_size_limit_is_rejected_by_its_prefix()
     {
         var bytes = new byte[FramePrefix.Length];
         new FramePrefix(FrameType.Request, 0, 1001).Write(bytes);

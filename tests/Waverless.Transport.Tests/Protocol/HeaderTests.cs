@@ -27,7 +27,7 @@ public sealed class HeaderTests
     );
 
     [Fact]
-    public void Protobuf_reads_the_requests_that_are_written() =>
+    public void Protobuf_parses_written_request_headers() =>
         Requests.Sample(header =>
         {
             Span<byte> bytes = stackalloc byte[FramePrefix.HeaderBytesMax];
@@ -44,7 +44,7 @@ public sealed class HeaderTests
         });
 
     [Fact]
-    public void The_requests_that_protobuf_writes_are_read() =>
+    public void Request_headers_written_by_protobuf_are_parsed() =>
         Requests.Sample(header =>
         {
             var written = new Proto.RequestHeader
@@ -95,7 +95,7 @@ public sealed class HeaderTests
         });
 
     [Fact]
-    public void Fields_that_are_not_known_are_skipped()
+    public void Unknown_fields_are_skipped()
     {
         // A field with the number 15 and each wire type, before the id.
         byte[] header = [0x78, 5, 0x79, .. new byte[8], 0x7A, 2, 1, 2, 0x7D, .. new byte[4], 8, 42];
@@ -106,7 +106,7 @@ public sealed class HeaderTests
     }
 
     [Fact]
-    public void Random_bytes_are_read_or_refused_and_nothing_else() =>
+    public void Parsing_random_bytes_as_a_header_never_throws() =>
         Gen
             .Byte.Array[0, 200]
             .Sample(bytes =>
@@ -117,7 +117,7 @@ public sealed class HeaderTests
             });
 
     [Fact]
-    public void A_long_explanation_is_cut_and_still_text()
+    public void A_long_error_message_is_truncated_at_a_character_boundary()
     {
         Span<byte> bytes = stackalloc byte[FramePrefix.HeaderBytesMax];
         var header = new ReplyHeader(1, 10, 2, new string('é', 5000));

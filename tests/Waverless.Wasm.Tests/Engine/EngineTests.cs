@@ -28,7 +28,10 @@ public sealed class EngineTests
     [InlineData(true, 4)]
     [InlineData(false, 4)]
     [InlineData(false, 0)]
-    public async Task A_trap_ends_the_call_only_with_and_without_signals(bool signals, int slots)
+    public async Task A_trap_fails_only_its_own_call_with_or_without_signal_handlers(
+        bool signals,
+        int slots
+    )
     {
         var plan = slots == 0 ? default : new PoolPlan(slots, PoolPlan.SlotBytesSmall);
         await using var app = Load(WasmEngine.Create(new WasmOptions(), plan, signals));
@@ -39,7 +42,7 @@ public sealed class EngineTests
     }
 
     [Fact]
-    public async Task A_pool_without_free_slots_is_overload()
+    public async Task A_pool_without_free_slots_returns_Overloaded()
     {
         await using var app = Load(new PoolPlan(2, PoolPlan.SlotBytesSmall));
         var results = new List<InvocationResult>();
@@ -52,7 +55,7 @@ public sealed class EngineTests
     }
 
     [Fact]
-    public async Task Without_a_pool_memory_comes_on_demand()
+    public async Task Without_a_pool_instances_are_allocated_on_demand()
     {
         await using var app = Load(default(PoolPlan));
         var results = new List<InvocationResult>();
@@ -61,7 +64,7 @@ public sealed class EngineTests
     }
 
     [Fact]
-    public async Task Engines_come_and_go_without_using_up_the_address_space()
+    public async Task Repeatedly_creating_engines_does_not_exhaust_the_address_space()
     {
         for (var life = 0; life < 40; life++)
         {

@@ -9,7 +9,7 @@ public sealed class NativeFailureTests
     [InlineData("outer\n\nCaused by:\n    inner", "outer", "inner")]
     [InlineData("outer\n\nCaused by:\n    0: middle\n    1: inner: deep", "outer", "inner: deep")]
     [InlineData("", "", "")]
-    public void Headline_and_cause_are_the_ends_of_the_chain(
+    public void Headline_and_cause_are_the_first_and_last_messages_of_the_error_chain(
         string message,
         string headline,
         string cause
@@ -20,7 +20,7 @@ public sealed class NativeFailureTests
     }
 
     [Fact]
-    public void Every_trap_has_words_of_its_own()
+    public void Every_trap_code_has_a_distinct_message()
     {
         var causes = Enum.GetValues<TrapCode>()
             .Where(code => code != TrapCode.None)

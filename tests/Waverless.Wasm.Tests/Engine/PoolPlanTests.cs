@@ -5,14 +5,14 @@ namespace Waverless.Wasm.Engine;
 public sealed class PoolPlanTests
 {
     [Fact]
-    public void With_room_for_all_every_slot_gets_all_that_a_guest_can_address()
+    public void With_enough_address_space_all_slots_have_the_full_size()
     {
         var plan = PoolPlan.Choose(1_000, _ => true);
         Assert.Equal(new PoolPlan(1_000, PoolPlan.SlotBytesFull), plan);
     }
 
     [Fact]
-    public void With_less_room_there_are_fewer_slots()
+    public void With_less_address_space_the_pool_has_fewer_slots()
     {
         var plan = PoolPlan.Choose(1_000, bytes => bytes <= 1UL << 40);
         Assert.Equal(PoolPlan.SlotBytesFull, plan.SlotBytes);
@@ -20,7 +20,7 @@ public sealed class PoolPlanTests
     }
 
     [Fact]
-    public void With_little_room_slots_are_small()
+    public void With_little_address_space_the_pool_has_small_slots()
     {
         var plan = PoolPlan.Choose(1_000, bytes => bytes <= 64UL << 30);
         Assert.Equal(PoolPlan.SlotBytesSmall, plan.SlotBytes);
@@ -28,13 +28,13 @@ public sealed class PoolPlanTests
     }
 
     [Fact]
-    public void With_no_room_there_is_no_pool()
+    public void Without_address_space_no_pool_is_used()
     {
         Assert.False(PoolPlan.Choose(1_000, _ => false).IsPooled);
     }
 
     [Fact]
-    public void A_plan_always_fits_twice_into_what_there_is()
+    public void A_plan_uses_at_most_half_of_the_available_address_space()
     {
         Gen.Select(Gen.Int[1, 10_000], Gen.ULong[0, 1UL << 48])
             .Sample(
@@ -48,7 +48,7 @@ public sealed class PoolPlanTests
     }
 
     [Fact]
-    public void The_operating_system_grants_little_and_refuses_everything()
+    public void CanReserve_accepts_a_small_size_and_rejects_huge_sizes()
     {
         Assert.True(AddressSpace.CanReserve(1UL << 30));
         Assert.False(AddressSpace.CanReserve(1UL << 62));

@@ -5,7 +5,7 @@ namespace Waverless.Wasm.Instances;
 public sealed class ByteBufferTests
 {
     [Fact]
-    public void What_is_written_is_what_is_there()
+    public void The_buffer_contains_all_written_bytes_in_order()
     {
         Gen.Byte.Array[0, 300]
             .Array[0, 20]
@@ -22,7 +22,7 @@ public sealed class ByteBufferTests
     }
 
     [Fact]
-    public void The_bound_can_be_reached_and_not_passed()
+    public void Writing_up_to_the_limit_succeeds_and_one_more_byte_throws()
     {
         var buffer = New(1_000);
         buffer.Write(new byte[999]);
@@ -32,13 +32,13 @@ public sealed class ByteBufferTests
     }
 
     [Fact]
-    public void A_request_for_more_than_the_bound_is_refused_at_once()
+    public void Requesting_a_span_over_the_limit_throws()
     {
         Assert.Throws<InvalidDataException>(() => New(1_000).GetSpan(1_002));
     }
 
     [Fact]
-    public void Nothing_can_be_advanced_that_was_not_given_out()
+    public void Advancing_by_a_negative_count_or_past_the_span_throws()
     {
         var buffer = New(1_000);
         buffer.GetSpan(10);

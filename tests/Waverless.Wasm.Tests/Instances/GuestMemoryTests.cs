@@ -5,7 +5,7 @@ namespace Waverless.Wasm.Instances;
 public sealed unsafe class GuestMemoryTests
 {
     [Fact]
-    public void A_range_is_given_exactly_when_it_lies_inside()
+    public void Range_returns_a_span_inside_guest_memory_and_throws_otherwise()
     {
         var numbers = Gen.Frequency((3, Gen.Int[-4, 70]), (1, Gen.Int));
         Gen.Select(numbers, numbers)

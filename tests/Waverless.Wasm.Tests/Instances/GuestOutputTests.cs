@@ -8,7 +8,7 @@ namespace Waverless.Wasm.Instances;
 public sealed class GuestOutputTests
 {
     [Fact]
-    public void Lines_arrive_whole_however_they_are_written()
+    public void Output_is_logged_as_whole_lines_regardless_of_write_boundaries()
     {
         var part = Gen.OneOf(Gen.Const("\n"), Gen.String[Gen.Char['a', 'z'], 0, 12]);
         part.Array[0, 40]
@@ -32,7 +32,7 @@ public sealed class GuestOutputTests
     }
 
     [Fact]
-    public void A_line_of_exactly_the_bound_is_one_message()
+    public void A_long_line_is_split_at_exactly_LineBytesMax()
     {
         var (output, host) = (new GuestOutput(), new TestHost());
         var line = Enumerable.Repeat((byte)'x', GuestOutput.LineBytesMax + 1).ToArray();
@@ -45,7 +45,7 @@ public sealed class GuestOutputTests
     }
 
     [Fact]
-    public void A_result_of_exactly_the_bound_is_taken_and_one_byte_more_is_not()
+    public void A_result_of_ResultBytesMax_is_accepted_and_one_more_byte_throws()
     {
         var output = new GuestOutput();
         output.SetResult(new byte[GuestOutput.ResultBytesMax]);
@@ -57,7 +57,7 @@ public sealed class GuestOutputTests
     }
 
     [Fact]
-    public void A_streamed_result_has_the_same_bound()
+    public void A_streamed_result_over_ResultBytesMax_throws()
     {
         var output = new GuestOutput();
         output.AppendResult(new byte[GuestOutput.ResultBytesMax]);
@@ -66,7 +66,7 @@ public sealed class GuestOutputTests
     }
 
     [Fact]
-    public void Clearing_forgets_everything()
+    public void Clear_discards_the_result()
     {
         var output = new GuestOutput();
         output.SetResult("x"u8);

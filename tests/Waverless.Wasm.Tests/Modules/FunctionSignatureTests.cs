@@ -7,7 +7,10 @@ public sealed class FunctionSignatureTests
     [InlineData("i:", "(i32)")]
     [InlineData("iI:i", "(i32, i64) -> i32")]
     [InlineData(":iI", "() -> (i32, i64)")]
-    public void A_signature_reads_as_in_the_text_format(string text, string expected)
+    public void ToString_formats_a_signature_with_WebAssembly_type_names(
+        string text,
+        string expected
+    )
     {
         Assert.Equal(expected, FunctionSignature.Parse(text).ToString());
     }

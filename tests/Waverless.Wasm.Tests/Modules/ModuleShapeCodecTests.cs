@@ -36,7 +36,7 @@ public sealed class ModuleShapeCodecTests
         select new ModuleShape([.. imports], [.. exports]);
 
     [Fact]
-    public void What_is_written_is_read() =>
+    public void A_module_shape_round_trips_through_its_encoding() =>
         Shapes.Sample(shape =>
         {
             var read = ModuleShapeCodec.Read(ModuleShapeCodec.Write(shape));
@@ -46,7 +46,7 @@ public sealed class ModuleShapeCodecTests
         });
 
     [Fact]
-    public void What_is_cut_short_or_too_long_is_no_shape() =>
+    public void Read_returns_null_for_truncated_input_or_trailing_bytes() =>
         Gen.Select(Shapes, Gen.Int[1, 8])
             .Sample(
                 (shape, bytes) =>
@@ -58,7 +58,7 @@ public sealed class ModuleShapeCodecTests
             );
 
     [Fact]
-    public void Any_bytes_are_a_shape_or_none() =>
+    public void Reading_random_bytes_returns_a_shape_or_null() =>
         Gen
             .Byte.Array[0, 64]
             .Sample(bytes =>

@@ -20,7 +20,7 @@ public sealed class WasmBinaryTests
     }
 
     [Fact]
-    public void Random_bytes_are_refused_or_begin_as_a_module_does()
+    public void Random_bytes_are_rejected_unless_they_start_with_the_module_header()
     {
         Gen.Byte.Array[0, 16]
             .Sample(bytes =>

@@ -40,7 +40,7 @@ public sealed class BatchDecoderTests
     }
 
     [Fact]
-    public void What_is_encoded_decodes_to_the_same_operations()
+    public void Encoded_operations_decode_to_the_same_operations()
     {
         Gen.Select(Operation.Array[0, 20], Gen.Bool)
             .Sample(
@@ -64,7 +64,7 @@ public sealed class BatchDecoderTests
     [InlineData(new[] { 1, 5, 0, 0, 0, 0 }, "operation 0 has code 5")]
     [InlineData(new[] { 1, 1, 0, 0 }, "operation 0 needs 5 integers")]
     [InlineData(new[] { 0, 7 }, "0 operations take 1 integers; opes_len says 2")]
-    public void A_malformed_array_is_refused_by_name(int[] array, string expected)
+    public void A_malformed_array_is_rejected_with_the_reason(int[] array, string expected)
     {
         var e = Assert.Throws<GuestFaultException>(() => BatchDecoder.Decode(Bytes(array), []));
         Assert.Contains(expected, e.Message, StringComparison.Ordinal);

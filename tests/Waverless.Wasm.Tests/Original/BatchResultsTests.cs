@@ -37,7 +37,7 @@ public sealed class BatchResultsTests
     [InlineData(-1, 0)]
     [InlineData(int.MaxValue, 0)]
     [InlineData(int.MinValue, 0)]
-    public void What_was_never_read_is_a_fault(int batch, int operation)
+    public void Looking_up_an_unknown_batch_or_operation_throws(int batch, int operation)
     {
         var results = new BatchResults();
         results.Begin();
@@ -46,7 +46,7 @@ public sealed class BatchResultsTests
     }
 
     [Fact]
-    public void A_new_batch_forgets_the_old_ones_when_they_are_too_large()
+    public void A_new_batch_discards_earlier_results_that_exceed_BytesMax()
     {
         var results = new BatchResults();
         var old = results.Begin();
@@ -61,7 +61,7 @@ public sealed class BatchResultsTests
     }
 
     [Fact]
-    public void A_new_batch_forgets_the_old_ones_when_they_are_too_many()
+    public void A_new_batch_discards_earlier_results_after_BatchesMax_batches()
     {
         var results = new BatchResults();
         for (var batch = 1; batch <= BatchResults.BatchesMax; batch++)

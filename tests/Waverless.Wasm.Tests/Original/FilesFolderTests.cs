@@ -51,7 +51,7 @@ public sealed class FilesFolderTests : IDisposable
     }
 
     [Fact]
-    public void A_file_can_be_opened_while_it_is_open()
+    public void A_file_can_be_open_twice_at_the_same_time()
     {
         File.WriteAllText(Path.Combine(_root, "in"), "inside");
         var folder = new FilesFolder(_root);

@@ -24,7 +24,7 @@ public sealed class AnswerTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
-    public async Task Every_answer_has_the_shape_that_is_described()
+    public async Task Every_json_response_matches_the_api_description()
     {
         await using (var node = await StartAsync())
         {
@@ -67,7 +67,9 @@ public sealed class AnswerTests
     [InlineData("{}")]
     [InlineData("{\"paused\":1,\"nodes\":[]}")]
     [InlineData("{\"paused\":true,\"nodes\":[],\"more\":1}")]
-    public void Another_shape_is_noticed(string answer)
+    public void The_shape_check_fails_for_a_response_that_differs_from_the_description(
+        string answer
+    )
     {
         var operation = AnswerShapes.Find("GET", Root + "triggers");
         _shapes.Check(operation, "{\"paused\":true,\"nodes\":[]}");

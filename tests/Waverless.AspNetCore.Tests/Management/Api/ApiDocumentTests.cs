@@ -17,7 +17,7 @@ public sealed class ApiDocumentTests
     );
 
     [Fact]
-    public async Task The_document_that_is_served_is_that_of_the_description()
+    public async Task The_served_and_the_checked_in_document_match_the_api_description()
     {
         var made = ApiDocument.Create(ApiDescription.Instance);
 
@@ -26,7 +26,7 @@ public sealed class ApiDocumentTests
     }
 
     [Fact]
-    public void It_is_a_sound_document()
+    public void The_document_is_valid_OpenApi_and_contains_every_operation()
     {
         var read = OpenApiDocument.Parse(File.ReadAllText(CheckedIn), "json");
         Assert.Empty(read.Diagnostic!.Errors);
@@ -37,7 +37,7 @@ public sealed class ApiDocumentTests
     }
 
     [Fact]
-    public async Task It_names_every_route_and_every_view()
+    public async Task The_api_description_lists_every_route_and_public_view()
     {
         await using var node = await WebNode.StartAsync(_ => { });
         var routes = node

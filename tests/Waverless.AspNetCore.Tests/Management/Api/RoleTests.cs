@@ -10,7 +10,7 @@ public sealed partial class RoleTests
 {
     [Fact]
     [ExpectsLog(LogId.ManagementRefused, LogId.UploadRejected, LogId.MoreRequestsRefused)]
-    public async Task Each_role_opens_what_the_description_says()
+    public async Task Each_operation_requires_the_role_in_the_api_description()
     {
         await using var node = await WebNode.StartAsync(
             _ => { },
@@ -50,7 +50,7 @@ public sealed partial class RoleTests
 
     [Fact]
     [ExpectsLog(LogId.ManagementRefused, LogId.MoreRequestsRefused)]
-    public async Task Without_a_key_no_route_tells_or_does_anything_where_keys_are_demanded()
+    public async Task Every_route_returns_401_without_a_key_when_keys_are_required()
     {
         await using var node = await WebNode.StartAsync(
             _ => { },
@@ -84,7 +84,7 @@ public sealed partial class RoleTests
     [InlineData("Origin", "null")]
     [InlineData("Sec-Fetch-Site", "cross-site")]
     [ExpectsLog(LogId.ManagementRefused, LogId.MoreRequestsRefused)]
-    public async Task No_route_serves_another_site(string header, string value)
+    public async Task Every_route_rejects_cross_site_requests(string header, string value)
     {
         await using var node = await WebNode.StartAsync(_ => { });
         foreach (var operation in ApiDescription.Instance.Operations)
@@ -99,7 +99,7 @@ public sealed partial class RoleTests
 
     [Fact]
     [ExpectsLog(LogId.ManagementRefused)]
-    public async Task Without_a_key_this_machine_has_the_role_that_is_set()
+    public async Task A_loopback_caller_without_a_key_has_the_configured_role()
     {
         await using var node = await WebNode.StartAsync(
             waverless => waverless.AddFunction("hello/greet", () => "hello"),

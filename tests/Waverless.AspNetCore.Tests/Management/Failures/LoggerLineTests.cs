@@ -164,7 +164,7 @@ public sealed class LoggerLineTests
     }
 
     [Fact]
-    public void A_function_that_is_not_known_to_log_is_only_sampled()
+    public void Log_capture_is_sampled_until_a_function_is_expected_to_log()
     {
         var sampler = new HistorySampler(ticksPerSecond: 10);
         int Observed(long now) =>

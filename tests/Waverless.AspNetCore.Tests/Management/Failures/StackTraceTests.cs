@@ -37,7 +37,7 @@ public sealed class StackTraceTests
     }
 
     [Fact]
-    public async Task A_history_of_metadata_has_no_stack_trace()
+    public async Task History_in_metadata_mode_has_no_stack_trace()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction(

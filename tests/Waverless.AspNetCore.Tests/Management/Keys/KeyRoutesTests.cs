@@ -15,7 +15,7 @@ public sealed class KeyRoutesTests
     private const string Api = "/_waverless/api/v1/";
 
     [Fact]
-    public async Task A_value_is_written_read_and_deleted_and_sets_off_functions()
+    public async Task A_value_can_be_written_read_and_deleted_and_a_write_triggers_functions()
     {
         await using var node = await StartAsync();
         var first = await PutAsync(node, "item_1", "one");
@@ -49,7 +49,7 @@ public sealed class KeyRoutesTests
     [InlineData("PUT", "value?key=map")]
     [InlineData("DELETE", "value?key=map")]
     [InlineData("POST", "undo?key=map&revision=1")]
-    public async Task Nobody_reaches_the_keys_of_the_cluster_itself(string method, string path)
+    public async Task Internal_cluster_keys_return_404(string method, string path)
     {
         await using var cluster = await WebCluster.StartAsync(1);
         using var request = new HttpRequestMessage(
@@ -61,7 +61,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task A_write_may_demand_what_the_key_was()
+    public async Task A_write_or_delete_with_a_stale_revision_returns_409()
     {
         await using var node = await StartAsync();
         var first = await PutAsync(node, "item_1", "one", "&revision=0");
@@ -84,7 +84,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task A_long_value_becomes_a_blob_and_comes_back_whole()
+    public async Task A_long_value_is_stored_as_a_blob_and_read_back_unchanged()
     {
         await using var node = await StartAsync();
         var value = new byte[3_000_001];
@@ -140,7 +140,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task Other_bytes_than_text_are_named_in_base64()
+    public async Task A_binary_key_is_listed_and_read_in_base64()
     {
         await using var node = await StartAsync();
         byte[] key = [0xFF, 0x01];
@@ -155,7 +155,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task Changes_are_told_as_they_happen()
+    public async Task A_watch_streams_key_changes()
     {
         await using var node = await StartAsync();
         await PutAsync(node, "item_0", "before");
@@ -179,7 +179,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task Who_watches_keys_is_told_that_some_of_them_cannot_be_reached()
+    public async Task A_watch_ends_with_an_error_event_when_a_partition_owner_is_down()
     {
         await using var cluster = await WebCluster.StartAsync(3);
         using (var form = Zip.Form(("app", Zip.App("one", "partition: 16\n" + Zip.Manifest))))
@@ -203,7 +203,7 @@ public sealed class KeyRoutesTests
     [InlineData("GET", "kv/app?after=x", 400, "bad_request")]
     [InlineData("PUT", "kv/app/value?key=k&ttl=0", 400, "bad_request")]
     [InlineData("PUT", "kv/app/value?key=k&revision=x", 400, "bad_request")]
-    public async Task What_cannot_be_done_is_a_problem(
+    public async Task An_invalid_key_request_returns_problem_details(
         string method,
         string path,
         int status,
@@ -217,7 +217,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task Locks_timers_and_delayed_messages_are_told()
+    public async Task Locks_timers_and_delayed_messages_are_listed()
     {
         await using var node = await StartAsync();
         var store = node.Services.GetRequiredKeyedService<IKvStore>("app");

@@ -18,7 +18,9 @@ public sealed class OddKeyTests
     [InlineData("\uFFFD\uFFFF")]
     [InlineData("\"<script>\r\n")]
     [InlineData(" ")]
-    public async Task It_is_written_read_listed_undone_and_deleted(string key)
+    public async Task A_key_with_special_characters_is_written_read_listed_undone_and_deleted(
+        string key
+    )
     {
         await using var node = await StartAsync();
         var at = "key=" + Uri.EscapeDataString(key);
@@ -52,7 +54,7 @@ public sealed class OddKeyTests
     [InlineData("")]
     [InlineData("keyBase64=!")]
     [InlineData("keyBase64=A")]
-    public async Task Bytes_that_are_no_text_are_refused_as_such(string query)
+    public async Task A_missing_or_malformed_key_returns_400_mentioning_keyBase64(string query)
     {
         await using var node = await StartAsync();
         foreach (var method in (string[])["GET", "PUT", "DELETE"])
@@ -74,7 +76,7 @@ public sealed class OddKeyTests
     }
 
     [Fact]
-    public async Task One_that_is_too_long_is_refused_with_the_bound()
+    public async Task Writing_an_overlong_key_returns_413_with_the_limit()
     {
         await using var node = await StartAsync();
         var at = "key=" + new string('k', 4_000);
@@ -96,7 +98,7 @@ public sealed class OddKeyTests
     }
 
     [Fact]
-    public async Task The_beginning_of_a_value_is_shown_without_half_a_character()
+    public async Task A_value_preview_does_not_split_a_surrogate_pair()
     {
         await using var node = await StartAsync();
         await WriteAsync(node, "key=a", new string('x', 199) + "\U0001F642\U0001F642");
@@ -106,7 +108,7 @@ public sealed class OddKeyTests
     }
 
     [Fact]
-    public async Task A_page_goes_on_in_the_list_that_it_is_of_and_in_no_other()
+    public async Task A_page_token_is_rejected_if_altered_or_used_with_another_prefix()
     {
         await using var node = await StartAsync();
         for (var i = 0; i < 6; i++)

@@ -8,7 +8,7 @@ public sealed class PastAfterMoveTests
     private const string Api = "/_waverless/api/v1/";
 
     [Fact]
-    public async Task It_is_read_and_undone_on_the_new_node()
+    public async Task Key_history_can_be_read_and_undone_after_the_partition_moves()
     {
         await using var cluster = await WebCluster.StartAsync(3);
         var client = cluster.Clients[0];

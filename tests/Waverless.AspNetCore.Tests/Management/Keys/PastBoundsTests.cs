@@ -12,7 +12,7 @@ public sealed class PastBoundsTests
     private const string Api = "/_waverless/api/v1/kv/app/";
 
     [Fact]
-    public async Task Before_the_change_log_begins_only_what_has_not_changed_is_known()
+    public async Task A_read_older_than_the_change_log_succeeds_only_for_unchanged_keys()
     {
         await using var node = await StartAsync();
         var store = Store(node);
@@ -41,7 +41,7 @@ public sealed class PastBoundsTests
     }
 
     [Fact]
-    public async Task A_revision_that_has_not_been_is_refused_and_a_time_to_come_is_now()
+    public async Task A_future_revision_returns_400_and_a_future_time_returns_the_current_value()
     {
         await using var node = await StartAsync();
         var last = (await Store(node).SetTextAsync("key", "x")).Revision.Number;
@@ -58,7 +58,7 @@ public sealed class PastBoundsTests
     }
 
     [Fact]
-    public async Task A_long_value_that_was_replaced_is_not_brought_back_as_something_else()
+    public async Task Undo_returns_410_if_the_previous_value_was_too_long_to_keep()
     {
         await using var node = await StartAsync();
         var store = Store(node);
@@ -70,7 +70,7 @@ public sealed class PastBoundsTests
     }
 
     [Fact]
-    public async Task A_blob_is_there_as_of_a_moment_since_which_nobody_has_replaced_it()
+    public async Task A_blob_is_readable_at_its_revision_until_replaced()
     {
         await using var node = await StartAsync();
         var store = Store(node);

@@ -14,7 +14,7 @@ public sealed class UndoRaceTests
     private const int Callers = 8;
 
     [Fact]
-    public async Task One_wins_and_nothing_is_lost()
+    public async Task Concurrent_undos_of_a_change_apply_exactly_once()
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/none", () => { }));
         var store = node.Services.GetRequiredKeyedService<IKvStore>("app");
@@ -38,7 +38,7 @@ public sealed class UndoRaceTests
     }
 
     [Fact]
-    public async Task What_was_written_since_stays()
+    public async Task An_undo_never_overwrites_a_concurrent_write()
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/none", () => { }));
         var store = node.Services.GetRequiredKeyedService<IKvStore>("app");
@@ -62,7 +62,7 @@ public sealed class UndoRaceTests
     }
 
     [Fact]
-    public async Task A_deletion_is_undone_right_behind_itself_or_not_at_all()
+    public async Task Undoing_a_deletion_succeeds_only_if_no_other_change_followed()
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/none", () => { }));
         var store = node.Services.GetRequiredKeyedService<IKvStore>("app");

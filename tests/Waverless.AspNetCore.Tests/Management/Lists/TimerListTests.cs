@@ -130,7 +130,7 @@ public sealed class TimerListTests
     }
 
     [Fact]
-    public async Task The_last_runs_of_the_timers_that_ran_longest_ago_are_dropped()
+    public async Task The_oldest_timer_run_is_evicted_when_the_capacity_is_exceeded()
     {
         await using var host = await StartAsync();
         var node = host.Services.GetRequiredService<Node>();

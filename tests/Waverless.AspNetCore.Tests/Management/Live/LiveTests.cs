@@ -13,7 +13,7 @@ public sealed class LiveTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionOutput)]
-    public async Task The_log_has_what_functions_say_with_their_invocations()
+    public async Task Function_log_lines_are_listed_with_their_invocation_ids()
     {
         await using var node = await StartAsync();
         await node.Client.GetStringAsync("/app/talk");
@@ -31,7 +31,7 @@ public sealed class LiveTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionOutput)]
-    public async Task The_log_is_told_since_a_time_or_since_the_answer_before()
+    public async Task The_log_can_be_read_from_a_time_or_from_a_previous_position()
     {
         await using var node = await StartAsync();
         await node.Client.GetStringAsync("/app/talk");
@@ -46,7 +46,7 @@ public sealed class LiveTests
     }
 
     [Fact]
-    public async Task What_the_process_of_an_app_prints_is_in_the_log_of_the_app()
+    public async Task Process_output_appears_in_the_log_of_its_app()
     {
         await using var node = await StartAsync();
         var log = node.Services.GetRequiredService<ILoggerFactory>();
@@ -58,7 +58,7 @@ public sealed class LiveTests
     }
 
     [Fact]
-    public async Task What_others_log_of_every_request_is_not_kept()
+    public async Task Framework_logs_below_warning_level_are_not_kept()
     {
         await using var node = await StartAsync();
         var log = node.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Microsoft.X");
@@ -70,7 +70,7 @@ public sealed class LiveTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionOutput)]
-    public async Task The_log_is_followed_line_by_line_on_all_nodes()
+    public async Task The_log_stream_delivers_new_lines_in_order()
     {
         await using var node = await StartAsync();
         await node.Client.GetStringAsync("/app/talk");
@@ -88,7 +88,7 @@ public sealed class LiveTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task Deployments_and_failures_are_told_beside_the_overview()
+    public async Task The_event_stream_delivers_the_overview_deployments_and_failures()
     {
         await using var node = await StartAsync();
         using var events = await EventReader.OpenAsync(node.Client, Api + "events/stream");
@@ -114,7 +114,7 @@ public sealed class LiveTests
     }
 
     [Fact]
-    public async Task One_listener_too_many_is_refused_and_streams_end_with_the_host()
+    public async Task A_listener_above_the_limit_gets_503_and_streams_end_when_the_host_stops()
     {
         var node = await StartAsync();
         var events = new List<EventReader>();
@@ -136,7 +136,7 @@ public sealed class LiveTests
     }
 
     [Fact]
-    public async Task Of_a_thousand_listeners_at_once_no_more_than_the_bound_are_served()
+    public async Task The_listener_limit_holds_for_a_thousand_concurrent_connections()
     {
         await using var node = await StartAsync();
         using var client = new HttpClient { BaseAddress = node.Address };

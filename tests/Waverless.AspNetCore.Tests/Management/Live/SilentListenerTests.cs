@@ -14,7 +14,7 @@ public sealed class SilentListenerTests
     private long _made;
 
     [Fact]
-    public async Task It_takes_no_memory_without_end_and_leaves_its_place_to_others()
+    public async Task A_listener_that_stops_reading_has_a_bounded_buffer_and_is_disconnected()
     {
         var streams = new EventStreams(_time, () => default);
         await using var node = await WebNode.StartAsync(

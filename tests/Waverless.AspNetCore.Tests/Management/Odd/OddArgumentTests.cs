@@ -59,7 +59,7 @@ public sealed partial class OddArgumentTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew, LogId.UploadRejected)]
-    public async Task Each_is_answered_or_refused_with_a_reason()
+    public async Task Every_operation_accepts_an_unusual_argument_or_returns_a_reason()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("shop/buy", (string what) => what, f => f.Post().Retry(attempts: 1))

@@ -17,7 +17,7 @@ public sealed partial class OddRequestTests
     [InlineData("PATCH")]
     [InlineData("HEAD")]
     [InlineData("BREW")]
-    public async Task Another_method_is_told_which_there_are(string method)
+    public async Task An_unsupported_method_returns_405_with_the_allowed_methods(string method)
     {
         await using var node = await WebNode.StartAsync(_ => { });
         foreach (var path in Paths())
@@ -35,7 +35,7 @@ public sealed partial class OddRequestTests
     }
 
     [Fact]
-    public async Task Who_asks_for_the_methods_gets_them_also_where_only_one_is()
+    public async Task OPTIONS_returns_the_allowed_methods_of_every_route()
     {
         await using var node = await WebNode.StartAsync(_ => { });
         foreach (var path in Paths())
@@ -54,7 +54,7 @@ public sealed partial class OddRequestTests
     }
 
     [Fact]
-    public async Task Json_of_any_depth_is_refused_where_json_is_read_and_kept_where_bytes_are()
+    public async Task Deeply_nested_json_is_rejected_as_a_payload_but_stored_as_a_value()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/sum", (int[] numbers) => numbers.Sum(), f => f.Post())
@@ -75,7 +75,7 @@ public sealed partial class OddRequestTests
     [Theory]
     [InlineData("functions/app/echo/invoke", "HTTP/1.1 200 OK")]
     [InlineData("invocations/{id}/replay", "HTTP/1.1 413 Payload Too Large")]
-    public async Task A_body_that_never_ends_is_read_up_to_the_bound(string path, string expected)
+    public async Task An_endless_body_is_read_only_up_to_the_limit(string path, string expected)
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("app/echo", (byte[] bytes) => bytes, f => f.Post().Body(100_000))

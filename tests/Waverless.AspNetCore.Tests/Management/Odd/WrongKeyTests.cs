@@ -8,7 +8,7 @@ public sealed class WrongKeyTests
 {
     [Fact]
     [ExpectsLog(LogId.ManagementRefused, LogId.MoreRequestsRefused)]
-    public async Task Thousands_of_wrong_keys_leave_the_log_to_others()
+    public async Task Thousands_of_wrong_keys_do_not_flood_the_log()
     {
         await using var node = await WebNode.StartAsync(
             _ => { },

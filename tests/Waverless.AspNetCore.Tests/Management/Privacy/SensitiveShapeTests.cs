@@ -47,7 +47,9 @@ public sealed class SensitiveShapeTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public async Task A_marked_member_of_a_generated_type_is_in_no_output(int seed)
+    public async Task A_sensitive_member_of_a_generated_type_is_masked_in_logs_and_management_views(
+        int seed
+    )
     {
         var random = new Random(seed);
         var shapes = SensitiveShapes
@@ -93,7 +95,7 @@ public sealed class SensitiveShapeTests
     }
 
     [Fact]
-    public async Task A_marked_parameter_is_in_no_output()
+    public async Task A_sensitive_parameter_is_masked_in_logs_and_management_views()
     {
         using var log = new Lines();
         await using var node = await StartAsync(
@@ -201,7 +203,7 @@ public sealed class SensitiveShapeTests
     }
 
     [Fact]
-    public async Task A_job_result_is_masked_without_knowledge_of_earlier_invocations()
+    public async Task A_job_result_is_masked_even_if_its_function_never_ran_or_was_removed()
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction(

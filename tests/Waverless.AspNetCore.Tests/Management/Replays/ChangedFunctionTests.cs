@@ -12,7 +12,7 @@ public sealed class ChangedFunctionTests
     private const string Echo = "fns: {echo: {http.post: {call: indirect}}}";
 
     [Fact]
-    public async Task One_that_is_gone_is_named_and_ends_no_series()
+    public async Task Replaying_a_removed_function_reports_NotFound_and_does_not_abort_a_bulk_replay()
     {
         await using var node = await StartAsync(Echo);
         await CallAsync(node, "echo", "hello"u8.ToArray());
@@ -29,7 +29,7 @@ public sealed class ChangedFunctionTests
     }
 
     [Fact]
-    public async Task One_that_something_else_starts_by_now_runs_as_it_did_then()
+    public async Task A_replay_succeeds_after_the_trigger_of_the_function_has_changed()
     {
         await using var node = await StartAsync(Echo);
         await CallAsync(node, "echo", "hello"u8.ToArray());
@@ -39,7 +39,7 @@ public sealed class ChangedFunctionTests
     }
 
     [Fact]
-    public async Task The_partition_that_it_ran_in_may_be_gone()
+    public async Task A_replay_uses_an_existing_partition_if_the_original_partition_was_removed()
     {
         const string Home =
             "partition: 8\nfns: {home: {http.post: {call: indirect}, partition: {header: X-Who}}}";
@@ -64,7 +64,7 @@ public sealed class ChangedFunctionTests
     }
 
     [Fact]
-    public async Task Bytes_come_back_as_they_were_and_cut_ones_are_not_taken_for_whole()
+    public async Task Binary_input_is_replayed_unchanged_and_truncated_input_returns_409()
     {
         await using var node = await StartAsync(Echo);
         var bytes = Enumerable.Range(0, 256).Select(number => (byte)number).ToArray();

@@ -15,7 +15,7 @@ public sealed class DryRunTests
     private int _reached;
 
     [Fact]
-    public async Task One_that_would_never_end_is_ended_at_its_deadline()
+    public async Task An_endless_dry_run_times_out_without_writes()
     {
         await using var node = await StartAsync();
         var dry = await DryAsync(node, "app/wait", "endless");
@@ -25,7 +25,7 @@ public sealed class DryRunTests
     }
 
     [Fact]
-    public async Task What_is_refused_has_not_happened_though_the_function_goes_on()
+    public async Task Rejected_operations_have_no_effect_when_the_function_continues_the_dry_run()
     {
         await using var node = await StartAsync();
         var dry = await DryAsync(node, "app/try", "all");

@@ -10,7 +10,7 @@ public sealed class ReplayAllTests
     private const string Api = "/_waverless/api/v1/";
 
     [Fact]
-    public async Task It_ends_though_each_replay_matches_as_well_and_others_come()
+    public async Task A_bulk_replay_finishes_although_new_matching_invocations_keep_arriving()
     {
         await using var node = await StartAsync();
         for (var i = 0; i < 5; i++)
@@ -38,7 +38,7 @@ public sealed class ReplayAllTests
     }
 
     [Fact]
-    public async Task Of_more_than_it_takes_it_says_where_to_go_on()
+    public async Task A_bulk_replay_above_its_limit_returns_a_continuation_token()
     {
         await using var node = await StartAsync();
         for (var i = 0; i < 5; i++)
@@ -69,7 +69,7 @@ public sealed class ReplayAllTests
     [InlineData("dead-letters/drop?app=app&limit=1")]
     [InlineData("dead-letters/drop?node=1")]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
-    public async Task A_filter_that_selects_nothing_is_none(string path)
+    public async Task An_empty_filter_counts_as_missing_and_returns_400(string path)
     {
         await using var node = await StartAsync();
         using (await node.Client.GetAsync("/app/fail?wait=cascade")) { }

@@ -11,10 +11,11 @@ public sealed class EntryPathTests
     [InlineData("a/b/c/...d")]
     [InlineData("..a")]
     [InlineData(".hidden")]
-    public void Plain_paths_are_good(string path) => Assert.Null(EntryPath.Validate(path));
+    public void Plain_relative_paths_are_valid(string path) =>
+        Assert.Null(EntryPath.Validate(path));
 
     [Fact]
-    public void A_good_path_stays_below_its_folder()
+    public void A_valid_path_stays_inside_its_root_folder()
     {
         var root = Path.GetFullPath("root") + Path.DirectorySeparatorChar;
         Gen.OneOf("a", ".", "..", "/", "\\", "b", " ", ":", "c.", "\0")

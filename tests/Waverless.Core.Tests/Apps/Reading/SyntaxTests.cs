@@ -11,7 +11,7 @@ public sealed class SyntaxTests
     [InlineData("64MiB", 67_108_864)]
     [InlineData("1GiB", 1_073_741_824)]
     [InlineData("8589934591GiB", 9_223_372_035_781_033_984)]
-    public void Sizes_have_a_unit(string text, long bytes) =>
+    public void A_size_with_a_unit_is_parsed_to_bytes(string text, long bytes) =>
         Assert.Equal(bytes, SizeSyntax.Parse(text));
 
     [Theory]
@@ -27,7 +27,8 @@ public sealed class SyntaxTests
     [InlineData("1_000B")]
     [InlineData("8589934592GiB")]
     [InlineData("99999999999999999999B")]
-    public void Anything_else_is_not_a_size(string text) => Assert.Null(SizeSyntax.Parse(text));
+    public void Parsing_an_invalid_size_returns_null(string text) =>
+        Assert.Null(SizeSyntax.Parse(text));
 
     [Theory]
     [InlineData("500ms", 500)]
@@ -35,7 +36,7 @@ public sealed class SyntaxTests
     [InlineData("5m", 300_000)]
     [InlineData("2h", 7_200_000)]
     [InlineData("1d", 86_400_000)]
-    public void Durations_have_a_unit(string text, double milliseconds) =>
+    public void A_duration_with_a_unit_is_parsed(string text, double milliseconds) =>
         Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), DurationSyntax.Parse(text));
 
     [Theory]
@@ -48,11 +49,11 @@ public sealed class SyntaxTests
     [InlineData("1us")]
     [InlineData("-1s")]
     [InlineData("99999999999d")]
-    public void Anything_else_is_not_a_duration(string text) =>
+    public void Parsing_an_invalid_duration_returns_null(string text) =>
         Assert.Null(DurationSyntax.Parse(text));
 
     [Fact]
-    public void What_is_written_is_read_back()
+    public void Sizes_and_durations_round_trip_through_their_text()
     {
         Gen.Long[0, long.MaxValue]
             .Sample(bytes => Assert.Equal(bytes, SizeSyntax.Parse(SizeSyntax.Format(bytes))));
@@ -91,11 +92,11 @@ public sealed class SyntaxTests
     [InlineData("https://a")]
     [InlineData("a/b")]
     [InlineData("user@a")]
-    public void Anything_else_is_not_a_host(string text) =>
+    public void An_invalid_host_is_rejected(string text) =>
         Assert.NotNull(HostSyntax.Validate(text));
 
     [Fact]
-    public void The_parts_of_a_host_are_bounded()
+    public void A_host_name_or_label_that_is_too_long_is_rejected()
     {
         Assert.Null(HostSyntax.Validate(new string('a', 63)));
         Assert.NotNull(HostSyntax.Validate(new string('a', 64)));
@@ -116,6 +117,8 @@ public sealed class SyntaxTests
     [InlineData("x", null)]
     [InlineData("", null)]
     [InlineData("limitslimitslimitslimitslimitslimits", null)]
-    public void A_misspelled_word_has_a_near_one(string word, string? near) =>
-        Assert.Equal(near, Suggestion.For(word, ["rpc", "limits", "timer", "kvs"]));
+    public void A_misspelled_word_gets_a_suggestion_if_a_known_word_is_similar(
+        string word,
+        string? near
+    ) => Assert.Equal(near, Suggestion.For(word, ["rpc", "limits", "timer", "kvs"]));
 }

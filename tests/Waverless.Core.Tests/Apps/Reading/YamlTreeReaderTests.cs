@@ -3,7 +3,7 @@ namespace Waverless.Apps.Reading;
 public sealed class YamlTreeReaderTests
 {
     [Fact]
-    public void Values_carry_their_place()
+    public void Values_have_their_line_and_column()
     {
         var root = Assert.IsType<YamlMapping>(Read("a: 1\nb:\n  - x\n  - y: 'z'\n"));
         Assert.Equal((1, 1), (root.Line, root.Column));
@@ -28,7 +28,7 @@ public sealed class YamlTreeReaderTests
     [InlineData("a: '~'", false)]
     [InlineData("a: \"null\"", false)]
     [InlineData("a: nil", false)]
-    public void Nothing_is_told_from_an_empty_text(string yaml, bool isNull)
+    public void Null_is_distinguished_from_an_empty_string(string yaml, bool isNull)
     {
         var root = Assert.IsType<YamlMapping>(Read(yaml));
         Assert.Equal(isNull, Assert.IsType<YamlScalar>(root.Entries[0].Value).IsNull);
@@ -42,7 +42,7 @@ public sealed class YamlTreeReaderTests
     }
 
     [Fact]
-    public void The_deepest_nesting_is_read_and_one_deeper_is_not()
+    public void Nesting_is_accepted_up_to_the_maximum_depth_and_no_deeper()
     {
         var most = YamlTreeReader.DepthMax;
         Assert.NotNull(Read(new string('[', most) + new string(']', most)));
@@ -53,14 +53,14 @@ public sealed class YamlTreeReaderTests
     }
 
     [Fact]
-    public void The_longest_text_is_read()
+    public void A_scalar_of_the_maximum_length_is_read()
     {
         var text = new string('x', YamlTreeReader.ScalarLengthMax);
         Assert.Equal(text, Assert.IsType<YamlScalar>(Read(text)).Value);
     }
 
     [Fact]
-    public void Long_input_is_shown_cut()
+    public void A_long_scalar_is_truncated_in_its_description()
     {
         var scalar = new YamlScalar(new string('x', 200), true, 1, 1);
         Assert.Equal(82, scalar.Kind.Length);

@@ -29,7 +29,7 @@ public sealed class DeadLetterPageTests
     [Theory]
     [InlineData(2, 2)]
     [InlineData(3, null)]
-    public void A_merged_page_has_a_next_one_only_if_letters_are_left(int limit, int? next)
+    public void A_merged_page_has_a_continuation_only_if_dead_letters_remain(int limit, int? next)
     {
         var merged = MergedDeadLetters.Of(
             [(new NodeId(1), Page(isMore: false, 1, 3)), (new NodeId(2), Page(isMore: false, 2))],

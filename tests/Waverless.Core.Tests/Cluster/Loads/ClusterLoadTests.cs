@@ -9,7 +9,7 @@ public sealed class ClusterLoadTests
     private static readonly FunctionAddress Slow = FunctionAddress.Parse("app/slow");
 
     [Fact]
-    public void Every_node_sees_what_runs_and_what_is_warm_on_the_others()
+    public void Every_node_sees_the_active_calls_and_warm_instances_of_other_nodes()
     {
         var sim = Cluster();
         sim.Run(async () =>
@@ -32,7 +32,7 @@ public sealed class ClusterLoadTests
     }
 
     [Fact]
-    public void Calls_that_wait_for_their_turn_are_queued_and_make_a_backlog()
+    public void Queued_calls_are_reported_to_other_nodes_as_backlog()
     {
         var sim = Cluster();
         var limits = FunctionLimits.Default with { Concurrency = 2 };
@@ -57,7 +57,7 @@ public sealed class ClusterLoadTests
     }
 
     [Fact]
-    public void How_long_a_function_runs_is_known_on_all_nodes()
+    public void The_run_time_of_a_function_is_propagated_to_all_nodes()
     {
         var sim = Cluster();
         sim.Run(async () =>
@@ -80,7 +80,7 @@ public sealed class ClusterLoadTests
     }
 
     [Fact]
-    public void A_node_that_is_about_to_leave_gets_no_new_work()
+    public void A_leaving_node_is_removed_from_the_scheduling_view_of_all_nodes()
     {
         var sim = Cluster();
         sim.Run(async () =>
@@ -98,7 +98,7 @@ public sealed class ClusterLoadTests
     }
 
     [Fact]
-    public void A_report_that_is_none_is_ignored_and_the_node_is_seen_as_before()
+    public void A_malformed_load_report_is_ignored()
     {
         var sim = Cluster();
         sim.Run(async () =>

@@ -8,7 +8,7 @@ namespace Waverless.Cluster.Loads;
 public sealed class LoadCodecTests
 {
     [Fact]
-    public void What_was_written_is_read()
+    public void A_load_report_round_trips()
     {
         var load = new NodeLoad
         {
@@ -38,7 +38,7 @@ public sealed class LoadCodecTests
     }
 
     [Fact]
-    public void The_largest_load_leaves_room_for_what_functions_did()
+    public void The_largest_load_report_leaves_room_for_function_statistics()
     {
         var load = new NodeLoad
         {
@@ -59,7 +59,7 @@ public sealed class LoadCodecTests
     }
 
     [Fact]
-    public void What_is_cut_off_is_refused()
+    public void A_truncated_load_report_is_rejected()
     {
         var room = new byte[LoadReport.BytesMax];
         var load = new NodeLoad { Warm = WarmApps.Create([new("a", 3)]) };

@@ -9,7 +9,7 @@ public sealed class BootConflictTests
     private readonly ProtocolHarness _one = new();
 
     [Fact]
-    public void A_ping_for_a_later_life_at_our_address_is_outbid()
+    public void A_ping_for_a_higher_boot_id_makes_the_node_raise_its_own_boot_id()
     {
         _one.Arrive(2, ClusterMessages.Ping, message => message with { Boot = 500, Sequence = 1 });
         Assert.Equal(501ul, _one.Protocol.Self.Boot);
@@ -18,7 +18,7 @@ public sealed class BootConflictTests
     }
 
     [Fact]
-    public void News_of_a_later_life_at_our_address_are_outbid()
+    public void Gossip_of_a_higher_boot_id_at_the_same_address_raises_the_local_boot_id()
     {
         _one.Hear(ProtocolHarness.Record(1, boot: 500, incarnation: 3));
         Assert.Equal((501ul, 0ul), (_one.Protocol.Self.Boot, _one.Protocol.Self.Incarnation));
@@ -26,14 +26,14 @@ public sealed class BootConflictTests
     }
 
     [Fact]
-    public void A_later_life_elsewhere_that_is_over_is_outbid()
+    public void A_dead_process_elsewhere_with_a_higher_boot_id_raises_the_local_boot_id()
     {
         _one.Hear(Elsewhere(boot: 500, MemberHealth.Out));
         Assert.Equal(501ul, _one.Protocol.Self.Boot);
     }
 
     [Fact]
-    public void A_later_life_elsewhere_that_lives_replaces_this_one()
+    public void A_live_process_elsewhere_with_a_higher_boot_id_replaces_the_local_node()
     {
         _one.Hear(Elsewhere(boot: 500, MemberHealth.Alive));
         Assert.True(_one.Protocol.IsReplaced);
@@ -45,7 +45,7 @@ public sealed class BootConflictTests
     }
 
     [Fact]
-    public void An_earlier_life_elsewhere_yields_to_this_one()
+    public void A_process_elsewhere_with_a_lower_boot_id_does_not_replace_the_local_node()
     {
         _one.Hear(Elsewhere(boot: 99, MemberHealth.Alive));
         _one.Arrive(Elsewhere(boot: 99, MemberHealth.Alive), ClusterMessages.Ping);
@@ -54,7 +54,7 @@ public sealed class BootConflictTests
     }
 
     [Fact]
-    public void A_load_moves_on_with_the_life()
+    public void Load_reports_use_the_raised_boot_id()
     {
         _one.Protocol.Report(new byte[] { 1 });
         _one.Hear(ProtocolHarness.Record(1, boot: 500));

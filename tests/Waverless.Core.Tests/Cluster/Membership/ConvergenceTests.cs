@@ -9,7 +9,7 @@ namespace Waverless.Cluster.Membership;
 public sealed class ConvergenceTests
 {
     [Fact]
-    public void Order_and_repetition_of_what_is_heard_decide_nothing() =>
+    public void The_view_does_not_depend_on_the_order_or_repetition_of_gossip() =>
         Gen.Select(RecordGen.Claim.Array[1, 20], Gen.Int)
             .Sample(
                 (claims, seed) =>

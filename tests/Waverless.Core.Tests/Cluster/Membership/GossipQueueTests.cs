@@ -5,7 +5,7 @@ public sealed class GossipQueueTests
     private readonly GossipQueue<string> _queue = new(static text => text.Length);
 
     [Fact]
-    public void Each_piece_goes_out_so_often_and_no_more()
+    public void An_update_is_sent_a_limited_number_of_times()
     {
         _queue.Add(new NodeId(1), "a");
         Assert.Equal(["a"], Take(10, 3));
@@ -16,7 +16,7 @@ public sealed class GossipQueueTests
     }
 
     [Fact]
-    public void What_went_out_least_goes_first()
+    public void The_least_sent_update_is_sent_first()
     {
         _queue.Add(new NodeId(1), "old");
         Take(3, 5);
@@ -26,7 +26,7 @@ public sealed class GossipQueueTests
     }
 
     [Fact]
-    public void Newer_news_of_a_node_replace_older_ones()
+    public void A_newer_update_about_a_node_replaces_the_older_update()
     {
         _queue.Add(new NodeId(1), "older");
         Take(10, 5);
@@ -38,7 +38,7 @@ public sealed class GossipQueueTests
     }
 
     [Fact]
-    public void A_message_takes_what_fits_and_one_at_least()
+    public void A_message_takes_as_many_updates_as_fit_and_at_least_one()
     {
         _queue.Add(new NodeId(1), "12345");
         _queue.Add(new NodeId(2), "12345");
@@ -48,7 +48,7 @@ public sealed class GossipQueueTests
     }
 
     [Fact]
-    public void News_can_begin_as_if_they_had_been_told_before()
+    public void An_update_added_with_a_skip_count_is_sent_fewer_times()
     {
         _queue.Add(new NodeId(1), "a", skip: 2);
         Assert.Single(Take(10, 3));

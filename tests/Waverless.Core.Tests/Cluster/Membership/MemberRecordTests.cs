@@ -39,7 +39,7 @@ public sealed class MemberRecordTests
     [InlineData(1, 0, 0, 1, 0, 1)]
     [InlineData(1, 0, 1, 1, 0, 2)]
     [InlineData(1, 0, 2, 1, 0, 3)]
-    public void A_later_life_then_a_later_word_then_the_worse_claim_holds(
+    public void Records_take_precedence_by_boot_id_then_incarnation_then_worse_health(
         ulong boot,
         ulong incarnation,
         int health,
@@ -60,7 +60,7 @@ public sealed class MemberRecordTests
     }
 
     [Fact]
-    public void A_leaving_node_is_seen_so_until_it_is_suspected()
+    public void A_leaving_node_has_the_state_Leaving_unless_suspected()
     {
         var leaving = ProtocolHarness.Record(2);
         leaving = leaving with { Profile = leaving.Profile with { IsLeaving = true } };

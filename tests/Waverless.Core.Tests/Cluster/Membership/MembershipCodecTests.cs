@@ -5,7 +5,7 @@ namespace Waverless.Cluster.Membership;
 public sealed class MembershipCodecTests
 {
     [Fact]
-    public void Messages_survive_the_wire() =>
+    public void Messages_round_trip() =>
         RecordGen.Message.Sample(
             message =>
             {
@@ -23,7 +23,7 @@ public sealed class MembershipCodecTests
         );
 
     [Fact]
-    public void No_message_is_larger_than_it_was_counted() =>
+    public void An_encoded_message_never_exceeds_its_estimated_size() =>
         Gen.Select(RecordGen.Record, RecordGen.Load)
             .Sample(
                 (record, load) =>
@@ -43,7 +43,7 @@ public sealed class MembershipCodecTests
             );
 
     [Fact]
-    public void Random_bytes_are_refused_and_never_throw() =>
+    public void Decoding_random_bytes_never_throws_and_each_rejection_has_a_reason() =>
         Gen
             .Byte.Array[0, 300]
             .Sample(
@@ -63,7 +63,7 @@ public sealed class MembershipCodecTests
             );
 
     [Fact]
-    public void Damaged_messages_are_refused_or_read_and_never_throw() =>
+    public void Damaged_messages_are_rejected_or_read_and_never_throw() =>
         Gen.Select(RecordGen.Message, Gen.Int, Gen.Byte)
             .Sample(
                 (message, place, value) =>
@@ -83,7 +83,7 @@ public sealed class MembershipCodecTests
             );
 
     [Fact]
-    public void A_part_of_a_message_or_more_than_one_is_none() =>
+    public void A_truncated_message_or_a_message_with_trailing_bytes_is_rejected() =>
         RecordGen.Message.Sample(
             message =>
             {
@@ -102,7 +102,7 @@ public sealed class MembershipCodecTests
     [InlineData(0)]
     [InlineData(2)]
     [InlineData(255)]
-    public void Another_version_is_refused_by_name(byte version)
+    public void An_unknown_protocol_version_is_rejected_with_its_number(byte version)
     {
         var bytes = MembershipCodec.Encode(new(ProtocolHarness.Record(2)));
         bytes[0] = version;
@@ -111,7 +111,7 @@ public sealed class MembershipCodecTests
     }
 
     [Fact]
-    public void Nobody_says_of_itself_that_it_is_out() =>
+    public void A_message_whose_sender_declares_itself_out_is_rejected() =>
         Assert.Null(
             MembershipCodec.TryDecode(
                 MembershipCodec.Encode(new(ProtocolHarness.Record(2, health: MemberHealth.Out))),

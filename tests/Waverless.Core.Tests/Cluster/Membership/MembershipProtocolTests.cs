@@ -8,7 +8,7 @@ public sealed class MembershipProtocolTests
     private readonly ProtocolHarness _one = new();
 
     [Fact]
-    public void A_new_node_asks_its_seeds_who_is_there()
+    public void A_new_node_requests_the_member_list_from_its_seeds()
     {
         var one = new ProtocolHarness(null, 1, 2, 3);
         var sent = one.Sent();
@@ -24,7 +24,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void Who_is_heard_of_first_gets_the_whole_view()
+    public void A_ping_from_an_unknown_node_gets_an_ack_and_the_full_view()
     {
         _one.Hear(ProtocolHarness.Record(3));
         _one.Sent();
@@ -37,7 +37,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void A_silent_node_is_asked_for_by_others_then_suspected_then_counted_out()
+    public void An_unresponsive_node_is_suspected_and_then_marked_out()
     {
         _one.Hear(ProtocolHarness.Record(3), ProtocolHarness.Record(4));
         _one.Sent();
@@ -55,7 +55,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void An_answer_by_way_of_another_node_is_one()
+    public void An_indirect_ack_keeps_a_node_alive()
     {
         _one.Hear(ProtocolHarness.Record(3));
         for (var i = 0; i < 40; i++)
@@ -86,7 +86,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void A_ping_for_another_node_is_passed_on_and_its_answer_back()
+    public void An_indirect_ping_is_forwarded_and_its_ack_is_relayed()
     {
         _one.Hear(ProtocolHarness.Record(3));
         _one.Sent();
@@ -100,7 +100,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void A_ping_for_another_node_without_answer_is_said_so()
+    public void An_indirect_ping_without_a_response_returns_a_nack()
     {
         _one.Hear(ProtocolHarness.Record(3));
         RequestPing();
@@ -121,7 +121,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void The_accused_is_told_and_objects()
+    public void A_node_refutes_a_suspicion_of_itself_and_notifies_other_suspects()
     {
         _one.Hear(ProtocolHarness.Record(3));
         _one.Hear(ProtocolHarness.Record(1, health: MemberHealth.Suspect, by: 3));
@@ -138,7 +138,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void Who_is_out_accuses_nobody_but_is_told_and_may_accuse_this_node()
+    public void A_sender_marked_out_is_notified_and_its_claims_about_third_nodes_are_ignored()
     {
         _one.Hear(ProtocolHarness.Record(3), ProtocolHarness.Record(4));
         _one.Hear(ProtocolHarness.Record(3, health: MemberHealth.Out));
@@ -165,7 +165,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void A_node_that_is_out_comes_back_by_objecting()
+    public void A_node_marked_out_rejoins_with_a_higher_incarnation()
     {
         _one.Hear(ProtocolHarness.Record(3));
         _one.Hear(ProtocolHarness.Record(3, health: MemberHealth.Out));
@@ -179,7 +179,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void A_restarted_node_replaces_its_old_life_at_once()
+    public void A_restarted_node_immediately_replaces_the_record_of_its_earlier_boot()
     {
         _one.Hear(ProtocolHarness.Record(3, boot: 5, incarnation: 9));
         _one.Arrive(ProtocolHarness.Record(3, boot: 6), ClusterMessages.Gossip);
@@ -189,7 +189,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void An_answer_of_another_life_is_none_of_the_one_that_was_asked()
+    public void An_ack_with_another_boot_id_does_not_complete_a_probe()
     {
         _one.Arrive(ProtocolHarness.Record(2, boot: 5), ClusterMessages.Gossip);
         _one.Pass(0.3);
@@ -209,7 +209,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void A_load_is_the_latest_of_the_latest_life()
+    public void The_load_report_with_the_highest_boot_id_and_counter_is_kept()
     {
         _one.Hear(ProtocolHarness.Record(3));
         Load(3, 100, 2, 22);
@@ -222,7 +222,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void A_goodbye_is_heard_and_silences_the_node()
+    public void A_leaving_node_collects_acks_and_then_stops_responding()
     {
         _one.Hear(ProtocolHarness.Record(3));
         _one.Protocol.Leave(_one.Now);
@@ -237,7 +237,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void Who_has_left_is_not_out_and_not_tried_again()
+    public void A_node_that_has_left_is_neither_probed_nor_marked_out()
     {
         _one.Hear(ProtocolHarness.Record(3));
         _one.Arrive(
@@ -253,7 +253,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void Who_is_gone_is_forgotten_in_the_end_but_for_seeds()
+    public void Departed_nodes_except_seeds_are_removed_after_the_retention()
     {
         var one = new ProtocolHarness(
             new MembershipOptions { DepartedRetention = TimeSpan.FromMinutes(5) },
@@ -279,7 +279,7 @@ public sealed class MembershipProtocolTests
     }
 
     [Fact]
-    public void What_is_no_message_is_counted_and_changes_nothing()
+    public void Malformed_messages_are_counted_and_ignored()
     {
         _one.Protocol.Receive(_one.Now, new NodeId(2), ClusterMessages.Ping, [1, 2, 3]);
         var other = MembershipCodec.Encode(new(ProtocolHarness.Record(3)));

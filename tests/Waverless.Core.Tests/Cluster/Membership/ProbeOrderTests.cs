@@ -3,7 +3,7 @@ namespace Waverless.Cluster.Membership;
 public sealed class ProbeOrderTests
 {
     [Fact]
-    public void Everybody_is_probed_within_two_rounds_and_the_watched_much_more_often()
+    public void Every_node_is_probed_within_two_rounds_and_watched_nodes_more_often()
     {
         var (table, order) = Table(20);
         var probes = Enumerable.Range(0, 4 * 20).Select(_ => order.Next(_ => true)!.Id).ToArray();
@@ -37,7 +37,7 @@ public sealed class ProbeOrderTests
     }
 
     [Fact]
-    public void Watchers_pass_over_those_who_are_suspected_or_gone()
+    public void Successor_skips_nodes_that_are_suspected_or_out()
     {
         var (table, _) = Table(4);
         var first = table.Successor(0)!;
@@ -50,7 +50,7 @@ public sealed class ProbeOrderTests
     }
 
     [Fact]
-    public void The_urgent_come_first_and_the_gone_never()
+    public void Prioritized_nodes_are_probed_first_and_nodes_marked_out_never()
     {
         var (table, order) = Table(10);
         order.Prioritize(new NodeId(7));
@@ -70,7 +70,7 @@ public sealed class ProbeOrderTests
     }
 
     [Fact]
-    public void Picks_are_different_nodes_that_fit()
+    public void Pick_returns_distinct_nodes_that_match_the_filter()
     {
         var (table, _) = Table(10);
         for (var i = 0; i < 100; i++)

@@ -6,7 +6,7 @@ public sealed class SuspicionTests
     private static readonly TimeSpan High = TimeSpan.FromSeconds(4);
 
     [Fact]
-    public void A_suspicion_ends_sooner_the_more_share_it()
+    public void Each_confirmation_shortens_the_suspicion_timeout()
     {
         var suspicion = new Suspicion(TimeSpan.Zero, Low, High, sharersMax: 3);
         var ends = new List<TimeSpan>();
@@ -22,7 +22,7 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void Nobody_shares_it_twice_and_more_than_enough_do_not_count()
+    public void Duplicate_and_excess_confirmations_are_ignored()
     {
         var suspicion = new Suspicion(TimeSpan.Zero, Low, High, sharersMax: 1);
         Assert.True(suspicion.Confirm(new NodeId(1)));
@@ -34,7 +34,7 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void Where_nobody_else_can_share_it_lasts_longest()
+    public void A_suspicion_that_no_other_node_can_confirm_has_the_longest_timeout()
     {
         var suspicion = new Suspicion(TimeSpan.Zero, Low, High, sharersMax: 0);
         suspicion.Confirm(new NodeId(1));
@@ -42,7 +42,7 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void Who_misses_many_answers_gives_others_more_time()
+    public void Degraded_local_health_lengthens_timeouts()
     {
         var health = new LocalHealth();
         Assert.Equal(Low, health.Scale(Low));

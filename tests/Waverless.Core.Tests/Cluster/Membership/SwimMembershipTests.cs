@@ -11,7 +11,7 @@ public sealed class SwimMembershipTests
     [InlineData(3)]
     [InlineData(10)]
     [InlineData(50)]
-    public void A_cluster_finds_itself(int nodes)
+    public void The_nodes_of_a_new_cluster_converge_on_one_view(int nodes)
     {
         var cluster = new SimCluster(1, nodes);
         cluster.Run(async () =>
@@ -30,7 +30,10 @@ public sealed class SwimMembershipTests
     [InlineData(3, true)]
     [InlineData(10, true)]
     [InlineData(50, true)]
-    public void A_crashed_node_is_suspected_and_counted_out_in_time(int nodes, bool silently)
+    public void A_crashed_node_is_suspected_and_marked_out_within_five_seconds(
+        int nodes,
+        bool silently
+    )
     {
         for (var seed = 1; seed <= (nodes > 10 ? 1 : 5); seed++)
         {
@@ -55,7 +58,7 @@ public sealed class SwimMembershipTests
     }
 
     [Fact]
-    public void A_node_that_is_reached_by_way_of_others_stays()
+    public void A_node_that_is_reachable_only_indirectly_is_not_marked_out()
     {
         Meet(
             5,
@@ -72,7 +75,7 @@ public sealed class SwimMembershipTests
     }
 
     [Fact]
-    public void A_slow_node_stays()
+    public void A_slow_node_is_not_marked_out()
     {
         Meet(
             5,
@@ -88,7 +91,7 @@ public sealed class SwimMembershipTests
 
     [Fact]
     [ExpectsLog(LogId.SuspicionRefuted)]
-    public void Both_sides_of_a_partition_go_on_and_come_together_again()
+    public void Both_sides_of_a_network_partition_keep_running_and_merge_after_healing()
     {
         Meet(
             6,
@@ -109,7 +112,7 @@ public sealed class SwimMembershipTests
 
     [Fact]
     [ExpectsLog(LogId.SuspicionRefuted)]
-    public void A_frozen_process_is_counted_out_and_comes_back_as_the_same_life()
+    public void A_frozen_process_is_marked_out_and_rejoins_with_the_same_boot_id()
     {
         Meet(
             4,
@@ -127,7 +130,7 @@ public sealed class SwimMembershipTests
     }
 
     [Fact]
-    public void A_restart_is_seen_at_once_and_by_all()
+    public void All_nodes_detect_a_restart_within_two_seconds()
     {
         Meet(
             4,
@@ -141,7 +144,7 @@ public sealed class SwimMembershipTests
     }
 
     [Fact]
-    public void A_restart_under_a_clock_that_was_set_back_outbids_its_old_life()
+    public void A_node_restarted_with_its_clock_set_back_gets_a_higher_boot_id()
     {
         Meet(
             3,
@@ -159,7 +162,7 @@ public sealed class SwimMembershipTests
 
     [Fact]
     [ExpectsLog(LogId.NodeReplaced)]
-    public void Of_two_processes_with_one_id_the_later_one_stays_and_the_other_is_told()
+    public void A_later_process_with_the_same_node_id_replaces_the_earlier_process()
     {
         Meet(
             4,
@@ -181,7 +184,7 @@ public sealed class SwimMembershipTests
     }
 
     [Fact]
-    public void Who_leaves_is_seen_leaving_then_left_and_never_out()
+    public void A_departing_node_is_seen_as_Leaving_then_Left_and_never_as_Out()
     {
         Meet(
             5,
@@ -208,7 +211,7 @@ public sealed class SwimMembershipTests
     }
 
     [Fact]
-    public void Loads_reach_all_and_the_latest_wins()
+    public void The_latest_load_report_of_each_node_reaches_all_nodes()
     {
         Meet(
             10,
@@ -244,7 +247,7 @@ public sealed class SwimMembershipTests
     }
 
     [Fact]
-    public void Changes_are_told_and_can_be_waited_for()
+    public void View_changes_raise_an_event_and_can_be_awaited()
     {
         Meet(
             3,
@@ -269,7 +272,7 @@ public sealed class SwimMembershipTests
     }
 
     [Fact]
-    public void A_node_that_the_file_does_not_name_joins_by_any_member()
+    public void A_node_missing_from_the_cluster_file_joins_through_any_member()
     {
         Meet(
             4,

@@ -9,7 +9,7 @@ public sealed class LonelyStartTests
 
     [Fact]
     [ExpectsLog(LogId.MapUnreachable, LogId.NodesAwaited)]
-    public void It_is_up_soon_however_many_apps_it_has_and_serves_them_when_it_can()
+    public void A_node_with_many_apps_starts_promptly_without_metadata_and_serves_them_later()
     {
         var sim = new ClusterSim { Moves = true };
         for (var i = 0; i < Apps; i++)

@@ -16,7 +16,7 @@ public sealed class LostDataTests
 
     [Fact]
     [ExpectsLog(LogId.MoveFailed, LogId.MapRestored)]
-    public void Nodes_put_the_map_back_when_the_metadata_has_lost_its_disk()
+    public void Nodes_restore_the_placement_map_after_the_metadata_disk_is_lost()
     {
         var sim = Cluster();
         sim.Run(async () =>
@@ -39,7 +39,7 @@ public sealed class LostDataTests
 
     [Fact]
     [ExpectsLog(LogId.DeploymentRestored, LogId.MapRestored)]
-    public void Deployed_apps_are_put_back_when_the_metadata_has_lost_its_disk()
+    public void Deployed_apps_are_restored_after_the_metadata_disk_is_lost()
     {
         var sim = Cluster();
         sim.Depots = true;
@@ -67,7 +67,7 @@ public sealed class LostDataTests
 
     [Fact]
     [ExpectsLog(LogId.MoveFailed, LogId.MapMerged)]
-    public void An_old_map_from_a_backup_of_the_metadata_is_joined_with_the_newer_ones()
+    public void An_old_placement_map_from_a_metadata_backup_is_merged_with_newer_maps()
     {
         var sim = Cluster();
         sim.Run(async () =>
@@ -92,7 +92,7 @@ public sealed class LostDataTests
 
     [Fact]
     [ExpectsLog(LogId.MapRestored)]
-    public void A_whole_cluster_that_starts_anew_without_its_metadata_waits_for_all_of_its_nodes()
+    public void A_cluster_restarted_without_its_metadata_waits_for_all_of_its_nodes()
     {
         var sim = Cluster();
         sim.Run(async () =>
@@ -118,7 +118,7 @@ public sealed class LostDataTests
 
     [Fact]
     [ExpectsLog(LogId.DataMissing, LogId.LossAccepted)]
-    public void A_worker_that_comes_back_with_an_empty_disk_serves_nothing_and_says_so()
+    public void A_worker_restarted_with_an_empty_disk_reports_the_loss_and_rejects_requests()
     {
         var sim = Cluster();
         sim.Run(async () =>
@@ -157,7 +157,9 @@ public sealed class LostDataTests
     [InlineData(true)]
     [InlineData(false)]
     [ExpectsLog(LogId.DataMissing)]
-    public void A_worker_with_an_old_copy_of_its_disk_says_so(bool hasStartedSince)
+    public void A_worker_restarted_with_an_old_disk_copy_reports_the_loss_and_rejects_reads(
+        bool hasStartedSince
+    )
     {
         var sim = Cluster();
         sim.Run(async () =>
@@ -192,7 +194,7 @@ public sealed class LostDataTests
 
     [Fact]
     [ExpectsLog(LogId.LossAccepted)]
-    public void Messages_of_a_worker_that_began_anew_arrive()
+    public void Messages_from_a_worker_restarted_with_an_empty_disk_are_delivered()
     {
         var sim = Cluster();
         var heard = sim.App("heard");
@@ -233,7 +235,7 @@ public sealed class LostDataTests
 
     [Fact]
     [ExpectsLog(LogId.MoveFailed, LogId.LossAccepted, LogId.CopyKept)]
-    public void A_copy_is_kept_while_its_owner_does_not_hold_the_same()
+    public void The_source_keeps_its_copy_of_a_moved_shard_if_the_new_owner_lost_the_data()
     {
         var sim = Cluster();
         sim.Run(async () =>

@@ -17,7 +17,7 @@ public sealed class MoveStepTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Steps))]
-    public void Nothing_is_lost_or_doubled_whoever_dies_at_a_step(string step)
+    public void No_data_is_lost_or_duplicated_when_a_node_crashes_at_any_step_of_a_move(string step)
     {
         var dead = new ConcurrentBag<uint>();
         SimSeeds.Run(quick: 1, full: 2, seed => dead.Add(Run(seed, Enum.Parse<MoveStep>(step))));

@@ -7,7 +7,7 @@ public sealed class ShardMoveTests
     private const int Apps = 40;
 
     [Fact]
-    public void A_node_that_comes_gets_its_share_with_all_that_is_in_it()
+    public void A_joining_node_receives_its_share_of_the_shards_with_their_data()
     {
         var sim = new ClusterSim { Moves = true };
         sim.Run(async () =>

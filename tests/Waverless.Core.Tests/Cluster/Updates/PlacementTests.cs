@@ -74,7 +74,7 @@ public sealed class PlacementTests
         });
 
     [Fact]
-    public void A_shard_with_two_apps_goes_to_the_host_that_has_both() =>
+    public void A_shard_with_two_apps_is_assigned_to_the_host_that_has_both() =>
         _hosts.Run(async () =>
         {
             var twin = TwinOf("a");
@@ -86,7 +86,7 @@ public sealed class PlacementTests
         });
 
     [Fact]
-    public void An_app_whose_shard_stays_with_another_application_works_and_reports_it() =>
+    public void An_app_whose_shard_is_owned_by_another_application_works_and_reports_the_sharing() =>
         _hosts.Run(async () =>
         {
             var twin = TwinOf("a");

@@ -71,7 +71,7 @@ public sealed class ReachabilityTests
         });
 
     [Fact]
-    public void Of_isolated_hosts_that_start_together_one_gets_all_shards() =>
+    public void Exactly_one_of_several_isolated_hosts_starting_together_gets_all_shards() =>
         SimSeeds.Run(
             quick: 3,
             full: 20,
@@ -97,7 +97,9 @@ public sealed class ReachabilityTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void One_isolated_host_takes_over_when_the_owner_ends(bool isCrash) =>
+    public void Exactly_one_isolated_host_takes_over_when_the_owner_stops_or_crashes(
+        bool isCrash
+    ) =>
         _hosts.Run(async () =>
         {
             Isolate(_hosts);

@@ -17,7 +17,7 @@ public sealed class NodeViewsTests
     };
 
     [Fact]
-    public void All_nodes_are_read_through_any_of_them()
+    public void Any_node_returns_the_merged_view_of_all_nodes()
     {
         var sim = new ClusterSim();
         sim.Run(async () =>
@@ -34,7 +34,7 @@ public sealed class NodeViewsTests
     }
 
     [Fact]
-    public void One_node_is_asked_through_another()
+    public void The_view_of_a_single_node_can_be_read_through_another_node()
     {
         var sim = new ClusterSim();
         sim.Run(async () =>
@@ -47,7 +47,7 @@ public sealed class NodeViewsTests
     }
 
     [Fact]
-    public void Pages_of_all_nodes_together_leave_nothing_out()
+    public void Paging_through_the_merged_view_returns_every_item()
     {
         var sim = new ClusterSim();
         sim.Run(async () =>
@@ -73,7 +73,7 @@ public sealed class NodeViewsTests
 
     [Fact]
     [ExpectsLog(LogId.SuspicionRefuted)]
-    public void A_node_that_does_not_answer_is_named()
+    public void An_unresponsive_node_is_listed_as_silent()
     {
         var sim = new ClusterSim();
         sim.Run(async () =>
@@ -94,7 +94,7 @@ public sealed class NodeViewsTests
 
     [Fact]
     [ExpectsLog(LogId.SuspicionRefuted)]
-    public void A_node_that_is_counted_out_is_still_named_until_it_is_back()
+    public void A_node_marked_out_is_listed_as_silent_until_the_node_rejoins()
     {
         var sim = new ClusterSim();
         sim.Run(async () =>
@@ -119,7 +119,7 @@ public sealed class NodeViewsTests
     }
 
     [Fact]
-    public void Values_of_silent_nodes_are_missing_but_failures_of_the_own_store_are_thrown()
+    public void Remote_store_failures_give_a_partial_result_but_local_failures_throw()
     {
         var sim = new ClusterSim();
         sim.Run(async () =>
@@ -156,7 +156,7 @@ public sealed class NodeViewsTests
     [InlineData(Letters, "node", "x", ViewResponse.BadRequest)]
     [InlineData(Letters, "bad", "yes", ViewResponse.BadRequest)]
     [InlineData("others", "node", "1", ViewResponse.NotFound)]
-    public void What_cannot_be_told_is_refused_with_a_reason(
+    public void An_invalid_view_request_is_rejected_with_a_reason(
         string view,
         string argument,
         string value,
@@ -174,7 +174,7 @@ public sealed class NodeViewsTests
     }
 
     [Fact]
-    public async Task A_node_by_itself_is_all_there_is()
+    public async Task A_standalone_node_serves_its_own_view_and_rejects_other_node_ids()
     {
         var views = new NodeViews([new LettersView(1)], null);
         foreach (var node in (string?[])[null, "all", "1"])

@@ -14,7 +14,7 @@ public sealed class RunStatisticsTests
     public RunStatisticsTests() => _runs = new RunStatistics(_time);
 
     [Fact]
-    public void The_last_minute_is_counted_by_function_and_then_forgotten()
+    public void Recent_counts_per_function_expire_after_a_minute_and_totals_remain()
     {
         var (one, other) = (Function("one"), Function("other"));
         Run(one, 90, ms: 1);
@@ -40,7 +40,7 @@ public sealed class RunStatisticsTests
     }
 
     [Fact]
-    public void A_young_node_knows_its_rate()
+    public void The_rate_is_correct_when_the_uptime_is_under_a_minute()
     {
         _time.Advance(TimeSpan.FromSeconds(20));
         Run(Function("f"), 200, ms: 1);
@@ -48,7 +48,7 @@ public sealed class RunStatisticsTests
     }
 
     [Fact]
-    public void The_course_has_short_steps_for_an_hour_and_long_ones_for_a_day()
+    public void The_time_series_has_short_steps_for_an_hour_and_long_steps_for_a_day()
     {
         var function = Function("f");
         var start = _time.GetUtcNow().ToUnixTimeSeconds();
@@ -71,7 +71,7 @@ public sealed class RunStatisticsTests
     }
 
     [Fact]
-    public void The_busiest_functions_have_a_course()
+    public void The_busiest_functions_get_a_time_series_when_the_limit_is_reached()
     {
         var idle = Enumerable
             .Range(0, RunLimits.TimeSeriesMax)
@@ -92,7 +92,7 @@ public sealed class RunStatisticsTests
     }
 
     [Fact]
-    public void Beyond_the_bound_functions_count_for_the_node_only()
+    public void Functions_over_the_limit_count_only_toward_the_node_total()
     {
         for (var i = 0; i < RunLimits.FunctionsMax; i++)
         {
@@ -106,7 +106,7 @@ public sealed class RunStatisticsTests
     }
 
     [Fact]
-    public async Task Nothing_is_lost_when_many_end_at_once()
+    public async Task Concurrent_invocations_are_all_counted()
     {
         var function = Function("f");
         await Task.WhenAll(

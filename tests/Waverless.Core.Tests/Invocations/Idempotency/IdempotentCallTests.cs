@@ -12,7 +12,7 @@ public sealed class IdempotentCallTests
     private int _runs;
 
     [Fact]
-    public void The_second_call_gets_the_first_ones_answer_and_does_not_run()
+    public void A_repeated_call_returns_the_first_response_without_running()
     {
         AddApp();
 
@@ -32,7 +32,7 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void A_function_that_writes_nothing_is_remembered_as_well()
+    public void The_response_of_a_function_without_writes_is_also_stored()
     {
         AddApp();
 
@@ -48,7 +48,7 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void Another_payload_with_the_same_key_is_refused()
+    public void Another_payload_with_the_same_key_is_rejected()
     {
         AddApp();
 
@@ -70,7 +70,7 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void Scope_is_principal_trigger_function_and_key()
+    public void An_idempotency_key_is_scoped_to_the_principal_trigger_and_function()
     {
         AddApp();
 
@@ -95,7 +95,7 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void Duplicates_at_once_wait_for_the_first_and_get_its_answer()
+    public void Concurrent_duplicates_wait_for_the_first_call_and_get_its_response()
     {
         AddApp();
 
@@ -111,7 +111,7 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void Who_waits_beyond_the_deadline_is_told_that_the_first_still_runs()
+    public void A_duplicate_that_times_out_while_waiting_returns_IdempotencyKeyBusy()
     {
         AddApp();
 
@@ -130,7 +130,7 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void Who_goes_away_while_waiting_is_let_go()
+    public void A_waiting_duplicate_can_be_cancelled_without_affecting_the_first_call()
     {
         AddApp();
 
@@ -148,7 +148,7 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void A_failure_leaves_nothing_and_the_next_call_runs()
+    public void A_failure_is_not_stored_and_the_next_call_runs()
     {
         AddApp();
 
@@ -183,7 +183,7 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void A_function_that_commits_as_it_goes_refuses_a_key()
+    public void A_function_with_immediate_commits_rejects_an_idempotency_key()
     {
         AddApp();
 
@@ -201,7 +201,7 @@ public sealed class IdempotentCallTests
     [Theory]
     [InlineData(0)]
     [InlineData(256)]
-    public void A_key_of_an_illegal_length_is_refused(int length)
+    public void A_key_of_an_illegal_length_is_rejected(int length)
     {
         AddApp();
 
@@ -216,7 +216,7 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void An_answer_that_is_too_long_to_keep_is_not_given_twice_and_its_effects_neither()
+    public void A_duplicate_fails_without_running_if_the_response_was_too_large_to_store()
     {
         AddApp();
 
@@ -258,7 +258,7 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void A_function_calls_another_with_a_key_once()
+    public void A_nested_call_with_an_idempotency_key_runs_once()
     {
         AddApp();
 
@@ -277,7 +277,7 @@ public sealed class IdempotentCallTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void After_a_crash_a_call_runs_again_only_if_it_was_not_committed(bool committed)
+    public void After_a_crash_only_an_uncommitted_call_runs_again(bool committed)
     {
         AddApp();
 
@@ -298,7 +298,7 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void A_batch_with_a_key_takes_effect_once_and_answers_the_same()
+    public void A_repeated_batch_with_a_key_takes_effect_once_and_returns_the_same_result()
     {
         AddApp();
 
@@ -327,7 +327,7 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void A_batch_with_a_key_fails_with_its_own_condition_and_is_not_remembered()
+    public void A_batch_whose_condition_failed_can_be_retried_with_the_same_key()
     {
         AddApp();
 
@@ -349,7 +349,7 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void Batches_with_the_same_key_at_once_take_effect_once()
+    public void Concurrent_batches_with_the_same_key_take_effect_once()
     {
         AddApp();
 
@@ -376,7 +376,7 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void A_principal_of_the_longest_length_is_taken_and_a_longer_one_is_refused()
+    public void A_principal_is_accepted_up_to_the_maximum_length_and_no_longer()
     {
         AddApp();
         _sim.Run(async () =>

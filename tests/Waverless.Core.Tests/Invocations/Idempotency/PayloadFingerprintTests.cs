@@ -18,7 +18,11 @@ public sealed class PayloadFingerprintTests
     [InlineData("a b", "a  b", false)]
     [InlineData("{a b", "{a  b", false)]
     [InlineData("""["\ud800"]""", """[ "\ud800"]""", false)]
-    public void Json_is_compared_by_what_it_says(string one, string other, bool isSame)
+    public void Json_payloads_are_compared_after_normalization(
+        string one,
+        string other,
+        bool isSame
+    )
     {
         Assert.Equal(isSame, Of(one).Matches(Of(other).Normalized));
         Assert.Equal(isSame, Of(other).Matches(Of(one).Normalized));
@@ -30,7 +34,7 @@ public sealed class PayloadFingerprintTests
             .Sample(text => Of(text).Matches(SHA256.HashData(Encoding.UTF8.GetBytes(text))));
 
     [Fact]
-    public void Longer_json_is_compared_byte_by_byte()
+    public void Json_over_the_size_limit_is_compared_byte_by_byte()
     {
         var most = new string('x', PayloadFingerprint.JsonBytesMax - 5);
 

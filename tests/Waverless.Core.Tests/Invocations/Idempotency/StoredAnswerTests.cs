@@ -5,7 +5,7 @@ namespace Waverless.Invocations.Idempotency;
 public sealed class StoredAnswerTests
 {
     [Fact]
-    public void An_answer_comes_back_as_it_was() =>
+    public void A_stored_response_round_trips_and_omits_an_oversized_body() =>
         Gen.Select(Gen.Byte.Array[32], Gen.String[0, 20].Null(), Gen.Byte.Array[0, 200])
             .Sample(
                 (fingerprint, type, body) =>
@@ -21,7 +21,7 @@ public sealed class StoredAnswerTests
             );
 
     [Fact]
-    public void Random_bytes_are_an_answer_or_none() =>
+    public void Random_bytes_decode_to_a_response_or_null() =>
         Gen
             .Byte.Array[0, 80]
             .Sample(bytes =>

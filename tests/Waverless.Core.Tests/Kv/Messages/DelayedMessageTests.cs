@@ -16,7 +16,7 @@ public sealed class DelayedMessageTests
     private IEnumerable<string> Texts => _received.Select(item => item.Text);
 
     [Fact]
-    public void Each_runs_at_its_moment_whatever_the_order_of_sending()
+    public void Delayed_messages_run_at_their_due_times_regardless_of_send_order()
     {
         AddApps();
 
@@ -41,7 +41,7 @@ public sealed class DelayedMessageTests
     [Theory]
     [InlineData("work")]
     [InlineData("other/work")]
-    public void A_restart_forgets_no_delayed_message_and_runs_what_fell_due(string target)
+    public void A_restart_keeps_delayed_messages_and_runs_overdue_messages(string target)
     {
         AddApps();
 
@@ -70,7 +70,7 @@ public sealed class DelayedMessageTests
     }
 
     [Fact]
-    public void Many_at_one_moment_run_once_each_with_few_of_them_in_memory()
+    public void Many_messages_due_together_run_once_each_with_few_held_in_memory()
     {
         _sim.Settings = _sim.Settings with
         {
@@ -107,7 +107,7 @@ public sealed class DelayedMessageTests
     }
 
     [Fact]
-    public void Waiting_messages_fill_no_backlog_and_hold_no_ordering_key()
+    public void Delayed_messages_neither_count_as_backlog_nor_block_their_ordering_key()
     {
         _sim.Settings = _sim.Settings with { BacklogSoftMax = 3 };
         AddApps();
@@ -131,7 +131,7 @@ public sealed class DelayedMessageTests
     }
 
     [Fact]
-    public void A_cascade_reports_them_as_deferred_and_does_not_wait()
+    public void A_cascade_reports_delayed_messages_as_deferred_and_does_not_wait()
     {
         AddApps();
 
@@ -151,7 +151,7 @@ public sealed class DelayedMessageTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void One_that_fails_is_retried_and_ends_as_a_dead_letter()
+    public void A_failing_delayed_message_is_retried_and_becomes_a_dead_letter()
     {
         AddApps();
 
@@ -176,7 +176,7 @@ public sealed class DelayedMessageTests
     }
 
     [Fact]
-    public void An_hour_of_random_delays_and_crashes_loses_none_and_doubles_none()
+    public void Random_delays_and_crashes_neither_lose_nor_duplicate_messages()
     {
         for (var seed = 1; seed <= 15; seed++)
         {

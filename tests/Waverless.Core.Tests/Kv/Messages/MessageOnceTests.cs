@@ -11,7 +11,9 @@ public sealed class MessageOnceTests
     [Theory]
     [InlineData("work")]
     [InlineData("other/work")]
-    public void A_second_message_with_the_same_key_is_dropped_and_its_data_is_not(string target)
+    public void A_duplicate_message_is_dropped_but_the_writes_of_its_batch_are_committed(
+        string target
+    )
     {
         AddApps();
 
@@ -37,7 +39,7 @@ public sealed class MessageOnceTests
     }
 
     [Fact]
-    public void Keys_of_other_functions_and_other_senders_do_not_stand_in_the_way()
+    public void An_idempotency_key_is_scoped_to_the_sender_and_the_target_function()
     {
         AddApps();
 
@@ -97,7 +99,7 @@ public sealed class MessageOnceTests
 
     [Fact]
     [ExpectsLog(Faults.Store, LogId.EventFailed)]
-    public void No_message_is_lost_and_none_doubled_whatever_crashes()
+    public void Random_crashes_neither_lose_nor_duplicate_messages()
     {
         for (var seed = 1; seed <= 40; seed++)
         {

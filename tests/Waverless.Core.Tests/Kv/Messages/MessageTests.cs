@@ -30,7 +30,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public void Without_data_a_message_takes_one_commit_and_no_outbox()
+    public void A_message_without_writes_bypasses_the_outbox()
     {
         AddApps();
 
@@ -51,7 +51,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public void A_message_is_there_only_if_the_data_is()
+    public void A_message_is_sent_only_if_its_batch_commits()
     {
         AddApps();
 
@@ -73,7 +73,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public void A_function_sends_with_its_commit_and_not_without()
+    public void A_function_sends_its_messages_only_if_its_invocation_commits()
     {
         AddApps();
 
@@ -111,7 +111,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public void A_function_must_declare_to_whom_it_sends()
+    public void Sending_to_an_undeclared_target_is_denied()
     {
         AddApps();
 
@@ -130,7 +130,7 @@ public sealed class MessageTests
     [Theory]
     [InlineData("mail/nobody", InvocationStatus.Failed, "is not deployed")]
     [InlineData("mail/quiet", InvocationStatus.PermissionDenied, "does not declare 'messages'")]
-    public void A_receiver_has_to_be_there_and_take_messages(
+    public void Sending_fails_if_the_target_is_missing_or_accepts_no_messages(
         string target,
         InvocationStatus status,
         string why
@@ -166,7 +166,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public void What_is_too_large_or_too_many_is_refused_by_name()
+    public void Oversized_or_too_many_messages_are_rejected_with_the_size_or_count()
     {
         AddApps();
 
@@ -198,7 +198,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public void An_outbox_carries_large_messages_in_commits_of_a_bounded_size()
+    public void An_outbox_delivers_many_messages_of_the_maximum_size()
     {
         AddApps();
 
@@ -271,7 +271,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public void Of_ready_messages_those_of_high_priority_run_first_also_after_a_restart()
+    public void High_priority_messages_run_first_after_a_restart()
     {
         _sim.App("app")
             .Function(
@@ -351,7 +351,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public void A_full_backlog_refuses_messages_of_host_code_and_lets_functions_go_on()
+    public void A_full_backlog_rejects_messages_from_host_code_but_not_from_functions()
     {
         _sim.Settings = _sim.Settings with { BacklogSoftMax = 5 };
         AddApps();
@@ -373,7 +373,7 @@ public sealed class MessageTests
     [InlineData("no such name!")]
     [InlineData("a/b/c")]
     [InlineData("")]
-    public void What_is_no_function_is_refused_at_once(string function)
+    public void Enqueue_throws_for_an_invalid_function_address(string function)
     {
         var failure = Assert.Throws<ArgumentException>(() =>
             new KvBatch().Enqueue(function, default)
@@ -382,7 +382,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public void Delays_priorities_and_keys_beyond_their_bounds_are_refused_at_once()
+    public void Enqueue_throws_for_an_invalid_delay_priority_or_key()
     {
         var batch = new KvBatch();
         var tooLong = MessageLimits.DelayMax + TimeSpan.FromMilliseconds(1);

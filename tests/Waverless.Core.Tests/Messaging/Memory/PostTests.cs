@@ -7,7 +7,7 @@ public sealed class PostTests
     private readonly TestNetwork _net = new();
 
     [Fact]
-    public void Posts_keep_their_order_and_come_one_at_a_time() =>
+    public void Posts_are_handled_in_order_and_one_at_a_time() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -31,7 +31,7 @@ public sealed class PostTests
         });
 
     [Fact]
-    public void Posts_are_lost_and_arrive_twice_as_the_link_has_it() =>
+    public void Posts_are_dropped_and_duplicated_at_the_configured_rates() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -61,7 +61,7 @@ public sealed class PostTests
         });
 
     [Fact]
-    public void A_post_waits_for_room_and_may_give_up() =>
+    public void A_post_to_a_full_queue_waits_and_can_be_cancelled() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1, new MemoryTransportOptions { PostsMax = 2 });
@@ -84,7 +84,7 @@ public sealed class PostTests
         });
 
     [Fact]
-    public void Who_waits_for_room_hears_of_the_others_end() =>
+    public void A_waiting_post_fails_with_ConnectionLost_when_the_peer_crashes() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1, new MemoryTransportOptions { PostsMax = 1 });
@@ -112,7 +112,7 @@ public sealed class PostTests
         });
 
     [Fact]
-    public void What_was_posted_to_an_old_life_never_reaches_the_next() =>
+    public void A_post_sent_before_a_crash_never_reaches_the_restarted_node() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -127,7 +127,7 @@ public sealed class PostTests
         });
 
     [Fact]
-    public void A_handler_that_throws_costs_its_own_post_only() =>
+    public void A_handler_exception_does_not_affect_later_posts() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);

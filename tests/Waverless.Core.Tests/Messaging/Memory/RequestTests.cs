@@ -10,7 +10,7 @@ public sealed class RequestTests
     private readonly TestNetwork _net = new();
 
     [Fact]
-    public void A_request_is_answered_and_tells_who_asks() =>
+    public void A_request_gets_a_response_and_the_handler_receives_the_sender_id() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -21,7 +21,7 @@ public sealed class RequestTests
         });
 
     [Fact]
-    public void Nothing_is_shared_by_reference() =>
+    public void The_request_body_is_copied_when_sent() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -41,7 +41,7 @@ public sealed class RequestTests
         });
 
     [Fact]
-    public void Nobody_there_is_unreachable_and_nothing_has_begun() =>
+    public void A_request_to_a_missing_node_fails_as_Unreachable_and_not_begun() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -57,7 +57,7 @@ public sealed class RequestTests
         });
 
     [Fact]
-    public void Another_node_than_the_expected_one_is_not_trusted() =>
+    public void A_request_to_a_node_with_an_unexpected_id_fails_as_NotTrusted() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -71,7 +71,7 @@ public sealed class RequestTests
     [Theory]
     [InlineData(1, 2)]
     [InlineData(2, 1)]
-    public void What_is_lost_either_way_times_out(uint from, uint to) =>
+    public void A_lost_request_or_response_causes_a_timeout(uint from, uint to) =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -85,7 +85,7 @@ public sealed class RequestTests
         });
 
     [Fact]
-    public void A_timeout_reaches_the_handler() =>
+    public void A_timeout_cancels_the_handler() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -113,7 +113,7 @@ public sealed class RequestTests
         });
 
     [Fact]
-    public void A_handler_that_throws_is_an_error_of_its_node() =>
+    public void A_handler_exception_returns_HandlerFailed_with_the_node_id() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -130,7 +130,7 @@ public sealed class RequestTests
         });
 
     [Fact]
-    public void A_crash_ends_what_is_in_flight_there_and_a_restart_serves_again() =>
+    public void A_crash_fails_requests_in_flight_and_a_restarted_node_serves_again() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -151,7 +151,7 @@ public sealed class RequestTests
         });
 
     [Fact]
-    public void A_machine_that_dies_says_nothing() =>
+    public void A_request_to_a_silently_crashed_node_times_out() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -162,7 +162,7 @@ public sealed class RequestTests
         });
 
     [Fact]
-    public void A_node_that_hangs_takes_up_what_has_arrived_when_it_goes_on() =>
+    public void A_hung_node_handles_pending_requests_after_resuming() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -178,7 +178,7 @@ public sealed class RequestTests
         });
 
     [Fact]
-    public void What_is_above_a_bound_is_refused() =>
+    public void Requests_over_a_size_or_concurrency_limit_are_rejected() =>
         _net.Run(async () =>
         {
             var bounds = new MemoryTransportOptions { RequestsMax = 3, MessageBytesMax = 10 };
@@ -222,7 +222,7 @@ public sealed class RequestTests
         });
 
     [Fact]
-    public void A_slow_node_and_a_narrow_link_take_their_time() =>
+    public void A_slow_node_and_a_low_bandwidth_link_delay_requests() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -242,7 +242,7 @@ public sealed class RequestTests
         });
 
     [Fact]
-    public void A_stopped_transport_refuses() =>
+    public void A_stopped_transport_rejects_requests() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -253,7 +253,7 @@ public sealed class RequestTests
         });
 
     [Fact]
-    public void What_is_in_flight_when_its_transport_stops_may_have_been_handled() =>
+    public void Stopping_the_transport_fails_requests_in_flight_with_ConnectionLost() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);

@@ -14,7 +14,7 @@ public sealed class ResetTests
     [InlineData(0.005, 0)]
     [InlineData(0.015, 1)]
     [InlineData(0.105, 1)]
-    public void What_is_in_flight_is_lost_whether_it_was_handled_or_not(double after, int begun) =>
+    public void A_reset_fails_a_request_in_flight_whether_handled_or_not(double after, int begun) =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -43,7 +43,7 @@ public sealed class ResetTests
         });
 
     [Fact]
-    public void The_handler_hears_that_nobody_waits() =>
+    public void A_reset_cancels_the_running_handler() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -63,7 +63,7 @@ public sealed class ResetTests
         });
 
     [Fact]
-    public void Other_connections_stand() =>
+    public void A_reset_does_not_affect_other_connections() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -76,7 +76,7 @@ public sealed class ResetTests
         });
 
     [Fact]
-    public void Posts_on_their_way_are_lost_and_leave_their_places() =>
+    public void A_reset_drops_posts_in_flight_and_frees_their_queue_slots() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1, new MemoryTransportOptions { PostsMax = 2 });
@@ -103,7 +103,7 @@ public sealed class ResetTests
         });
 
     [Fact]
-    public void Streams_end_on_both_sides_and_new_ones_open() =>
+    public void A_reset_ends_streams_on_both_sides_and_new_streams_can_be_opened() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);

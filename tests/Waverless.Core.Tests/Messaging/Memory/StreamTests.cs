@@ -13,7 +13,7 @@ public sealed class StreamTests
     [Theory]
     [InlineData(0)]
     [InlineData(0.3)]
-    public void A_stream_carries_both_ways_whatever_gets_lost(double drop) =>
+    public void A_stream_delivers_all_data_in_both_directions_despite_packet_loss(double drop) =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -96,7 +96,7 @@ public sealed class StreamTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_stream_ends_with_its_peer(bool silently) =>
+    public void A_stream_fails_with_ConnectionLost_when_its_peer_crashes(bool silently) =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -110,7 +110,7 @@ public sealed class StreamTests
         });
 
     [Fact]
-    public void A_stream_outlives_a_short_cut_and_not_a_long_one() =>
+    public void A_stream_survives_a_short_network_outage_but_not_a_long_outage() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);
@@ -131,7 +131,7 @@ public sealed class StreamTests
         });
 
     [Fact]
-    public void A_node_that_is_not_there_or_full_is_no_stream() =>
+    public void Opening_a_stream_to_an_unreachable_or_overloaded_node_fails() =>
         _net.Run(async () =>
         {
             var (one, _) = await _net.JoinAsync(1);

@@ -5,10 +5,11 @@ public sealed class ActiveCountTests
     private readonly ActiveCount active = new();
 
     [Fact]
-    public async Task Nothing_running_is_nothing_to_wait_for() => await active.WaitAsync(default);
+    public async Task Waiting_completes_when_no_invocation_is_active() =>
+        await active.WaitAsync(default);
 
     [Fact]
-    public async Task Waiting_ends_when_the_last_one_leaves()
+    public async Task Waiting_completes_when_the_last_invocation_leaves()
     {
         active.Enter();
         active.Enter();
@@ -23,7 +24,7 @@ public sealed class ActiveCountTests
     }
 
     [Fact]
-    public async Task A_later_wait_is_not_ended_by_an_earlier_idleness()
+    public async Task An_earlier_idle_period_does_not_complete_a_later_wait()
     {
         active.Enter();
         var before = active.WaitAsync(default).AsTask();

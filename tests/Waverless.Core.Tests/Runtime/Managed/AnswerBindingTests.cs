@@ -31,7 +31,7 @@ public sealed class AnswerBindingTests
 
     [Theory]
     [MemberData(nameof(Answers))]
-    public async Task An_answer_becomes_a_result_of_its_kind(
+    public async Task The_return_type_determines_the_response_body_and_content_type(
         string kind,
         string body,
         string? contentType
@@ -49,7 +49,7 @@ public sealed class AnswerBindingTests
     [InlineData("null string")]
     [InlineData("bytes")]
     [InlineData("object")]
-    public async Task The_context_can_name_another_media_type(string kind)
+    public async Task The_context_can_override_the_content_type(string kind)
     {
         var inner = Function(kind);
         Delegate function = inner switch
@@ -64,7 +64,7 @@ public sealed class AnswerBindingTests
     }
 
     [Fact]
-    public async Task A_failed_result_passes_as_it_is()
+    public async Task A_returned_failure_result_is_passed_through_unchanged()
     {
         var result = await ManagedBench.RunAsync(() =>
             InvocationResult.Fail(InvocationStatus.Conflict, "not now")
@@ -84,7 +84,7 @@ public sealed class AnswerBindingTests
     }
 
     [Fact]
-    public async Task An_answer_that_json_cannot_hold_fails_the_invocation()
+    public async Task A_return_value_that_cannot_be_serialized_to_json_fails_the_invocation()
     {
         var result = await ManagedBench.RunAsync(() =>
         {
@@ -101,7 +101,7 @@ public sealed class AnswerBindingTests
 
     [Theory]
     [MemberData(nameof(Unsupported))]
-    public void An_answer_that_cannot_be_sent_is_refused_when_the_function_is_added(string kind)
+    public void An_unsupported_return_type_is_rejected_when_the_function_is_added(string kind)
     {
         Delegate function = kind switch
         {

@@ -13,7 +13,7 @@ public sealed class DeadlineSourceTests
     private void Advance(double seconds) => time.Advance(TimeSpan.FromSeconds(seconds));
 
     [Fact]
-    public void A_source_is_reused_when_it_has_not_fired()
+    public void A_source_that_has_not_fired_is_reused()
     {
         using var pool = new DeadlineSourcePool(time, log);
         var first = pool.Rent(In(1), default);
@@ -31,7 +31,7 @@ public sealed class DeadlineSourceTests
     [InlineData(1, 5)]
     [InlineData(5, 1)]
     [InlineData(5, 5)]
-    public void Each_use_ends_at_its_own_deadline(double first, double second)
+    public void A_reused_source_fires_at_its_new_deadline(double first, double second)
     {
         using var pool = new DeadlineSourcePool(time, log);
         pool.Return(pool.Rent(In(first), default));
@@ -45,7 +45,7 @@ public sealed class DeadlineSourceTests
     }
 
     [Fact]
-    public async Task None_is_missed_while_timers_of_earlier_uses_fire()
+    public async Task No_deadline_is_missed_while_timers_of_earlier_uses_fire()
     {
         using var pool = new DeadlineSourcePool(TimeProvider.System, log);
         var random = new Random(1);
@@ -80,7 +80,7 @@ public sealed class DeadlineSourceTests
     }
 
     [Fact]
-    public void None_is_late_because_a_timer_was_set_for_a_use_that_had_ended_meanwhile()
+    public void A_timer_set_for_an_already_ended_use_does_not_delay_a_later_deadline()
     {
         var halting = new HaltingTime(time);
         using var pool = new DeadlineSourcePool(halting, log);
@@ -116,7 +116,7 @@ public sealed class DeadlineSourceTests
     }
 
     [Fact]
-    public void The_caller_of_an_earlier_use_has_no_say_in_a_later_one()
+    public void Cancelling_the_caller_of_an_earlier_use_does_not_cancel_a_reused_source()
     {
         using var caller = new CancellationTokenSource();
         using var pool = new DeadlineSourcePool(time, log);
@@ -129,7 +129,7 @@ public sealed class DeadlineSourceTests
     }
 
     [Fact]
-    public void A_callback_of_an_earlier_use_is_not_called_in_a_later_one()
+    public void A_reused_source_does_not_invoke_callbacks_of_an_earlier_use()
     {
         var calls = 0;
         using var pool = new DeadlineSourcePool(time, log);
@@ -144,7 +144,7 @@ public sealed class DeadlineSourceTests
     }
 
     [Fact]
-    public void A_caller_that_is_gone_already_fires_it_at_once()
+    public void An_already_cancelled_caller_token_cancels_the_source_immediately()
     {
         using var pool = new DeadlineSourcePool(time, log);
 
@@ -154,7 +154,7 @@ public sealed class DeadlineSourceTests
     }
 
     [Fact]
-    public void A_deadline_beyond_the_timers_reach_fires_in_its_own_time()
+    public void A_deadline_beyond_the_maximum_timer_duration_fires_on_time()
     {
         using var pool = new DeadlineSourcePool(time, log);
         var source = pool.Rent(Deadline.After(time, TimeSpan.FromDays(100)), default);
@@ -166,7 +166,7 @@ public sealed class DeadlineSourceTests
     }
 
     [Fact]
-    public void No_more_than_so_many_are_kept()
+    public void The_pool_keeps_at_most_PooledMax_sources()
     {
         using var pool = new DeadlineSourcePool(time, log);
         var rented = Enumerable
@@ -181,7 +181,7 @@ public sealed class DeadlineSourceTests
     }
 
     [Fact]
-    public async Task Uses_that_end_while_callers_cancel_never_leak_into_later_uses()
+    public async Task A_cancellation_racing_with_Return_never_affects_the_next_use()
     {
         using var pool = new DeadlineSourcePool(TimeProvider.System, log);
         var far = Deadline.After(TimeProvider.System, TimeSpan.FromHours(1));

@@ -16,7 +16,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task A_function_that_heeds_its_token_times_out_at_the_deadline()
+    public async Task A_function_that_observes_its_token_times_out_at_the_deadline()
     {
         await using var bench = await new ManagedBench().Add(WaitAsync, Limited).LoadAsync();
         var pending = bench.InvokeAsync().AsTask();
@@ -34,7 +34,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task The_token_of_the_context_fires_too()
+    public async Task The_token_of_the_context_is_cancelled_at_the_deadline()
     {
         await using var bench = await new ManagedBench()
             .Add((FunctionContext c) => WaitAsync(c.CancellationToken), Limited)
@@ -47,7 +47,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task A_function_that_ignores_its_token_is_left_behind_and_can_write_no_more()
+    public async Task A_function_that_ignores_its_token_is_abandoned_and_can_no_longer_write()
     {
         var release = new TaskCompletionSource();
         var late = new TaskCompletionSource<Exception?>();
@@ -80,7 +80,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task A_caller_that_goes_away_cancels_the_function()
+    public async Task Cancellation_by_the_caller_cancels_the_function()
     {
         using var caller = new CancellationTokenSource();
         await using var bench = await new ManagedBench().Add(WaitAsync).LoadAsync();
@@ -94,7 +94,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task A_function_whose_caller_has_left_is_reported_only_after_its_deadline()
+    public async Task A_cancelled_function_that_keeps_running_is_logged_only_after_its_deadline()
     {
         using var caller = new CancellationTokenSource();
         var release = new TaskCompletionSource();
@@ -113,7 +113,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task A_caller_that_goes_away_ends_a_function_that_has_no_token()
+    public async Task Cancellation_by_the_caller_ends_the_invocation_of_a_function_without_a_token()
     {
         using var caller = new CancellationTokenSource();
         var release = new TaskCompletionSource();
@@ -127,7 +127,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task What_is_over_before_it_begins_does_not_run()
+    public async Task An_already_expired_or_cancelled_invocation_does_not_run()
     {
         var ran = false;
         await using var bench = await new ManagedBench()
@@ -146,7 +146,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task A_cancellation_of_the_functions_own_is_a_failure()
+    public async Task An_OperationCanceledException_from_the_function_itself_counts_as_a_failure()
     {
         var result = await ManagedBench.RunAsync(string () =>
             throw new OperationCanceledException("my own")
@@ -157,7 +157,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task A_deadline_beyond_what_timers_hold_still_lets_the_function_run()
+    public async Task A_function_runs_with_a_deadline_beyond_the_maximum_timer_duration()
     {
         await using var bench = await new ManagedBench()
             .Add(
@@ -175,7 +175,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task A_callback_on_the_token_that_throws_harms_only_its_own_invocation()
+    public async Task A_throwing_token_callback_is_logged_and_the_invocation_times_out()
     {
         await using var bench = await new ManagedBench()
             .Add(
@@ -196,7 +196,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task Services_live_until_a_function_left_behind_has_ended()
+    public async Task Scoped_services_are_disposed_only_after_an_abandoned_function_ends()
     {
         var release = new TaskCompletionSource();
         var log = new SessionLog();
@@ -221,7 +221,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task Draining_waits_for_functions_left_behind_until_it_gives_up()
+    public async Task Draining_waits_for_abandoned_functions_until_cancelled()
     {
         var release = new TaskCompletionSource();
         await using var bench = await new ManagedBench()
@@ -241,7 +241,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task An_exception_after_the_end_is_logged_and_changes_nothing()
+    public async Task An_exception_from_an_abandoned_function_is_logged()
     {
         var release = new TaskCompletionSource();
         await using var bench = await new ManagedBench()
@@ -261,7 +261,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task Functions_left_behind_are_bounded_and_make_room_when_they_end()
+    public async Task Calls_are_rejected_at_the_limit_of_abandoned_functions_until_these_end()
     {
         var release = new TaskCompletionSource();
         await using var bench = await new ManagedBench()
@@ -285,7 +285,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task A_call_of_the_host_that_waits_is_cancelled_at_the_deadline()
+    public async Task A_pending_host_call_is_cancelled_at_the_deadline()
     {
         await using var bench = new ManagedBench();
         bench.Host.OnCall = async (_, _, ct) =>
@@ -304,7 +304,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task A_call_under_way_at_the_deadline_ends_before_the_host_is_given_up()
+    public async Task A_timed_out_invocation_waits_for_its_running_host_call()
     {
         await using var bench = new ManagedBench();
         bench.Host.HoldGet = new TaskCompletionSource();

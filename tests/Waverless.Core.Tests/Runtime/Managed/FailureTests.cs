@@ -5,7 +5,7 @@ namespace Waverless.Runtime.Managed;
 public sealed class FailureTests
 {
     [Fact]
-    public async Task An_exception_is_a_failed_result_without_its_stack_and_is_logged()
+    public async Task An_exception_is_logged_and_returned_as_a_failure_without_its_stack_trace()
     {
         await using var bench = await new ManagedBench()
             .Add(string () => throw new InvalidOperationException("boom"))
@@ -21,7 +21,7 @@ public sealed class FailureTests
     }
 
     [Fact]
-    public async Task An_exception_after_waiting_is_the_same()
+    public async Task An_exception_after_an_await_is_returned_as_a_failure()
     {
         var result = await ManagedBench.RunAsync(async Task<string> () =>
         {
@@ -33,7 +33,7 @@ public sealed class FailureTests
     }
 
     [Fact]
-    public async Task A_json_exception_of_the_function_itself_is_not_the_callers_fault()
+    public async Task A_JsonException_from_the_function_itself_is_not_reported_as_BadPayload()
     {
         var result = await ManagedBench.RunAsync(string () =>
             throw new System.Text.Json.JsonException("inside")
@@ -43,7 +43,7 @@ public sealed class FailureTests
     }
 
     [Fact]
-    public async Task A_function_may_refuse_with_a_status_of_its_own()
+    public async Task InvocationRefusedException_sets_the_status_and_error_of_the_result()
     {
         var result = await ManagedBench.RunAsync(string () =>
             throw new InvocationRefusedException(InvocationStatus.Conflict, "taken")
@@ -66,7 +66,7 @@ public sealed class FailureTests
     }
 
     [Fact]
-    public async Task Many_invocations_at_once_each_see_their_own()
+    public async Task Concurrent_invocations_each_get_their_own_payload()
     {
         var gate = new TaskCompletionSource();
         await using var bench = await new ManagedBench()

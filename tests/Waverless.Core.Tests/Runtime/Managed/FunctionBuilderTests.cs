@@ -15,7 +15,7 @@ public sealed class FunctionBuilderTests
     }
 
     [Fact]
-    public void Nothing_said_means_get_and_post_and_rpc()
+    public void The_default_triggers_are_get_post_and_rpc()
     {
         var manifest = Build();
 
@@ -41,7 +41,7 @@ public sealed class FunctionBuilderTests
     }
 
     [Fact]
-    public void What_is_said_replaces_the_default()
+    public void A_declared_trigger_replaces_the_default_triggers()
     {
         Assert.Equal("PUT", Assert.Single(Build(f => f.Http(HttpVerb.Put)).Http).Method);
         Assert.False(Build(f => f.Get()).Rpc);
@@ -57,7 +57,7 @@ public sealed class FunctionBuilderTests
     }
 
     [Fact]
-    public void What_is_said_twice_counts_once()
+    public void A_trigger_declared_twice_is_added_once()
     {
         var manifest = Build(f => f.Get().Get().OnSet("a_{}").OnSet("a_{}"));
 
@@ -66,7 +66,7 @@ public sealed class FunctionBuilderTests
     }
 
     [Fact]
-    public void Operations_on_one_pattern_add_up_in_the_order_of_the_patterns()
+    public void Operations_are_merged_per_pattern_and_patterns_keep_their_order()
     {
         var manifest = Build(f => f.Reads("a_{}").Writes("b_{}").Writes("a_{}").Deletes("b_{}"));
 
@@ -76,7 +76,7 @@ public sealed class FunctionBuilderTests
     }
 
     [Fact]
-    public void Limits_and_the_commit_mode_are_taken_over()
+    public void Limits_and_the_commit_mode_are_copied_to_the_manifest()
     {
         var manifest = Build(f =>
             f.Timeout(TimeSpan.FromSeconds(2))
@@ -94,7 +94,7 @@ public sealed class FunctionBuilderTests
     }
 
     [Fact]
-    public void What_is_out_of_range_names_the_function_and_the_range()
+    public void A_value_out_of_range_is_rejected_with_the_function_name_and_valid_range()
     {
         Assert.Contains("1 ms to 24 h", Refusal(f => f.Timeout(TimeSpan.Zero)), Ordinal);
         Assert.Contains("1 ms to 24 h", Refusal(f => f.Timeout(TimeSpan.FromDays(2))), Ordinal);
@@ -112,7 +112,9 @@ public sealed class FunctionBuilderTests
     [InlineData("a_{1x}")]
     [InlineData("a_{id}_{id}")]
     [InlineData("a_{a b}")]
-    public void A_bad_pattern_names_the_function_and_the_pattern(string pattern)
+    public void An_invalid_pattern_is_rejected_with_the_function_name_and_the_pattern(
+        string pattern
+    )
     {
         Assert.Contains($"'{pattern}'", Refusal(f => f.OnSet(pattern)), Ordinal);
         Assert.Contains($"'{pattern}'", Refusal(f => f.Reads(pattern)), Ordinal);
@@ -125,7 +127,7 @@ public sealed class FunctionBuilderTests
     [InlineData("shop/a/b")]
     [InlineData("appmgmt/price")]
     [InlineData(null)]
-    public void A_bad_address_is_named_with_what_was_expected(string? address)
+    public void An_invalid_address_is_rejected_with_the_expected_format(string? address)
     {
         var refused = Assert.Throws<ArgumentException>(() =>
             FunctionRegistration.ForDelegate(address!, () => { })
@@ -145,7 +147,7 @@ public sealed class FunctionBuilderTests
     }
 
     [Fact]
-    public void A_timer_is_an_interval_or_a_cron_expression_and_no_http()
+    public void An_interval_or_cron_timer_replaces_the_default_triggers()
     {
         Assert.Equal(TimeSpan.FromSeconds(30), Build(f => f.Timer("30s")).Timer!.Interval);
         var manifest = Build(f => f.Timer("0 3 * * *"));
@@ -159,7 +161,7 @@ public sealed class FunctionBuilderTests
     [InlineData("10ms")]
     [InlineData("soon")]
     [InlineData("99 3 * * *")]
-    public void A_bad_timer_names_what_was_expected(string schedule)
+    public void An_invalid_timer_is_rejected_with_the_expected_format(string schedule)
     {
         Assert.Contains($"'{schedule}'", Refusal(f => f.Timer(schedule)), Ordinal);
         Assert.Contains("cron expression", Refusal(f => f.Timer(schedule)), Ordinal);
@@ -191,11 +193,11 @@ public sealed class FunctionBuilderTests
     }
 
     [Fact]
-    public void A_second_timer_is_refused() =>
+    public void A_second_timer_is_rejected() =>
         Assert.Contains("two timers", Refusal(f => f.Timer("1s").Timer("2s")), Ordinal);
 
     [Fact]
-    public void A_queue_is_started_by_messages_alone()
+    public void OnMessage_replaces_the_default_triggers()
     {
         var manifest = Build(f => f.OnMessage());
 
@@ -205,7 +207,7 @@ public sealed class FunctionBuilderTests
     }
 
     [Fact]
-    public void Whom_it_sends_to_is_an_address_or_a_function_of_the_same_app()
+    public void Sends_accepts_an_address_or_a_function_name_in_the_same_app()
     {
         var manifest = Build(f => f.Sends("mail").Sends("bank/pay").Sends("shop/mail"));
 

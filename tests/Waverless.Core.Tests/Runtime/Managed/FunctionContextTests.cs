@@ -26,7 +26,7 @@ public sealed class FunctionContextTests
     }
 
     [Fact]
-    public async Task It_tells_what_the_invocation_is()
+    public async Task The_context_exposes_the_address_trigger_and_attempt()
     {
         await using var bench = await LoadAsync(
             (FunctionContext c) =>
@@ -39,7 +39,7 @@ public sealed class FunctionContextTests
     }
 
     [Fact]
-    public async Task It_tells_the_event_that_started_it()
+    public async Task The_context_exposes_the_triggering_event()
     {
         EventId? seen = null;
         await using var bench = await LoadAsync(
@@ -62,7 +62,7 @@ public sealed class FunctionContextTests
     }
 
     [Fact]
-    public async Task A_key_is_only_there_for_key_events()
+    public async Task A_key_parameter_is_available_only_for_key_events()
     {
         await using var required = await LoadAsync(
             (KvKey key) => key.ToString(),
@@ -80,7 +80,7 @@ public sealed class FunctionContextTests
     }
 
     [Fact]
-    public async Task It_reads_values_as_bytes_text_and_json()
+    public async Task The_context_reads_values_as_bytes_text_and_json()
     {
         await using var bench = new ManagedBench();
         bench.Host.Values["o"] = """{"id":"a","count":2}""";
@@ -118,7 +118,7 @@ public sealed class FunctionContextTests
     }
 
     [Fact]
-    public async Task It_writes_deletes_and_commits_batches()
+    public async Task The_context_writes_keys_deletes_keys_and_commits_batches()
     {
         await using var bench = new ManagedBench();
         bench.Host.Values["old"] = "1";
@@ -160,7 +160,7 @@ public sealed class FunctionContextTests
     }
 
     [Fact]
-    public async Task A_scan_of_a_prefix_goes_on_over_pages()
+    public async Task A_prefix_scan_continues_across_pages()
     {
         await using var bench = new ManagedBench();
         foreach (var key in new[] { "a_1", "a_2", "a_3", "a_4", "a_5", "b_1" })
@@ -187,7 +187,7 @@ public sealed class FunctionContextTests
     }
 
     [Fact]
-    public async Task It_locks_unlocks_once_and_logs()
+    public async Task The_context_logs_messages_and_releases_a_lock_only_once()
     {
         await using var bench = new ManagedBench();
         await RunAsync(
@@ -206,7 +206,7 @@ public sealed class FunctionContextTests
     }
 
     [Fact]
-    public async Task A_lock_that_outlives_the_invocation_is_left_to_the_host()
+    public async Task Disposing_a_lock_after_the_invocation_ends_does_not_call_the_host()
     {
         FunctionLock? held = null;
         await using var bench = new ManagedBench();
@@ -218,7 +218,7 @@ public sealed class FunctionContextTests
     }
 
     [Fact]
-    public async Task It_calls_other_functions_with_bytes_or_json()
+    public async Task The_context_calls_other_functions_with_bytes_or_json()
     {
         await using var bench = new ManagedBench();
         bench.Host.OnCall = (_, _, _) =>
@@ -258,7 +258,7 @@ public sealed class FunctionContextTests
     [InlineData(InvocationStatus.NotFound, InvocationStatus.Failed)]
     [InlineData(InvocationStatus.BadPayload, InvocationStatus.Failed)]
     [InlineData(InvocationStatus.Trapped, InvocationStatus.Failed)]
-    public async Task A_json_call_that_failed_fails_the_caller_and_keeps_what_is_worth_a_retry(
+    public async Task A_failed_json_call_fails_the_caller_and_preserves_a_retryable_status(
         InvocationStatus callee,
         InvocationStatus caller
     )
@@ -273,7 +273,7 @@ public sealed class FunctionContextTests
     }
 
     [Fact]
-    public async Task A_json_answer_may_be_empty_but_not_malformed()
+    public async Task A_json_response_may_be_empty_but_not_malformed()
     {
         await using var bench = new ManagedBench();
         bench.Host.OnCall = (_, payload, _) =>
@@ -289,7 +289,7 @@ public sealed class FunctionContextTests
     }
 
     [Fact]
-    public async Task A_refused_call_gives_the_invocation_its_status_unless_it_is_handled()
+    public async Task A_rejected_host_call_sets_the_invocation_status_unless_caught()
     {
         await using var bench = new ManagedBench();
         bench.Host.Refusal = new(InvocationStatus.PermissionDenied, "set a_1: not declared");
@@ -323,7 +323,7 @@ public sealed class FunctionContextTests
     }
 
     [Fact]
-    public async Task After_the_end_every_call_is_refused_and_the_token_is_cancelled()
+    public async Task After_the_invocation_ends_context_calls_throw_and_the_token_is_cancelled()
     {
         FunctionContext? kept = null;
         await using var bench = new ManagedBench();
@@ -363,7 +363,7 @@ public sealed class FunctionContextTests
     }
 
     [Fact]
-    public async Task A_call_that_nobody_awaited_ends_before_the_invocation_does()
+    public async Task An_invocation_waits_for_a_host_call_that_was_not_awaited()
     {
         await using var bench = new ManagedBench();
         bench.Host.HoldGet = new TaskCompletionSource();

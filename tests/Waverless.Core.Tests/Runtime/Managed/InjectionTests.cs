@@ -16,7 +16,7 @@ public sealed class InjectionTests
     }
 
     [Fact]
-    public async Task Registered_types_are_services_and_the_rest_is_the_payload()
+    public async Task Registered_types_are_injected_and_the_remaining_parameter_is_the_payload()
     {
         await using var bench = await Bench(
                 (IClock clock, Order order, Session session) =>
@@ -30,7 +30,7 @@ public sealed class InjectionTests
     }
 
     [Fact]
-    public async Task Keyed_services_come_by_their_key()
+    public async Task Keyed_services_are_resolved_by_their_key()
     {
         await using var bench = await Bench(([FromKeyedServices("utc")] IClock clock) => clock.Name)
             .LoadAsync();
@@ -51,7 +51,7 @@ public sealed class InjectionTests
     }
 
     [Fact]
-    public async Task Missing_services_may_be_absent_where_null_or_a_default_is_declared()
+    public async Task Missing_optional_services_are_injected_as_null()
     {
         await using var bench = await new ManagedBench()
             .Add(
@@ -67,7 +67,7 @@ public sealed class InjectionTests
     }
 
     [Fact]
-    public async Task Optional_services_that_are_there_are_injected()
+    public async Task Registered_optional_services_are_injected()
     {
         await using var bench = await Bench(
                 ([Inject] IClock? marked, [FromKeyedServices("utc")] IClock? keyed) =>
@@ -79,7 +79,7 @@ public sealed class InjectionTests
     }
 
     [Fact]
-    public async Task Each_invocation_has_a_scope_that_ends_with_it()
+    public async Task Each_invocation_has_its_own_service_scope()
     {
         await using var bench = await Bench((Session a, Session b) => a.Number + b.Number)
             .LoadAsync();
@@ -94,7 +94,7 @@ public sealed class InjectionTests
     }
 
     [Fact]
-    public async Task The_scope_ends_after_a_function_that_throws()
+    public async Task The_scope_is_disposed_after_a_function_throws()
     {
         var log = new SessionLog();
         await using var bench = new ManagedBench().Add(
@@ -110,7 +110,7 @@ public sealed class InjectionTests
     }
 
     [Fact]
-    public async Task No_scope_is_made_when_nothing_asks_for_a_service()
+    public async Task No_scope_is_created_for_a_function_without_services()
     {
         await using var bench = await new ManagedBench()
             .Add((FunctionContext c, CancellationToken ct, string s) => c.Address.Function + s)
@@ -122,7 +122,7 @@ public sealed class InjectionTests
     }
 
     [Fact]
-    public async Task The_context_reaches_the_same_scope()
+    public async Task The_context_and_the_parameters_use_the_same_service_scope()
     {
         await using var bench = await Bench(
                 (FunctionContext context, Session session) =>
@@ -134,7 +134,7 @@ public sealed class InjectionTests
     }
 
     [Fact]
-    public async Task A_scope_that_fails_to_end_is_logged_and_changes_no_result()
+    public async Task An_exception_from_disposing_the_scope_is_logged_and_does_not_change_the_result()
     {
         var log = new SessionLog { OnDispose = () => throw new InvalidOperationException("stuck") };
         await using var bench = new ManagedBench().Add((Session session) => session.Number);

@@ -21,7 +21,7 @@ public sealed class KeyPartTests
         );
 
     [Fact]
-    public async Task Parts_are_read_as_what_the_parameters_are()
+    public async Task Key_parts_are_parsed_to_the_parameter_types()
     {
         var id = Guid.Parse("0f8fad5b-d9cb-469f-a165-70867728950e");
 
@@ -38,7 +38,10 @@ public sealed class KeyPartTests
     [Theory]
     [InlineData("k_x", "'x'; expected Int32")]
     [InlineData("k_99999999999", "'99999999999'; expected Int32")]
-    public async Task A_part_that_cannot_be_read_is_a_bad_payload(string key, string expected)
+    public async Task A_key_part_that_cannot_be_parsed_returns_BadPayload(
+        string key,
+        string expected
+    )
     {
         var result = await SetAsync(key, (int id) => id, "k_{id}");
 
@@ -57,7 +60,7 @@ public sealed class KeyPartTests
     }
 
     [Fact]
-    public async Task Removals_are_read_by_the_patterns_of_removals()
+    public async Task Key_parts_of_a_delete_event_are_read_with_the_delete_patterns()
     {
         var result = await ManagedBench.RunAsync(
             (string a = "none", string b = "none") => $"{a} {b}",
@@ -70,7 +73,7 @@ public sealed class KeyPartTests
     }
 
     [Fact]
-    public async Task Without_a_key_a_part_is_missing_or_its_default()
+    public async Task Without_a_key_a_required_part_fails_and_an_optional_part_gets_its_default()
     {
         static void Both(FunctionBuilder f) => f.OnSet("k_{id}").Post();
         var refused = await ManagedBench.RunAsync((int id) => id, configure: Both);
@@ -84,7 +87,7 @@ public sealed class KeyPartTests
     }
 
     [Fact]
-    public async Task Parts_stand_beside_the_key_and_the_context()
+    public async Task Key_parts_can_be_bound_together_with_the_key_and_the_context()
     {
         var result = await SetAsync(
             "k_1",
@@ -97,7 +100,7 @@ public sealed class KeyPartTests
     }
 
     [Fact]
-    public async Task A_context_knows_only_the_names_of_its_patterns()
+    public async Task TryGetKeyPart_returns_false_for_an_unknown_placeholder_name()
     {
         var result = await SetAsync(
             "k_1",
@@ -109,7 +112,7 @@ public sealed class KeyPartTests
     }
 
     [Fact]
-    public async Task A_parameter_that_cannot_be_a_part_is_refused_at_start()
+    public async Task A_parameter_that_cannot_be_a_part_is_rejected_at_start()
     {
         Assert.Contains(
             "ISpanParsable",

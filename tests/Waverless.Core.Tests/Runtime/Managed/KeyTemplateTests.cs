@@ -23,8 +23,10 @@ public sealed class KeyTemplateTests
     [InlineData("@other/k_{id}", "@other/k_{}")]
     [InlineData("plain", "plain")]
     [InlineData("k_{größe_2}", "k_{}")]
-    public void Names_go_and_placeholders_stay(string template, string pattern) =>
-        Assert.Equal(pattern, Parse(template).Pattern.Text);
+    public void Parsing_a_template_removes_the_names_and_keeps_the_placeholders(
+        string template,
+        string pattern
+    ) => Assert.Equal(pattern, Parse(template).Pattern.Text);
 
     [Theory]
     [InlineData("a_{1}", "'1', which is not a valid name")]
@@ -36,7 +38,7 @@ public sealed class KeyTemplateTests
     [InlineData("a_}", "not part of")]
     [InlineData("{{x}}", "'{x', which is not a valid name")]
     [InlineData("", "is empty")]
-    public void What_is_wrong_is_said(string template, string expected)
+    public void An_invalid_template_is_rejected_with_a_reason(string template, string expected)
     {
         Assert.False(KeyTemplate.TryParse(template, out _, out var reason));
         Assert.Contains(expected, reason, StringComparison.Ordinal);
@@ -59,7 +61,7 @@ public sealed class KeyTemplateTests
     ) => Assert.Equal(part, Read(template, key, name));
 
     [Fact]
-    public void What_fills_the_placeholders_is_read_back()
+    public void Placeholder_values_are_read_back_from_a_key()
     {
         var part = Gen.String[Gen.Char["abcXYZ019-"], 1, 12];
         Gen.Select(part, part, Gen.String[Gen.Char["ab/_-é"], 1, 12])
@@ -76,7 +78,7 @@ public sealed class KeyTemplateTests
     }
 
     [Fact]
-    public void Any_text_is_read_or_refused_with_a_reason() =>
+    public void Any_text_is_read_or_rejected_with_a_reason() =>
         Gen.String[Gen.Char["{}*ab_1@/ "], 0, 20]
             .Sample(text =>
                 KeyTemplate.TryParse(text, out _, out var reason)

@@ -24,10 +24,11 @@ public sealed class ManagedAppsTests
     }
 
     [Fact]
-    public void No_functions_are_no_packages() => Assert.Empty(ManagedApps.ToPackages([]));
+    public void An_empty_function_list_produces_no_packages() =>
+        Assert.Empty(ManagedApps.ToPackages([]));
 
     [Fact]
-    public void The_hash_is_that_of_the_declarations()
+    public void The_package_hash_depends_on_the_function_declarations()
     {
         var plain = Hash();
         Action<FunctionBuilder>[] others =
@@ -57,7 +58,7 @@ public sealed class ManagedAppsTests
     }
 
     [Fact]
-    public void The_apps_own_bounds_are_no_tighter_than_those_of_its_functions()
+    public void App_limits_are_at_least_as_high_as_the_limits_of_each_function()
     {
         var package = Assert.Single(
             ManagedApps.ToPackages([
@@ -77,7 +78,7 @@ public sealed class ManagedAppsTests
     }
 
     [Fact]
-    public void A_function_that_was_added_twice_is_named()
+    public void A_function_added_twice_is_rejected_with_its_name()
     {
         var rejected = Assert.Throws<AppRejectedException>(() =>
             ManagedApps.ToPackages([Function("a/f"), Function("a/g"), Function("a/f")])
@@ -92,7 +93,7 @@ public sealed class ManagedAppsTests
     }
 
     [Fact]
-    public void An_app_has_at_most_as_many_functions_as_a_manifest()
+    public void An_app_with_more_than_FunctionsMax_functions_is_rejected()
     {
         var many = Enumerable.Range(0, AppManifest.FunctionsMax).Select(i => Function($"a/f{i}"));
 

@@ -22,7 +22,7 @@ public sealed class ManagedRuntimeTests
         );
 
     [Fact]
-    public void It_recognizes_apps_of_its_functions_that_have_no_files()
+    public void The_runtime_recognizes_only_registered_apps_without_files()
     {
         using var runtime = Runtime(functions);
         var package = ManagedApps.ToPackages(functions)[0];
@@ -36,7 +36,7 @@ public sealed class ManagedRuntimeTests
     }
 
     [Fact]
-    public async Task Loading_tells_traits_and_needs_no_warming()
+    public async Task A_loaded_app_has_managed_traits_and_can_be_warmed_and_drained()
     {
         using var runtime = Runtime(functions);
         var package = ManagedApps.ToPackages(functions)[0];
@@ -54,7 +54,7 @@ public sealed class ManagedRuntimeTests
     }
 
     [Fact]
-    public async Task A_function_of_the_package_that_nobody_added_is_named()
+    public async Task Loading_fails_with_the_name_of_an_unregistered_function()
     {
         using var runtime = Runtime(functions[0]);
         var package = ManagedApps.ToPackages(functions)[0];
@@ -67,7 +67,7 @@ public sealed class ManagedRuntimeTests
     }
 
     [Fact]
-    public async Task Every_function_that_cannot_be_bound_is_named_at_once()
+    public async Task All_functions_that_cannot_be_bound_are_reported_together()
     {
         FunctionRegistration[] bad =
         [
@@ -85,7 +85,7 @@ public sealed class ManagedRuntimeTests
     }
 
     [Fact]
-    public void A_function_that_was_added_twice_is_refused()
+    public void A_function_that_was_added_twice_is_rejected()
     {
         var rejected = Assert.Throws<AppRejectedException>(() =>
             Runtime(functions[0], functions[0])

@@ -14,7 +14,7 @@ public sealed class NeededServiceTests
         );
 
     [Fact]
-    public async Task What_is_registered_is_enough()
+    public async Task A_function_runs_when_its_required_services_are_registered()
     {
         await using var bench = new ManagedBench().Add(
             Needing(f => f.Needs<Receipt>().Needs<Order>("blue").Needs<IEnumerable<Receipt>>())
@@ -28,7 +28,7 @@ public sealed class NeededServiceTests
     }
 
     [Fact]
-    public async Task What_is_missing_is_named_at_start()
+    public async Task Missing_required_services_are_reported_at_startup()
     {
         await using var bench = new ManagedBench()
             .Add(Needing(f => f.Needs<Receipt>()))

@@ -16,7 +16,7 @@ public sealed class OverdueTests
     private static Action<FunctionBuilder> Limited => f => f.OnMessage().Timeout(Limit);
 
     [Fact]
-    public async Task Its_result_counts_when_it_ends()
+    public async Task The_result_of_an_overdue_event_function_is_used_when_the_function_ends()
     {
         var release = new TaskCompletionSource();
         await using var bench = await new ManagedBench()
@@ -45,7 +45,7 @@ public sealed class OverdueTests
     }
 
     [Fact]
-    public async Task What_it_asks_of_the_platform_after_its_limit_is_cancelled()
+    public async Task An_overdue_function_whose_host_call_is_cancelled_times_out()
     {
         var release = new TaskCompletionSource();
         await using var bench = await new ManagedBench()
@@ -69,7 +69,7 @@ public sealed class OverdueTests
     }
 
     [Fact]
-    public async Task A_function_that_heeds_its_token_times_out_as_ever()
+    public async Task An_event_function_that_observes_its_token_times_out_without_a_warning()
     {
         await using var bench = await new ManagedBench()
             .Add((CancellationToken ct) => Task.Delay(Timeout.InfiniteTimeSpan, ct), Limited)
@@ -83,7 +83,7 @@ public sealed class OverdueTests
     }
 
     [Fact]
-    public async Task A_node_that_stops_gives_up_on_it()
+    public async Task Stopping_the_node_abandons_an_overdue_function()
     {
         using var stopping = new CancellationTokenSource();
         var release = new TaskCompletionSource();

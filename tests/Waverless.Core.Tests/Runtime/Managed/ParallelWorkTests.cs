@@ -28,7 +28,7 @@ public sealed class ParallelWorkTests
     }
 
     [Fact]
-    public async Task Calls_of_functions_run_at_once()
+    public async Task Nested_calls_run_concurrently()
     {
         await using var bench = new ManagedBench();
         var all = new TaskCompletionSource();
@@ -61,7 +61,7 @@ public sealed class ParallelWorkTests
     }
 
     [Fact]
-    public async Task Reads_and_writes_that_are_made_at_once_run_in_their_order()
+    public async Task Concurrent_reads_and_writes_run_in_call_order()
     {
         await using var bench = new ManagedBench();
         bench.Host.HoldGet = new TaskCompletionSource();
@@ -88,7 +88,7 @@ public sealed class ParallelWorkTests
     }
 
     [Fact]
-    public async Task What_waits_for_its_turn_at_the_end_is_refused()
+    public async Task An_operation_still_queued_when_the_invocation_ends_throws()
     {
         await using var bench = new ManagedBench();
         bench.Host.HoldGet = new TaskCompletionSource();
@@ -111,7 +111,7 @@ public sealed class ParallelWorkTests
     }
 
     [Fact]
-    public async Task More_calls_at_once_than_the_bound_are_refused()
+    public async Task Concurrent_calls_over_the_limit_throw()
     {
         await using var bench = new ManagedBench();
         var answer = new TaskCompletionSource<InvocationResult>();
@@ -140,7 +140,7 @@ public sealed class ParallelWorkTests
     }
 
     [Fact]
-    public async Task Threads_that_read_at_once_never_meet_in_the_host()
+    public async Task Reads_from_concurrent_threads_reach_the_host_one_at_a_time()
     {
         const int Reads = 2_000;
         await using var bench = new ManagedBench();

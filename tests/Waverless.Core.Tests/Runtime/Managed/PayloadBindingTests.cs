@@ -12,7 +12,7 @@ public sealed class PayloadBindingTests
         Payload.From(Encoding.UTF8.GetBytes(text), "application/json");
 
     [Fact]
-    public async Task A_string_is_the_payload_as_text()
+    public async Task A_string_parameter_receives_the_payload_as_text()
     {
         var result = await ManagedBench.RunAsync(
             (string name) => $"hello {name}",
@@ -25,7 +25,7 @@ public sealed class PayloadBindingTests
     }
 
     [Fact]
-    public async Task A_json_string_has_no_quotation_marks()
+    public async Task A_json_string_payload_is_bound_without_its_quotes()
     {
         var result = await ManagedBench.RunAsync((string text) => text, Json("\"quoted\""));
 
@@ -33,7 +33,7 @@ public sealed class PayloadBindingTests
     }
 
     [Fact]
-    public async Task A_string_on_get_is_the_raw_query_string()
+    public async Task A_string_parameter_on_get_receives_the_raw_query_string()
     {
         var result = await ManagedBench.RunAsync(
             (string query) => query,
@@ -45,7 +45,7 @@ public sealed class PayloadBindingTests
     }
 
     [Fact]
-    public async Task A_string_without_payload_is_empty_and_a_nullable_one_null()
+    public async Task Without_a_payload_a_string_parameter_is_empty_null_or_its_default()
     {
         Assert.Equal("0", (await ManagedBench.RunAsync((string s) => $"{s.Length}")).Text);
         Assert.Equal("none", (await ManagedBench.RunAsync((string? s) => s ?? "none")).Text);
@@ -53,7 +53,7 @@ public sealed class PayloadBindingTests
     }
 
     [Fact]
-    public async Task Bytes_come_in_whichever_form_the_delegate_wants()
+    public async Task The_payload_binds_to_each_supported_byte_type()
     {
         var pieces = Pieces("ab", "cde");
         Delegate[] functions =
@@ -71,7 +71,7 @@ public sealed class PayloadBindingTests
     }
 
     [Fact]
-    public async Task Anything_else_is_read_from_json_by_web_defaults()
+    public async Task Other_parameter_types_are_deserialized_from_json_with_web_defaults()
     {
         var result = await ManagedBench.RunAsync(
             (Order order) => new Receipt(order.Id, order.Count * 1.5m),
@@ -83,7 +83,7 @@ public sealed class PayloadBindingTests
     }
 
     [Fact]
-    public async Task Json_in_pieces_or_behind_a_byte_order_mark_is_read()
+    public async Task Json_in_several_segments_or_after_a_byte_order_mark_is_read()
     {
         var inPieces = await ManagedBench.RunAsync(
             (Order order) => order.Count,
@@ -96,7 +96,7 @@ public sealed class PayloadBindingTests
     }
 
     [Fact]
-    public async Task Json_of_interfaces_of_collections_is_read()
+    public async Task A_json_array_binds_to_a_collection_interface()
     {
         var result = await ManagedBench.RunAsync(
             (IReadOnlyList<int> numbers) => numbers.Sum(),
@@ -112,7 +112,7 @@ public sealed class PayloadBindingTests
     [InlineData("""{"id":"a"} tail""", "BytePositionInLine: 11")]
     [InlineData("", "empty")]
     [InlineData("null", "null")]
-    public async Task Malformed_json_is_a_bad_payload_that_names_what_was_expected(
+    public async Task Malformed_json_returns_BadPayload_with_the_expected_type(
         string text,
         string detail
     )
@@ -127,7 +127,7 @@ public sealed class PayloadBindingTests
     }
 
     [Fact]
-    public async Task A_query_string_for_json_explains_itself()
+    public async Task A_query_string_for_a_json_parameter_returns_BadPayload_with_a_hint()
     {
         var result = await ManagedBench.RunAsync(
             (Order order) => order.Id,
@@ -151,7 +151,7 @@ public sealed class PayloadBindingTests
     }
 
     [Fact]
-    public async Task A_payload_that_still_arrives_is_read_to_its_end()
+    public async Task A_streamed_payload_is_read_to_its_end_before_binding()
     {
         var pipe = new Pipe();
         await using var bench = await new ManagedBench().Add((Order o) => o.Count).LoadAsync();
@@ -165,7 +165,7 @@ public sealed class PayloadBindingTests
     }
 
     [Fact]
-    public async Task A_stream_goes_untouched_to_a_delegate_that_takes_a_payload()
+    public async Task A_Payload_parameter_receives_a_stream_without_buffering()
     {
         var pipe = new Pipe();
         var result = await ManagedBench.RunAsync(

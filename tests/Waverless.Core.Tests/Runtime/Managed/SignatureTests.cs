@@ -22,7 +22,7 @@ public sealed class SignatureTests
     }
 
     [Fact]
-    public async Task An_interface_that_nobody_registered_is_named()
+    public async Task An_unregistered_interface_parameter_is_rejected_with_its_name()
     {
         var reason = await ManagedBench.RejectionAsync((IClock clock) => clock.Name);
 
@@ -31,7 +31,7 @@ public sealed class SignatureTests
     }
 
     [Fact]
-    public async Task A_marked_or_keyed_service_that_is_missing_is_named()
+    public async Task A_missing_injected_or_keyed_service_is_rejected_with_its_name()
     {
         var marked = await ManagedBench.RejectionAsync(([Inject] IClock clock) => clock.Name);
         var keyed = await ManagedBench.RejectionAsync(
@@ -44,7 +44,7 @@ public sealed class SignatureTests
     }
 
     [Fact]
-    public async Task A_payload_that_json_cannot_hold_is_named()
+    public async Task A_payload_type_that_json_cannot_deserialize_is_rejected_with_its_name()
     {
         var reason = await ManagedBench.RejectionAsync((Clash clash) => clash.A);
 
@@ -52,7 +52,7 @@ public sealed class SignatureTests
     }
 
     [Fact]
-    public async Task A_json_payload_of_key_events_alone_explains_how_to_read_the_value()
+    public async Task A_json_parameter_with_only_key_triggers_is_rejected_with_a_hint()
     {
         var reason = await ManagedBench.RejectionAsync(
             (Order order) => order.Id,
@@ -63,7 +63,7 @@ public sealed class SignatureTests
     }
 
     [Fact]
-    public void References_and_spans_are_refused_when_the_function_is_added()
+    public void References_and_spans_are_rejected_when_the_function_is_added()
     {
         var byReference = Refusal((ByReference)((ref int number) => number++));
         var bySpan = Refusal((BySpan)(bytes => { }));
@@ -75,7 +75,7 @@ public sealed class SignatureTests
     }
 
     [Fact]
-    public void A_delegate_of_several_targets_is_refused()
+    public void A_multicast_delegate_is_rejected()
     {
         Action one = () => { };
         Action two = () => { };
@@ -93,7 +93,7 @@ public sealed class SignatureTests
     }
 
     [Fact]
-    public async Task Methods_static_instance_and_extension_are_all_bound()
+    public async Task Static_instance_and_extension_methods_can_be_bound()
     {
         var instance = new Greeter("hi");
         Assert.Equal("hi a", (await TextAsync(instance.Greet)).Text);

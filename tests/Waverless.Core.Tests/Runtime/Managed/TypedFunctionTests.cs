@@ -15,7 +15,7 @@ public sealed class TypedFunctionTests
         );
 
     [Fact]
-    public async Task Json_goes_in_and_out_by_the_metadata_given()
+    public async Task Payload_and_response_use_the_given_json_type_metadata()
     {
         await using var bench = await new ManagedBench().Add(Price()).LoadAsync();
 
@@ -29,7 +29,7 @@ public sealed class TypedFunctionTests
     [InlineData("{")]
     [InlineData("null")]
     [InlineData("")]
-    public async Task What_is_not_json_of_the_type_is_a_bad_payload(string text)
+    public async Task A_payload_that_is_not_json_of_the_input_type_returns_BadPayload(string text)
     {
         await using var bench = await new ManagedBench().Add(Price()).LoadAsync();
 
@@ -40,7 +40,7 @@ public sealed class TypedFunctionTests
     }
 
     [Fact]
-    public void Key_events_alone_carry_no_json()
+    public void A_function_with_json_input_and_only_key_triggers_is_rejected()
     {
         var refused = Assert.Throws<ArgumentException>(() => Price(f => f.OnSet("orders_{}")));
 
@@ -48,7 +48,7 @@ public sealed class TypedFunctionTests
     }
 
     [Fact]
-    public async Task A_function_may_answer_nothing()
+    public async Task A_typed_function_without_a_result_returns_an_empty_response()
     {
         var ids = new List<string>();
         var keep = FunctionRegistration.ForTyped(
@@ -68,7 +68,7 @@ public sealed class TypedFunctionTests
     }
 
     [Fact]
-    public async Task A_function_may_take_nothing_also_one_that_keys_start()
+    public async Task A_typed_function_without_input_can_have_a_key_trigger()
     {
         var tell = FunctionRegistration.ForTyped(
             "t/f",

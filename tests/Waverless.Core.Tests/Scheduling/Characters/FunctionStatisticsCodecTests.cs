@@ -10,7 +10,7 @@ public sealed class FunctionStatisticsCodecTests
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
-    public void What_one_node_saw_another_one_knows()
+    public void A_merged_report_reproduces_the_statistics_on_another_node()
     {
         var (here, there) = (
             new FunctionStatisticsTable(_time),
@@ -29,7 +29,7 @@ public sealed class FunctionStatisticsCodecTests
     }
 
     [Fact]
-    public void Edges_are_told_as_well()
+    public void A_report_includes_trigger_edges()
     {
         var (here, there) = (
             new FunctionStatisticsTable(_time),
@@ -49,7 +49,7 @@ public sealed class FunctionStatisticsCodecTests
     }
 
     [Fact]
-    public void Nothing_is_told_twice()
+    public void Statistics_are_reported_only_once()
     {
         var table = new FunctionStatisticsTable(_time);
         Run(table, "a/f", times: 5);
@@ -62,7 +62,7 @@ public sealed class FunctionStatisticsCodecTests
     }
 
     [Fact]
-    public void What_was_heard_is_not_told_on()
+    public void Statistics_received_from_another_node_are_not_forwarded()
     {
         var (here, there) = (
             new FunctionStatisticsTable(_time),
@@ -77,7 +77,7 @@ public sealed class FunctionStatisticsCodecTests
     }
 
     [Fact]
-    public void Where_there_is_no_room_for_all_they_take_turns_and_all_are_told()
+    public void Statistics_that_exceed_one_report_are_spread_over_several_reports()
     {
         var (here, there) = (
             new FunctionStatisticsTable(_time),
@@ -122,7 +122,7 @@ public sealed class FunctionStatisticsCodecTests
     }
 
     [Fact]
-    public void What_is_too_wide_for_little_room_keeps_nobody_waiting()
+    public void A_histogram_too_large_for_the_report_does_not_block_other_functions()
     {
         var (here, there) = (
             new FunctionStatisticsTable(_time),
@@ -149,7 +149,7 @@ public sealed class FunctionStatisticsCodecTests
     }
 
     [Fact]
-    public void Random_bytes_are_refused_or_harmless() =>
+    public void Random_bytes_are_rejected_or_harmless() =>
         Gen
             .Byte.Array[0, 200]
             .Sample(bytes =>
@@ -162,7 +162,7 @@ public sealed class FunctionStatisticsCodecTests
             });
 
     [Fact]
-    public void What_is_cut_off_is_refused_as_a_whole()
+    public void A_truncated_report_that_is_rejected_merges_nothing()
     {
         var here = new FunctionStatisticsTable(_time);
         Run(here, "a/f", times: 7);

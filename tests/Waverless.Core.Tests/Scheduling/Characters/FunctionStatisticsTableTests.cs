@@ -9,14 +9,14 @@ public sealed class FunctionStatisticsTableTests
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
-    public void Of_a_function_that_never_ran_nothing_is_known() =>
+    public void An_empty_table_returns_default_statistics() =>
         Assert.Equal(
             new FunctionCharacter { IsStateless = true },
             new FunctionStatisticsTable(_time).CharacterOf(Count, isStateless: true)
         );
 
     [Fact]
-    public void What_was_recorded_is_known_after_a_fold()
+    public void Recorded_values_are_available_after_a_fold()
     {
         var table = Recorded(runs: 10);
 
@@ -29,7 +29,7 @@ public sealed class FunctionStatisticsTableTests
     }
 
     [Fact]
-    public void What_has_not_run_is_expected_to_be_as_others_are()
+    public void A_function_that_never_ran_is_estimated_from_other_functions()
     {
         var table = Recorded(runs: 10);
 
@@ -41,7 +41,7 @@ public sealed class FunctionStatisticsTableTests
     }
 
     [Fact]
-    public void The_present_outweighs_the_past()
+    public void Recent_runs_outweigh_old_runs()
     {
         var table = Recorded(runs: 1_000);
         _time.Advance(TimeSpan.FromSeconds(8 * StatisticsLimits.HalfLifeSeconds));
@@ -57,7 +57,7 @@ public sealed class FunctionStatisticsTableTests
     }
 
     [Fact]
-    public void A_function_that_runs_rarely_is_not_forgotten_by_fading()
+    public void Statistics_of_a_rarely_run_function_survive_decay_within_the_retention()
     {
         var table = Recorded(runs: 3);
         _time.Advance(TimeSpan.FromSeconds(StatisticsLimits.RetentionSeconds - 1));
@@ -67,7 +67,7 @@ public sealed class FunctionStatisticsTableTests
     }
 
     [Fact]
-    public void What_nobody_saw_run_for_long_is_forgotten_and_learned_anew()
+    public void Statistics_of_an_idle_function_are_removed_after_the_retention()
     {
         var table = Recorded(runs: 3);
         var before = table.Of(Count)!;
@@ -80,7 +80,7 @@ public sealed class FunctionStatisticsTableTests
     }
 
     [Fact]
-    public void Beyond_the_bound_functions_are_unknown_and_nothing_breaks()
+    public void Functions_over_the_limit_are_not_tracked()
     {
         var table = new FunctionStatisticsTable(_time);
         for (var i = 0; i < StatisticsLimits.FunctionsMax; i++)
@@ -93,7 +93,7 @@ public sealed class FunctionStatisticsTableTests
     }
 
     [Fact]
-    public void A_function_has_a_bounded_number_of_neighbours()
+    public void A_function_profile_keeps_at_most_EdgesMax_edges()
     {
         var profile = new FunctionProfile(1, 2);
         for (var i = 1ul; i <= FunctionProfile.EdgesMax + 5; i++)
@@ -105,7 +105,7 @@ public sealed class FunctionStatisticsTableTests
     }
 
     [Fact]
-    public void The_next_app_of_a_chain_is_one_that_most_runs_set_off()
+    public void NextApps_lists_only_other_apps_that_most_runs_trigger()
     {
         var table = new FunctionStatisticsTable(_time);
         var profile = table.Of(Count)!;
@@ -125,7 +125,7 @@ public sealed class FunctionStatisticsTableTests
     }
 
     [Fact]
-    public void Times_are_recorded_as_on_the_average_node()
+    public void Recorded_times_are_scaled_by_the_node_speed()
     {
         var table = new FunctionStatisticsTable(_time) { Speed = 2 };
         table.RecordColdStart("words", 40_000);
@@ -135,7 +135,7 @@ public sealed class FunctionStatisticsTableTests
     }
 
     [Fact]
-    public async Task Many_threads_record_at_once_and_hardly_anything_is_lost()
+    public async Task Concurrent_recording_keeps_all_edges_and_an_approximate_run_count()
     {
         const int Runs = 20_000;
         var table = new FunctionStatisticsTable(_time);

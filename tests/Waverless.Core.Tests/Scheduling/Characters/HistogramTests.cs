@@ -6,7 +6,7 @@ namespace Waverless.Scheduling.Characters;
 public sealed class HistogramTests
 {
     [Fact]
-    public void Without_values_there_is_nothing_to_tell()
+    public void An_empty_histogram_returns_zeros()
     {
         var none = new Histogram();
 
@@ -14,7 +14,7 @@ public sealed class HistogramTests
     }
 
     [Fact]
-    public void Mean_and_quantiles_are_those_of_the_values_but_for_an_eighth() =>
+    public void Mean_and_quantiles_are_accurate_to_about_an_eighth() =>
         Gen.Int[1, 10_000_000]
             .Array[1, 200]
             .Sample(values =>
@@ -29,7 +29,7 @@ public sealed class HistogramTests
             });
 
     [Fact]
-    public void Merging_is_the_same_as_having_seen_all() =>
+    public void Merging_buckets_equals_recording_all_values() =>
         Gen.Select(Gen.Int[0, 1_000_000].Array, Gen.Int[0, 1_000_000].Array)
             .Sample(
                 (here, there) =>
@@ -48,7 +48,7 @@ public sealed class HistogramTests
             );
 
     [Fact]
-    public void What_fades_counts_less_and_tells_the_same()
+    public void Decay_reduces_the_total_and_keeps_the_mean()
     {
         var histogram = Of([100, 200, 300]);
         var mean = histogram.Mean;
@@ -60,7 +60,7 @@ public sealed class HistogramTests
     }
 
     [Fact]
-    public void What_fades_for_long_is_gone()
+    public void Repeated_decay_empties_the_histogram()
     {
         var histogram = Of([100]);
         for (var i = 0; i < 20; i++)

@@ -24,11 +24,11 @@ public sealed class LogBucketsTests
     [InlineData(1_000_000, 80)]
     [InlineData(int.MaxValue, 124)]
     [InlineData(long.MaxValue, 124)]
-    public void Buckets_are_frozen(long value, int bucket) =>
+    public void Known_values_keep_their_recorded_buckets(long value, int bucket) =>
         Assert.Equal(bucket, LogBuckets.Of(value));
 
     [Fact]
-    public void A_value_is_off_by_an_eighth_at_most() =>
+    public void The_middle_of_a_bucket_differs_from_its_values_by_at_most_an_eighth() =>
         Gen.Long[1, int.MaxValue]
             .Sample(value =>
             {
@@ -37,12 +37,12 @@ public sealed class LogBucketsTests
             });
 
     [Fact]
-    public void Larger_values_are_in_no_lower_bucket() =>
+    public void A_larger_value_never_maps_to_a_lower_bucket() =>
         Gen.Select(Gen.Long[0, int.MaxValue], Gen.Long[0, int.MaxValue])
             .Sample((a, b) => LogBuckets.Of(Math.Min(a, b)) <= LogBuckets.Of(Math.Max(a, b)));
 
     [Fact]
-    public void Every_bucket_has_a_middle_of_its_own_or_no_value()
+    public void The_middle_of_a_bucket_maps_to_that_bucket_or_at_most_three_below()
     {
         for (var bucket = 0; bucket < LogBuckets.Count; bucket++)
         {

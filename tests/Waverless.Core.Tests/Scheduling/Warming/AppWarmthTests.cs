@@ -5,14 +5,14 @@ public sealed class AppWarmthTests
     private readonly AppWarmth _warmth = new();
 
     [Fact]
-    public void The_first_starts_cold_and_the_next_finds_its_instance()
+    public void The_first_invocation_starts_cold_and_the_next_starts_warm()
     {
         Assert.Equal(WarmStart.Cold, _warmth.OnStarted(1));
         Assert.Equal(WarmStart.Warm, _warmth.OnStarted(1));
     }
 
     [Fact]
-    public void More_at_once_than_ever_start_cold()
+    public void An_invocation_above_the_previous_peak_concurrency_starts_cold()
     {
         _warmth.OnStarted(1);
 
@@ -21,7 +21,7 @@ public sealed class AppWarmthTests
     }
 
     [Fact]
-    public void What_was_made_ahead_saves_a_cold_start_once()
+    public void A_prewarmed_instance_counts_once_as_an_avoided_cold_start()
     {
         _warmth.OnPrewarmed(2);
 
@@ -32,7 +32,7 @@ public sealed class AppWarmthTests
     }
 
     [Fact]
-    public void What_was_dropped_starts_cold_again()
+    public void An_invocation_starts_cold_after_all_instances_are_trimmed()
     {
         _warmth.OnStarted(3);
         _warmth.TrimTo(0);
@@ -42,7 +42,7 @@ public sealed class AppWarmthTests
     }
 
     [Fact]
-    public void No_more_are_counted_than_the_bound()
+    public void The_instance_count_is_capped_at_AppInstancesMax()
     {
         Assert.Equal(WarmStart.Cold, _warmth.OnStarted(WarmLimits.AppInstancesMax + 100));
         Assert.Equal(WarmLimits.AppInstancesMax, _warmth.Instances);
@@ -50,7 +50,7 @@ public sealed class AppWarmthTests
     }
 
     [Fact]
-    public void It_is_asked_for_ahead_once_in_a_while()
+    public void Prewarming_begins_at_most_once_per_interval()
     {
         Assert.True(_warmth.TryBeginPrewarm(1_000, 500));
         Assert.False(_warmth.TryBeginPrewarm(1_400, 500));

@@ -33,7 +33,7 @@ public sealed class WarmChainTests
         });
 
     [Fact]
-    public void Without_a_likely_neighbour_nothing_is_warmed_ahead() =>
+    public void No_app_is_prewarmed_for_a_function_without_a_likely_successor() =>
         Run(async () =>
         {
             await LearnAndForgetAsync();
@@ -45,7 +45,7 @@ public sealed class WarmChainTests
         });
 
     [Fact]
-    public void What_is_idle_is_dropped_and_what_runs_is_kept() =>
+    public void An_instance_is_kept_until_the_idle_timeout_and_then_dropped() =>
         Run(async () =>
         {
             await ChainAsync();
@@ -59,7 +59,7 @@ public sealed class WarmChainTests
         });
 
     [Fact]
-    public void A_message_that_is_no_wish_is_ignored() =>
+    public void An_invalid_prewarm_message_is_ignored() =>
         Run(async () =>
         {
             await _sim.ConvergedAsync();

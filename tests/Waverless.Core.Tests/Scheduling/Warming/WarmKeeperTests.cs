@@ -9,7 +9,7 @@ public sealed class WarmKeeperTests
     private readonly List<(string App, int Instances)> _warmed = [];
 
     [Fact]
-    public void As_many_are_kept_warm_as_run_at_once()
+    public void The_number_of_warm_instances_follows_the_concurrency()
     {
         App("busy");
         _sim.Run(async () =>
@@ -31,7 +31,7 @@ public sealed class WarmKeeperTests
     }
 
     [Fact]
-    public void A_burst_is_kept_for_a_while_and_then_what_goes_on()
+    public void Warm_instances_shrink_to_the_steady_load_after_a_burst()
     {
         App("bursty");
         _sim.Run(async () =>
@@ -52,7 +52,7 @@ public sealed class WarmKeeperTests
     }
 
     [Fact]
-    public void A_node_by_itself_sleeps_when_nothing_is_warm_and_wakes_for_the_next_call()
+    public void The_monitor_of_a_standalone_node_pauses_when_idle_and_resumes_on_the_next_call()
     {
         App("rare");
         _sim.Run(async () =>
@@ -71,7 +71,7 @@ public sealed class WarmKeeperTests
     }
 
     [Fact]
-    public void No_app_gets_more_than_the_bound_however_much_runs()
+    public void An_app_never_has_more_than_AppInstancesMax_warm_instances()
     {
         App("huge");
         _sim.Run(async () =>
@@ -87,7 +87,7 @@ public sealed class WarmKeeperTests
 
     [Fact]
     [ExpectsLog(LogId.WarmingFailed)]
-    public void An_app_that_cannot_be_warmed_runs_all_the_same()
+    public void An_app_whose_warming_fails_still_runs()
     {
         App("broken");
         _sim.Runtime.Warmed = (_, _) => throw new InvalidOperationException("no room");
@@ -102,7 +102,7 @@ public sealed class WarmKeeperTests
     }
 
     [Fact]
-    public void A_version_is_as_warm_as_the_one_before_when_it_takes_over()
+    public void A_new_version_is_warmed_to_the_previous_instance_count_before_activation()
     {
         var app = _sim.App("shop").Function("run", null, _ => _sim.DelayAsync(200));
         _sim.Run(async () =>
@@ -127,7 +127,7 @@ public sealed class WarmKeeperTests
     }
 
     [Fact]
-    public void An_app_that_only_answers_by_itself_is_kept_while_it_is_called()
+    public void An_app_that_writes_its_own_http_responses_stays_warm_while_called()
     {
         App("web");
         _sim.Run(async () =>
@@ -146,7 +146,7 @@ public sealed class WarmKeeperTests
 
     [Fact]
     [ExpectsLog(LogId.NotWarm)]
-    public void A_version_that_cannot_be_warmed_takes_over_all_the_same()
+    public void A_version_whose_warming_fails_is_still_activated()
     {
         var app = _sim.App("shop").Function("run", null, _ => _sim.DelayAsync(200));
         _sim.Run(async () =>
@@ -162,7 +162,7 @@ public sealed class WarmKeeperTests
     }
 
     [Fact]
-    public void An_app_with_an_idle_time_of_its_own_is_kept_for_that()
+    public void An_app_with_its_own_idle_timeout_stays_warm_for_that_duration()
     {
         App("slow");
         _sim.Runtime.Traits = _sim.Runtime.Traits with { IdleTimeout = TimeSpan.FromMinutes(5) };

@@ -9,13 +9,13 @@ public sealed class WarmPlanTests
     [InlineData(4, 6)]
     [InlineData(16, 20)]
     [InlineData(1_000, WarmLimits.AppInstancesMax)]
-    public void An_app_gets_as_many_as_run_at_once_and_some_for_chance(
+    public void An_app_gets_instances_for_its_concurrency_plus_headroom(
         double concurrency,
         int instances
     ) => Assert.Equal(instances, WarmPlan.InstancesOf(concurrency));
 
     [Fact]
-    public void What_all_want_is_cut_to_what_the_node_keeps_the_busiest_first()
+    public void The_plan_is_trimmed_to_the_node_limit_in_favor_of_the_busiest_apps()
     {
         int[] wanted = [64, 64, 64, 64, 64, 1];
         WarmPlan.TrimToLimit(wanted);

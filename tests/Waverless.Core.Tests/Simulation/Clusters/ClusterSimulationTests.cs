@@ -5,7 +5,7 @@ namespace Waverless.Simulation.Clusters;
 public sealed class ClusterSimulationTests(ITestOutputHelper output)
 {
     [Fact]
-    public void Seeds_keep_every_promise()
+    public void Membership_invariants_hold_under_random_faults()
     {
         var (suspicions, outs) = (0, 0);
         var count = SimSeeds.Run(
@@ -24,7 +24,7 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [Theory]
     [InlineData(3)]
     [InlineData(42)]
-    public void One_seed_gives_the_same_trace_twice(int seed)
+    public void The_same_seed_produces_the_same_trace(int seed)
     {
         var first = Run(seed).Cluster.Trace;
         var second = Run(seed).Cluster.Trace;

@@ -10,7 +10,7 @@ namespace Waverless.Simulation.Clusters;
 public sealed class LedgerSimulationTests(ITestOutputHelper output)
 {
     [Fact]
-    public void Whatever_fails_each_item_is_there_as_often_as_its_client_was_told()
+    public void Stored_items_match_the_client_responses_under_random_faults()
     {
         var (items, added) = (0, 0);
         var count = SimSeeds.Run(
@@ -31,7 +31,7 @@ public sealed class LedgerSimulationTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Repeated))]
-    public void One_seed_takes_the_same_steps_twice(int seed)
+    public void The_same_seed_produces_the_same_trace(int seed)
     {
         var first = Run(seed).Trace;
         var second = Run(seed).Trace;

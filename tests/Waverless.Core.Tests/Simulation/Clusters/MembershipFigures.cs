@@ -14,7 +14,7 @@ public sealed class MembershipFigures(ITestOutputHelper output)
     [InlineData(3, 100)]
     [InlineData(10, 100)]
     [InlineData(50, 10)]
-    public void Detection(int nodes, int trials)
+    public void Failure_detection_times_are_printed_for_each_packet_loss_rate(int nodes, int trials)
     {
         foreach (var loss in new[] { 0, 0.05, 0.2 })
         {
@@ -37,7 +37,7 @@ public sealed class MembershipFigures(ITestOutputHelper output)
     [InlineData(10, 30)]
     [InlineData(100, 30)]
     [InlineData(1_000, 5)]
-    public void Traffic(int nodes, double seconds)
+    public void Membership_traffic_is_printed_for_each_cluster_size(int nodes, double seconds)
     {
         var cluster = new SimCluster(1, nodes);
         cluster.Run(async () =>

@@ -5,7 +5,7 @@ namespace Waverless.Simulation.Clusters;
 public sealed class MoveStormTests(ITestOutputHelper output)
 {
     [Fact]
-    public void Nothing_is_lost_or_doubled_while_shards_move_and_nodes_die()
+    public void No_data_is_lost_or_duplicated_while_shards_move_and_nodes_crash()
     {
         var moves = 0UL;
         var count = SimSeeds.Run(

@@ -24,7 +24,11 @@ public sealed class ScalingFigures(ITestOutputHelper output)
     [InlineData(100, LoadBytes + StatisticsLimits.ReportBytesMax, 30)]
     [InlineData(1_000, LoadBytes, 20)]
     [InlineData(1_000, LoadBytes + StatisticsLimits.ReportBytesMin, 20)]
-    public void Heartbeats(int nodes, int reportBytes, double seconds)
+    public void Heartbeat_traffic_and_report_ages_are_printed_for_each_cluster_size(
+        int nodes,
+        int reportBytes,
+        double seconds
+    )
     {
         var cluster = new SimCluster(1, nodes);
         cluster.Run(async () =>
@@ -51,7 +55,7 @@ public sealed class ScalingFigures(ITestOutputHelper output)
     [InlineData(10)]
     [InlineData(100)]
     [InlineData(1_000)]
-    public void Map(int nodes)
+    public void Placement_map_size_and_balance_are_printed_for_each_cluster_size(int nodes)
     {
         var map = InitialMap.Of([.. Enumerable.Range(1, nodes).Select(File)]);
         var homes = Enumerable

@@ -53,7 +53,7 @@ public sealed class CheckpointCatchUpTests
         });
 
     [Fact]
-    public void A_node_cuts_the_long_log_that_it_has_loaded() =>
+    public void A_node_truncates_a_long_log_after_loading() =>
         _sim.Run(async () =>
         {
             await WriteAsync();

@@ -12,7 +12,7 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
     private const int DefectSeedsMax = 200;
 
     [Fact]
-    public void Whatever_fails_each_item_is_there_as_often_as_its_client_was_told()
+    public void Stored_items_match_the_client_responses_under_random_faults()
     {
         var (items, added) = (0, 0);
         var count = SimSeeds.Run(
@@ -53,7 +53,10 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
     [FullRunTheory]
     [InlineData(SimDatabaseDefect.NoEpochCheck, 50)]
     [InlineData(SimDatabaseDefect.NoRevisionCheck, 13)]
-    public void A_missing_check_is_found(SimDatabaseDefect defect, int likely)
+    public void The_simulation_detects_an_injected_database_defect(
+        SimDatabaseDefect defect,
+        int likely
+    )
     {
         // Starts with the seed that found the defect when this test was written. The others run
         // only if a change of the code has changed what this seed does.

@@ -59,7 +59,7 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
 
     [FullRunFact]
     [ExpectsLog(Faults.Clock | Faults.Peers | Faults.Store)]
-    public void One_seed_runs_the_same_tasks_twice()
+    public void The_same_seed_produces_the_same_trace()
     {
         var (first, second) = (Disturbed(3, hasDatabase: false), Disturbed(3, hasDatabase: false));
         first.Run();
@@ -73,7 +73,7 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
 
     [FullRunFact]
     [ExpectsLog(Faults.Clock | Faults.Peers | Faults.Store)]
-    public void A_called_function_that_is_not_atomic_is_found()
+    public void The_simulation_detects_repeated_effects_of_a_non_atomic_callee()
     {
         // Starts with the seed that found the defect when this test was written. The others run
         // only if a change of the code has changed what this seed does.
