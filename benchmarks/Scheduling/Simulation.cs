@@ -108,7 +108,7 @@ internal sealed class Simulation
         var flow = new Flow(_now);
         _flows.Add(flow);
         var app = $"{arrival.Function.Name}-{arrival.Copy}";
-        var home = arrival.Function.Partitions == 0 ? -1 : HomeOf(app, arrival.Partition);
+        var home = arrival.Function.Partitions == 0 ? -1 : OwnerOf(app, arrival.Partition);
         Place(
             new Job
             {
@@ -289,7 +289,7 @@ internal sealed class Simulation
         At(_now + _workload.Cluster.HeartbeatMs, Step.Reports, null, number);
     }
 
-    private int HomeOf(string app, int partition) => Straw2.Pick(KeyOf(app, partition), _straws);
+    private int OwnerOf(string app, int partition) => Straw2.Pick(KeyOf(app, partition), _straws);
 
     private static ulong KeyOf(string app, int partition) => FrozenHash.Of(app) + (ulong)partition;
 

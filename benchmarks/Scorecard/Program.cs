@@ -50,7 +50,7 @@ IRow[] rows =
     new TriggerHopRow(),
     new TimerDueRow(),
     new TimerStormRow(),
-    new BatchWindowRow(),
+    new EventBatchRow(),
     new DiskHopRow(),
     new MessageRateRow(StorageDurability.Disk),
     new MessageRateRow(StorageDurability.Process),

@@ -35,7 +35,7 @@ internal sealed class PostgresCluster : LocalCluster
     {
         if (connectionString.Length == 0)
         {
-            return PostgresServer.WhyMissing is { } why
+            return PostgresServer.MissingReason is { } why
                 ? $"{why}. To use another server, pass its connection string after --postgres."
                 : null;
         }

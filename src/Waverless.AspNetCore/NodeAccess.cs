@@ -46,10 +46,10 @@ internal sealed class NodeAccess(IServiceProvider services)
     public IJobs Jobs => services.GetRequiredService<IJobs>();
 
     /// <summary>The jobs of all nodes, for the management API.</summary>
-    public JobResponses JobAnswers => services.GetRequiredService<JobResponses>();
+    public JobResponses JobResponses => services.GetRequiredService<JobResponses>();
 
     /// <summary>The workflows of all nodes, for the management API.</summary>
-    public WorkflowResponses WorkflowAnswers => services.GetRequiredService<WorkflowResponses>();
+    public WorkflowResponses WorkflowResponses => services.GetRequiredService<WorkflowResponses>();
 
     /// <summary>Record of management requests that changed something.</summary>
     public AuditLog Audit => services.GetRequiredService<AuditLog>();

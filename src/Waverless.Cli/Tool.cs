@@ -112,12 +112,12 @@ internal static class Tool
         return Fail(parsed, terminal, NodeFailures.ListOf(lines[0], lines.Skip(1)));
     }
 
-    private static int Fail(ParseResult parsed, Terminal terminal, string why)
+    private static int Fail(ParseResult parsed, Terminal terminal, string reason)
     {
         var failure = new ToolException(
             ExitCode.Usage,
             "usage",
-            why,
+            reason,
             $"See '{CommandTree.PathOf(parsed.CommandResult.Command)} --help'."
         );
         new CommandOutput(terminal, parsed.GetValue(GlobalOptions.Json)).Fail(failure);

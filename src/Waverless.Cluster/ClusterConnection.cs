@@ -63,21 +63,21 @@ internal sealed class ClusterConnection : IClusterConnection
         MoveSeed = parts.Random.Next();
         var file = cluster.Nodes;
         PeerDirectory = new PeerDirectory(file.Select(node => node.Address));
-        Homes = HomesOf(cluster);
-        Apps = cluster.Database is null ? null : new ClusterApps(Homes);
+        Owners = OwnersOf(cluster);
+        Apps = cluster.Database is null ? null : new ClusterApps(Owners);
         Peers = new PeerClient(cluster.Transport, PeerDirectory, cluster.Self);
         var takeoverMax = cluster.Database is null
             ? TimeSpan.Zero
             : OwnerRequestLimits.TakeoverTimeout;
-        var home = new OwnerClient(Peers, Homes, time) { TakeoverTimeout = takeoverMax };
-        var remote = new RemotePartitions(home);
+        var client = new OwnerClient(Peers, Owners, time) { TakeoverTimeout = takeoverMax };
+        var remote = new RemotePartitions(client);
         var deadlocks = new ClusterDeadlocks(Peers, () => View, cluster.Self, bootId, Stopping);
-        Locks = new RemoteLocks(home, bootId, deadlocks);
+        Locks = new RemoteLocks(client, bootId, deadlocks);
         Cascades = new CascadeUpdates(Peers, bootId, tasks.Start, time);
-        var gate = new RoutingGate(Homes, time);
+        var gate = new RoutingGate(Owners, time);
         Engine = new RoutedEngine(
             parts.Engine,
-            Homes,
+            Owners,
             remote,
             gate,
             new ClusterSecret(time, cluster.Database?.Restore ?? 0),
@@ -105,12 +105,12 @@ internal sealed class ClusterConnection : IClusterConnection
         _nodeLoss.ApplyView(Members.Current);
         Members.Changed += ApplyView;
         var calls = new RemoteCalls(Peers, time, bootId);
-        Picker = new NodePicker(Homes, cluster.Scheduler, parts.Schedulers, () => View)
+        Picker = new NodePicker(Owners, cluster.Scheduler, parts.Schedulers, () => View)
         {
             OwnWaitMs = () => warming.Gauge.WaitMs,
             Apps = Apps,
         };
-        var values = new EventValues(parts.Engine, Homes);
+        var values = new EventValues(parts.Engine, Owners);
         Placer = new EventPlacer(Picker, Peers, _nodeLoss, values, time, bootId);
         RemoteFunctions = Apps is null ? null : new RemoteFunctions(Apps, Placer);
         var exchanges = new RemoteExchanges(Peers, time);
@@ -126,7 +126,7 @@ internal sealed class ClusterConnection : IClusterConnection
     /// <summary>Seed for the random decisions when partitions move.</summary>
     public int MoveSeed { get; }
 
-    public NodeId Self => Homes.Self;
+    public NodeId Self => Owners.Self;
 
     public PeerDirectory PeerDirectory { get; }
 
@@ -136,7 +136,7 @@ internal sealed class ClusterConnection : IClusterConnection
     /// <summary>The members of the cluster.</summary>
     public SwimMembership Members { get; }
 
-    public PartitionOwners Homes { get; }
+    public PartitionOwners Owners { get; }
 
     /// <summary>Engine that reads and writes the partitions of the whole cluster.</summary>
     public RoutedEngine Engine { get; }
@@ -176,8 +176,8 @@ internal sealed class ClusterConnection : IClusterConnection
     /// </summary>
     public IEnumerable<ClusterNode> AvailableNodes() =>
         Members
-            .Current.Members.Where(member => member.IsPresent || member.Id == Homes.Coordinator)
-            .OrderByDescending(member => member.Id == Homes.Coordinator)
+            .Current.Members.Where(member => member.IsPresent || member.Id == Owners.Coordinator)
+            .OrderByDescending(member => member.Id == Owners.Coordinator)
             .ThenByDescending(member => member.Profile.Roles.HasFlag(NodeRoles.Worker))
             .Select(member => new ClusterNode(member.Profile.Address, member.Profile.Roles)
             {
@@ -190,9 +190,9 @@ internal sealed class ClusterConnection : IClusterConnection
 
     ICallRouter IClusterConnection.Router => Router;
 
-    public bool IsLocal(PartitionId partition) => Homes.IsLocal(partition);
+    public bool IsLocal(PartitionId partition) => Owners.IsLocal(partition);
 
-    public bool IsServed(PartitionId partition) => Homes.IsServed(partition);
+    public bool IsServed(PartitionId partition) => Owners.IsServed(partition);
 
     /// <inheritdoc/>
     public IClusterMember Join(NodeServices services) => new ClusterMember(this, services);
@@ -230,7 +230,7 @@ internal sealed class ClusterConnection : IClusterConnection
             ? null
             : FindDeployed(app)?.Version.Package.ContractHash ?? "";
 
-    private static PartitionOwners HomesOf(ClusterParts cluster)
+    private static PartitionOwners OwnersOf(ClusterParts cluster)
     {
         if (cluster.Database is not null)
         {

@@ -88,7 +88,7 @@ internal sealed class ClusterMember : IClusterMember
     /// <summary>The members of the cluster.</summary>
     public SwimMembership Members => _connection.Members;
 
-    public PartitionOwners Homes => _connection.Homes;
+    public PartitionOwners Owners => _connection.Owners;
 
     public CallRouter Router => _connection.Router;
 
@@ -203,7 +203,7 @@ internal sealed class ClusterMember : IClusterMember
 
     private void StopServing(DataAlert reason)
     {
-        Homes.SuspendAll(reason.Text);
+        Owners.SuspendAll(reason.Text);
         _services.Handover.End();
         foreach (var partition in _connection.Engine.Inner.Partitions)
         {
@@ -224,7 +224,7 @@ internal sealed class ClusterMember : IClusterMember
         var partitions = new PartitionRequests(
             _services.Commits,
             _connection.Engine.Inner,
-            Homes,
+            Owners,
             _connection.VersionOf,
             _time,
             _services.BootId,
@@ -248,7 +248,7 @@ internal sealed class ClusterMember : IClusterMember
         new WarmRequests(
             warming.Chains,
             Peers,
-            Homes,
+            Owners,
             _connection.Parts.Scheduler,
             () => View
         ).Serve(_requests);
@@ -256,8 +256,8 @@ internal sealed class ClusterMember : IClusterMember
             ClusterMessages.View,
             ViewRequest.Parser,
             async (_, request, _, ct) =>
-                _connection.Parts.ViewHandler is { } answer
-                    ? PeerCodec.Reply(await answer(request, ct))
+                _connection.Parts.ViewHandler is { } response
+                    ? PeerCodec.Reply(await response(request, ct))
                     : PeerCodec.Refuse(Refusal.Types.Code.NotReady, "The node has no views.")
         );
         for (ushort kind = 1; kind <= ClusterMessages.MembershipLast; kind++)
@@ -298,7 +298,7 @@ internal sealed class ClusterMember : IClusterMember
                 {
                     Database = database,
                     Engine = _connection.Engine.Inner,
-                    Owners = Homes,
+                    Owners = Owners,
                     PeerDirectory = _connection.PeerDirectory,
                     Peers = Peers,
                     Catalog = _services.Catalog,
@@ -344,7 +344,7 @@ internal sealed class ClusterMember : IClusterMember
         ulong NewId() => (ulong)random.NextInt64(1, long.MaxValue);
         var notes = new NodeStateStore(transfer, engine);
         var others = nodes.Select(node => node.Id).Where(id => id != Self);
-        var recovery = new MapRecovery(store, Homes, [.. others], data, NewId, _time, logger);
+        var recovery = new MapRecovery(store, Owners, [.. others], data, NewId, _time, logger);
         var entry = new ClusterEntry(store, notes, self, nodes, data, logger);
         return new ClusterMoves(
             new MoveParts
@@ -352,11 +352,11 @@ internal sealed class ClusterMember : IClusterMember
                 Engine = engine,
                 Transfer = transfer,
                 NodeState = notes,
-                Homes = Homes,
+                Owners = Owners,
                 Peers = Peers,
                 Follower = new MapFollower(
                     store,
-                    Homes,
+                    Owners,
                     recovery,
                     entry,
                     _services.BootId,

@@ -304,6 +304,6 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
         package.Artifact == ArtifactKind.Jar
         && OriginalLibrary.IsIn(Path.Combine(folder, package.ArtifactPath!));
 
-    private static AppRejectedException Reject(string app, string why) =>
-        new(app, AppRejectionCode.ArtifactInvalid, [$"The app is a program, but {why}"]);
+    private static AppRejectedException Reject(string app, string reason) =>
+        new(app, AppRejectionCode.ArtifactInvalid, [$"The app is a program, but {reason}"]);
 }

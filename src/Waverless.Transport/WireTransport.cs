@@ -145,8 +145,8 @@ internal sealed class WireTransport : ITransport
 
         if (PeerAt(to) is not { } peer)
         {
-            var why = $"{to}: the limit of {_node.Limits.PeersMax} nodes has been reached.";
-            return new LinkOrError(null, _node.Error(TransportErrorCode.Overloaded, why));
+            var reason = $"{to}: the limit of {_node.Limits.PeersMax} nodes has been reached.";
+            return new LinkOrError(null, _node.Error(TransportErrorCode.Overloaded, reason));
         }
 
         try
@@ -156,13 +156,13 @@ internal sealed class WireTransport : ITransport
         }
         catch (OperationCanceledException)
         {
-            var why = $"{to}: the call was cancelled.";
-            return new LinkOrError(null, _node.Error(TransportErrorCode.Cancelled, why));
+            var reason = $"{to}: the call was cancelled.";
+            return new LinkOrError(null, _node.Error(TransportErrorCode.Cancelled, reason));
         }
         catch (TimeoutException)
         {
-            var why = $"{to}: not connected within the timeout.";
-            return new LinkOrError(null, _node.Error(TransportErrorCode.Unreachable, why));
+            var reason = $"{to}: not connected within the timeout.";
+            return new LinkOrError(null, _node.Error(TransportErrorCode.Unreachable, reason));
         }
     }
 

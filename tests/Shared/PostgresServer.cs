@@ -36,7 +36,7 @@ internal sealed class PostgresServer : IDisposable
         $"Host={Folder};Port={Port};Username=postgres;Database=postgres";
 
     /// <summary>The reason why no server can run here. Null if one can.</summary>
-    public static string? WhyMissing { get; } =
+    public static string? MissingReason { get; } =
         FindBin() is null
             ? "PostgreSQL is not installed. On Debian: apt-get install postgresql-15"
             : null;

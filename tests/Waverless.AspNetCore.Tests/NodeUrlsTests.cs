@@ -12,8 +12,8 @@ public sealed class NodeUrlsTests
         await using var cluster = await WebCluster.StartAsync(1);
         Assert.Equal(cluster.PortOf(1) + 1, cluster.ListensAt(1).Single().Port);
         Assert.Equal("127.0.0.1", cluster.ListensAt(1).Single().Host);
-        using var answer = await cluster.Clients[0].GetAsync("/health/live");
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        using var response = await cluster.Clients[0].GetAsync("/health/live");
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
     }
 
     [Fact]

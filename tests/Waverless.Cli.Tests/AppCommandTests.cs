@@ -34,8 +34,8 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
     [Fact]
     public async Task Invoke_prints_the_response_unchanged()
     {
-        var answer = await node.Tool.RunAsync("invoke", "shop/greet", "Ada");
-        Assert.Equal("hello Ada"u8, answer.Ends(ExitCode.Ok).Bytes);
+        var response = await node.Tool.RunAsync("invoke", "shop/greet", "Ada");
+        Assert.Equal("hello Ada"u8, response.Ends(ExitCode.Ok).Bytes);
 
         var piped = node.Tool with { Input = "Grace" };
         Assert.Equal(
@@ -48,9 +48,9 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
     [ExpectsLog(LogId.FunctionThrew)]
     public async Task Invoking_a_failing_function_exits_with_1_and_prints_the_reason()
     {
-        var answer = (await node.Tool.RunAsync("invoke", "shop/break")).Ends(ExitCode.Failed);
-        Assert.Empty(answer.Out);
-        Assert.Contains("It is broken.", answer.Error, StringComparison.Ordinal);
+        var response = (await node.Tool.RunAsync("invoke", "shop/break")).Ends(ExitCode.Failed);
+        Assert.Empty(response.Out);
+        Assert.Contains("It is broken.", response.Error, StringComparison.Ordinal);
 
         var json = await node.Tool.RunAsync("invoke", "shop/break", "--json");
         Assert.Equal("Failed", json.Ends(ExitCode.Failed).Json.GetProperty("outcome").GetString());
@@ -89,8 +89,8 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
     [Fact]
     public async Task Apps_prints_a_manifest()
     {
-        var answer = await node.Tool.RunAsync("apps", "fn2", "--manifest");
-        Assert.Contains("fn2", answer.Ends(ExitCode.Ok).Out, StringComparison.Ordinal);
+        var response = await node.Tool.RunAsync("apps", "fn2", "--manifest");
+        Assert.Contains("fn2", response.Ends(ExitCode.Ok).Out, StringComparison.Ordinal);
         (await node.Tool.RunAsync("apps", "--manifest")).Ends(ExitCode.Usage);
     }
 
@@ -99,8 +99,8 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
     {
         var folder = Repository.PathOf("samples/QuickStart/apps/fn2");
         (await node.Tool.RunAsync("deploy", folder, "--name", "again")).Ends(ExitCode.Ok);
-        var answer = await node.Tool.RunAsync("invoke", "again/fn2");
-        Assert.Equal("hello world", answer.Ends(ExitCode.Ok).Out);
+        var response = await node.Tool.RunAsync("invoke", "again/fn2");
+        Assert.Equal("hello world", response.Ends(ExitCode.Ok).Out);
     }
 
     [Fact]
@@ -110,20 +110,20 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
         await File.WriteAllTextAsync(Path.Combine(folder, "app.yaml"), "fns:\n  a:\n    rcp:\n");
         var nowhere = node.Tool with { Node = new Uri("http://127.0.0.1:1") };
 
-        var answer = (await nowhere.RunAsync("deploy", "wrong")).Ends(ExitCode.Failed);
-        Assert.Contains("app.yaml", answer.Error, StringComparison.Ordinal);
-        Assert.Contains("rcp", answer.Error, StringComparison.Ordinal);
+        var response = (await nowhere.RunAsync("deploy", "wrong")).Ends(ExitCode.Failed);
+        Assert.Contains("app.yaml", response.Error, StringComparison.Ordinal);
+        Assert.Contains("rcp", response.Error, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Rollback_without_an_earlier_version_exits_with_not_found()
     {
-        var answer = (await node.Tool.RunAsync("rollback", "fn2")).Ends(ExitCode.NotFound);
-        Assert.Contains("fn2", answer.Error, StringComparison.Ordinal);
+        var response = (await node.Tool.RunAsync("rollback", "fn2")).Ends(ExitCode.NotFound);
+        Assert.Contains("fn2", response.Error, StringComparison.Ordinal);
     }
 
-    private static IEnumerable<string> Names(JsonElement answer, string list, string name) =>
-        answer
+    private static IEnumerable<string> Names(JsonElement response, string list, string name) =>
+        response
             .GetProperty(list)
             .EnumerateArray()
             .Select(item => item.GetProperty(name).GetString()!);

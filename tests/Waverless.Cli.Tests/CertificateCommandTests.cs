@@ -58,9 +58,9 @@ public sealed class CertificateCommandTests : IDisposable
     [Fact]
     public async Task Issuing_a_certificate_without_an_authority_suggests_ca_create()
     {
-        var answer = (await Tool.RunAsync("ca", "issue", "none", "1", "node-1")).Ends(
+        var response = (await Tool.RunAsync("ca", "issue", "none", "1", "node-1")).Ends(
             ExitCode.NotFound
         );
-        Assert.Contains("waverless ca create", answer.Error, StringComparison.Ordinal);
+        Assert.Contains("waverless ca create", response.Error, StringComparison.Ordinal);
     }
 }

@@ -33,7 +33,7 @@ public sealed class ClusterCommandTests(ToolCluster cluster) : IClassFixture<Too
     [Fact]
     public async Task The_node_with_the_metadata_cannot_be_drained()
     {
-        var answer = (await cluster.Tool.RunAsync("drain", "1")).Ends(ExitCode.Refused);
-        Assert.Contains("metadata", answer.Error, StringComparison.Ordinal);
+        var response = (await cluster.Tool.RunAsync("drain", "1")).Ends(ExitCode.Refused);
+        Assert.Contains("metadata", response.Error, StringComparison.Ordinal);
     }
 }

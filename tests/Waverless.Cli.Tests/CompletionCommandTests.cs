@@ -12,8 +12,8 @@ public sealed class CompletionCommandTests
     [InlineData("new py", "python")]
     public async Task Completion_suggests_commands_options_and_values(string line, string expected)
     {
-        var answer = await new ToolSession().RunAsync($"[suggest:{line.Length}]", line);
-        Assert.Contains(expected, answer.Ends(ExitCode.Ok).Lines);
+        var response = await new ToolSession().RunAsync($"[suggest:{line.Length}]", line);
+        Assert.Contains(expected, response.Ends(ExitCode.Ok).Lines);
     }
 
     [Fact]
@@ -21,7 +21,7 @@ public sealed class CompletionCommandTests
     {
         Assert.SkipUnless(File.Exists("/bin/bash"), "bash is not installed.");
         var script = (await new ToolSession().RunAsync("completion", "bash")).Ends(ExitCode.Ok).Out;
-        var answer = await BashAsync(
+        var response = await BashAsync(
             $$"""
             waverless() { printf '%s\n' "asked $1 $2" get set; }
             {{script}}
@@ -30,7 +30,7 @@ public sealed class CompletionCommandTests
             echo "${COMPREPLY[@]}"
             """
         );
-        Assert.Equal("set", answer.Trim());
+        Assert.Equal("set", response.Trim());
     }
 
     [Fact]

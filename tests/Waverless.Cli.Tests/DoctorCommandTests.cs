@@ -23,8 +23,8 @@ public sealed class DoctorCommandTests(ToolNode node) : IClassFixture<ToolNode>
     public async Task Doctor_reports_the_port_when_no_node_is_listening()
     {
         var nowhere = node.Tool with { Node = new Uri("http://127.0.0.1:1") };
-        var answer = await nowhere.RunAsync("doctor");
-        Assert.Contains("Port 1 ", answer.Out, StringComparison.Ordinal);
+        var response = await nowhere.RunAsync("doctor");
+        Assert.Contains("Port 1 ", response.Out, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -34,8 +34,8 @@ public sealed class EventCommandTests(ToolNode node) : IClassFixture<ToolNode>
     [Fact]
     public async Task The_timers_command_lists_the_timers_of_an_app()
     {
-        var answer = (await node.Tool.RunAsync("timers", "--app", "shop")).Ends(ExitCode.Ok);
-        Assert.Contains("shop/tidy", answer.Out, StringComparison.Ordinal);
+        var response = (await node.Tool.RunAsync("timers", "--app", "shop")).Ends(ExitCode.Ok);
+        Assert.Contains("shop/tidy", response.Out, StringComparison.Ordinal);
     }
 
     [Fact]

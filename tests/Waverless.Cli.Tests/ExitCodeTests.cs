@@ -21,34 +21,38 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
         params string[] line
     )
     {
-        var answer = (await node.Tool.RunAsync(line)).Ends(ExitCode.Usage);
-        Assert.Empty(answer.Out);
-        Assert.NotEmpty(answer.Error);
+        var response = (await node.Tool.RunAsync(line)).Ends(ExitCode.Usage);
+        Assert.Empty(response.Out);
+        Assert.NotEmpty(response.Error);
     }
 
     [Fact]
     public async Task An_unreachable_node_causes_exit_code_3()
     {
         var tool = new ToolSession { Node = new Uri($"http://127.0.0.1:{FreePorts.Find()}") };
-        var answer = (await tool.RunAsync("apps")).Ends(ExitCode.Unreachable);
-        Assert.Contains(tool.Node.Authority, answer.Error, StringComparison.Ordinal);
-        Assert.Contains("--url", answer.Error, StringComparison.Ordinal);
+        var response = (await tool.RunAsync("apps")).Ends(ExitCode.Unreachable);
+        Assert.Contains(tool.Node.Authority, response.Error, StringComparison.Ordinal);
+        Assert.Contains("--url", response.Error, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task An_unknown_function_causes_exit_code_5()
     {
-        var answer = (await node.Tool.RunAsync("invoke", "shop/nothing")).Ends(ExitCode.NotFound);
-        Assert.Contains("shop/nothing", answer.Error, StringComparison.Ordinal);
+        var response = (await node.Tool.RunAsync("invoke", "shop/nothing")).Ends(ExitCode.NotFound);
+        Assert.Contains("shop/nothing", response.Error, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_misspelled_command_prints_one_error_with_a_suggestion()
     {
-        var answer = (await node.Tool.RunAsync("nods")).Ends(ExitCode.Usage);
-        Assert.StartsWith("error: 'nods' was not matched", answer.Error, StringComparison.Ordinal);
-        Assert.Contains("nodes", answer.Error, StringComparison.Ordinal);
-        Assert.DoesNotContain("Unrecognized", answer.Error, StringComparison.Ordinal);
+        var response = (await node.Tool.RunAsync("nods")).Ends(ExitCode.Usage);
+        Assert.StartsWith(
+            "error: 'nods' was not matched",
+            response.Error,
+            StringComparison.Ordinal
+        );
+        Assert.Contains("nodes", response.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("Unrecognized", response.Error, StringComparison.Ordinal);
 
         using var problem = JsonDocument.Parse((await node.Tool.RunAsync("nods", "--json")).Error);
         Assert.Equal("usage", problem.RootElement.GetProperty("code").GetString());
@@ -60,9 +64,9 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
     [InlineData("--tll=5m", "kv", "set", "shop", "note_x", "--tll=5m")]
     public async Task An_unknown_option_is_named_in_the_error(string option, params string[] line)
     {
-        var answer = (await node.Tool.RunAsync(line)).Ends(ExitCode.Usage);
-        Assert.Contains($"'{option}'", answer.Error, StringComparison.Ordinal);
-        Assert.DoesNotContain("-h\n", answer.Error, StringComparison.Ordinal);
+        var response = (await node.Tool.RunAsync(line)).Ends(ExitCode.Usage);
+        Assert.Contains($"'{option}'", response.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("-h\n", response.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -79,26 +83,26 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
     [InlineData("from-a-file\r")]
     public async Task An_api_key_with_invalid_header_characters_is_a_usage_error(string key)
     {
-        var answer = await (node.Tool with { Key = key }).RunAsync("session");
-        Assert.Contains("API key", answer.Ends(ExitCode.Usage).Error, StringComparison.Ordinal);
+        var response = await (node.Tool with { Key = key }).RunAsync("session");
+        Assert.Contains("API key", response.Ends(ExitCode.Usage).Error, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_rejected_request_causes_exit_code_4()
     {
-        var answer = await node.Tool.RunAsync("backup", "twice");
-        answer.Ends(ExitCode.Ok);
+        var response = await node.Tool.RunAsync("backup", "twice");
+        response.Ends(ExitCode.Ok);
         (await node.Tool.RunAsync("backup", "twice")).Ends(ExitCode.Refused);
     }
 
     [Fact]
     public async Task With_json_a_failure_is_an_object_on_the_error_output()
     {
-        var answer = (await node.Tool.RunAsync("--json", "apps", "nothing")).Ends(
+        var response = (await node.Tool.RunAsync("--json", "apps", "nothing")).Ends(
             ExitCode.NotFound
         );
-        Assert.Empty(answer.Out);
-        using var problem = JsonDocument.Parse(answer.Error);
+        Assert.Empty(response.Out);
+        using var problem = JsonDocument.Parse(response.Error);
         Assert.Equal((int)ExitCode.NotFound, problem.RootElement.GetProperty("exit").GetInt32());
         Assert.Equal("not_found", problem.RootElement.GetProperty("code").GetString());
     }
@@ -117,16 +121,16 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
             context.Response.Close();
         });
 
-        var answer = await new ToolSession { Node = new Uri(url) }.RunAsync("nodes");
+        var response = await new ToolSession { Node = new Uri(url) }.RunAsync("nodes");
         await serving;
-        answer.Ends(ExitCode.Failed);
-        Assert.Contains("expected a Waverless node", answer.Error, StringComparison.Ordinal);
+        response.Ends(ExitCode.Failed);
+        Assert.Contains("expected a Waverless node", response.Error, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("", "ended the stream")]
     [InlineData("event: error\ndata: {\"text\":\"Node 3 is away.\"}\n\n", "Node 3 is away.")]
-    public async Task A_watch_fails_when_the_node_ends_the_stream(string end, string why)
+    public async Task A_watch_fails_when_the_node_ends_the_stream(string end, string reason)
     {
         using var listener = new HttpListener();
         var url = $"http://127.0.0.1:{FreePorts.Find()}/";
@@ -140,10 +144,10 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
             context.Response.Close(Encoding.UTF8.GetBytes(events), false);
         });
         var tool = new ToolSession { Node = new Uri(url) };
-        var answer = await tool.RunAsync("kv", "watch", "shop");
+        var response = await tool.RunAsync("kv", "watch", "shop");
         await serving;
-        Assert.Single(answer.Ends(ExitCode.Failed).Lines);
-        Assert.Contains(why, answer.Error, StringComparison.Ordinal);
+        Assert.Single(response.Ends(ExitCode.Failed).Lines);
+        Assert.Contains(reason, response.Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -161,8 +165,8 @@ public sealed class ExitCodeTests(ToolNode node) : IClassFixture<ToolNode>
             await stream.WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf"u8.ToArray());
         });
         var tool = new ToolSession { Node = new Uri($"http://{listener.LocalEndpoint}") };
-        var answer = (await tool.RunAsync(line)).Ends(ExitCode.Unreachable);
+        var response = (await tool.RunAsync(line)).Ends(ExitCode.Unreachable);
         await serving;
-        Assert.DoesNotContain("bug in the tool", answer.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("bug in the tool", response.Error, StringComparison.Ordinal);
     }
 }

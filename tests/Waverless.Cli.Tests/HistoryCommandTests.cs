@@ -58,8 +58,8 @@ public sealed class HistoryCommandTests(ToolNode node) : IClassFixture<ToolNode>
     public async Task Logs_prints_the_log_lines_of_functions()
     {
         (await node.Tool.RunAsync("invoke", "shop/say", "good morning")).Ends(ExitCode.Ok);
-        var answer = (await node.Tool.RunAsync("logs", "--app", "shop")).Ends(ExitCode.Ok);
-        Assert.Contains(answer.Lines, line => line.EndsWith("shop/say: good morning", Ordinal));
+        var response = (await node.Tool.RunAsync("logs", "--app", "shop")).Ends(ExitCode.Ok);
+        Assert.Contains(response.Lines, line => line.EndsWith("shop/say: good morning", Ordinal));
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class HistoryCommandTests(ToolNode node) : IClassFixture<ToolNode>
     {
         using var stop = new CancellationTokenSource();
         var calling = CallAsync(stop.Token);
-        var answer = await node.Tool.RunUntilAsync(
+        var response = await node.Tool.RunUntilAsync(
             text => text.Contains("follow-20", Ordinal),
             "logs",
             "-f",
@@ -86,9 +86,9 @@ public sealed class HistoryCommandTests(ToolNode node) : IClassFixture<ToolNode>
         );
         await stop.CancelAsync();
         await calling;
-        answer.Ends(ExitCode.Interrupted);
-        Assert.All(answer.Lines, line => JsonDocument.Parse(line).Dispose());
-        Assert.Distinct(answer.Lines);
+        response.Ends(ExitCode.Interrupted);
+        Assert.All(response.Lines, line => JsonDocument.Parse(line).Dispose());
+        Assert.Distinct(response.Lines);
     }
 
     private const StringComparison Ordinal = StringComparison.Ordinal;

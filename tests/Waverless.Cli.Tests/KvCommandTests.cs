@@ -31,11 +31,11 @@ public sealed class KvCommandTests(ToolNode node) : IClassFixture<ToolNode>
         }
 
         Assert.True((await store.CommitAsync(batch)).IsCommitted);
-        var answer = (await Kv("scan", "shop", "many_", "--limit", "2400", "--json")).Json;
-        var keys = answer.GetProperty("entries").EnumerateArray().ToList();
+        var response = (await Kv("scan", "shop", "many_", "--limit", "2400", "--json")).Json;
+        var keys = response.GetProperty("entries").EnumerateArray().ToList();
         Assert.Equal(2_400, keys.Count);
         Assert.Equal("many_2399", keys[^1].GetProperty("key").GetString());
-        var next = answer.GetProperty("next").GetString()!;
+        var next = response.GetProperty("next").GetString()!;
         var rest = await Kv("scan", "shop", "many_", "--limit", "5000", "--after", next);
         Assert.Equal(101, rest.Ends(ExitCode.Ok).Lines.Length);
     }
@@ -100,7 +100,7 @@ public sealed class KvCommandTests(ToolNode node) : IClassFixture<ToolNode>
     {
         using var stop = new CancellationTokenSource();
         var writing = WriteAsync(stop.Token);
-        var answer = await node.Tool.RunUntilAsync(
+        var response = await node.Tool.RunUntilAsync(
             text => text.Contains("note_w", StringComparison.Ordinal),
             "kv",
             "watch",
@@ -109,8 +109,8 @@ public sealed class KvCommandTests(ToolNode node) : IClassFixture<ToolNode>
         );
         await stop.CancelAsync();
         await writing;
-        answer.Ends(ExitCode.Interrupted);
-        Assert.Contains("set", answer.Lines[0], StringComparison.Ordinal);
+        response.Ends(ExitCode.Interrupted);
+        Assert.Contains("set", response.Lines[0], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed class KvCommandTests(ToolNode node) : IClassFixture<ToolNode>
             StringComparison.Ordinal
         );
 
-    private Task<ToolAnswer> Kv(params string[] line) => node.Tool.RunAsync(["kv", .. line]);
+    private Task<ToolResult> Kv(params string[] line) => node.Tool.RunAsync(["kv", .. line]);
 
     /// <summary>
     /// Writes repeatedly until the change is seen, because the start of the watch is not known.

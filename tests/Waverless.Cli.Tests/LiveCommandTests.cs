@@ -9,18 +9,18 @@ public sealed class LiveCommandTests(ToolNode node) : IClassFixture<ToolNode>
     public async Task Top_prints_a_single_snapshot_when_piped()
     {
         (await node.Tool.RunAsync("invoke", "shop/greet", "Ada")).Ends(ExitCode.Ok);
-        var answer = (await node.Tool.RunAsync("top")).Ends(ExitCode.Ok);
-        Assert.Contains("p99", answer.Lines[0], StringComparison.Ordinal);
-        Assert.Contains("shop/greet", answer.Out, StringComparison.Ordinal);
+        var response = (await node.Tool.RunAsync("top")).Ends(ExitCode.Ok);
+        Assert.Contains("p99", response.Lines[0], StringComparison.Ordinal);
+        Assert.Contains("shop/greet", response.Out, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Top_on_a_terminal_enters_and_leaves_the_alternate_screen()
     {
         var terminal = node.Tool with { IsInteractive = true };
-        var answer = await terminal.RunAsync("top", "--count", "2", "--interval", "1ms");
-        Assert.StartsWith("\e[?1049h", answer.Ends(ExitCode.Ok).Out, StringComparison.Ordinal);
-        Assert.EndsWith("\e[?1049l", answer.Out, StringComparison.Ordinal);
+        var response = await terminal.RunAsync("top", "--count", "2", "--interval", "1ms");
+        Assert.StartsWith("\e[?1049h", response.Ends(ExitCode.Ok).Out, StringComparison.Ordinal);
+        Assert.EndsWith("\e[?1049l", response.Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -33,8 +33,8 @@ public sealed class LiveCommandTests(ToolNode node) : IClassFixture<ToolNode>
     [Fact]
     public async Task The_nodes_command_lists_each_node_with_its_state()
     {
-        var answer = (await node.Tool.RunAsync("nodes", "--json")).Ends(ExitCode.Ok).Json;
-        Assert.Single(answer.GetProperty("nodes").EnumerateArray());
+        var response = (await node.Tool.RunAsync("nodes", "--json")).Ends(ExitCode.Ok).Json;
+        Assert.Single(response.GetProperty("nodes").EnumerateArray());
         Assert.Contains("alive", (await node.Tool.RunAsync("nodes")).Out, StringComparison.Ordinal);
     }
 
@@ -42,16 +42,16 @@ public sealed class LiveCommandTests(ToolNode node) : IClassFixture<ToolNode>
     public async Task The_series_command_prints_a_time_series_table()
     {
         (await node.Tool.RunAsync("invoke", "shop/greet", "Ada")).Ends(ExitCode.Ok);
-        var answer = await node.Tool.RunAsync("series", "--minutes", "5");
-        Assert.StartsWith("FROM", answer.Ends(ExitCode.Ok).Lines[0], StringComparison.Ordinal);
-        Assert.True(answer.Lines.Length > 1);
+        var response = await node.Tool.RunAsync("series", "--minutes", "5");
+        Assert.StartsWith("FROM", response.Ends(ExitCode.Ok).Lines[0], StringComparison.Ordinal);
+        Assert.True(response.Lines.Length > 1);
     }
 
     [Fact]
     public async Task The_session_command_prints_the_role_of_the_caller()
     {
-        var answer = (await node.Tool.RunAsync("session")).Ends(ExitCode.Ok);
-        Assert.Contains("deploy", answer.Out, StringComparison.Ordinal);
+        var response = (await node.Tool.RunAsync("session")).Ends(ExitCode.Ok);
+        Assert.Contains("deploy", response.Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -60,10 +60,10 @@ public sealed class LiveCommandTests(ToolNode node) : IClassFixture<ToolNode>
     {
         var end = new TaskCompletionSource();
         var failing = FailAsync(end.Task);
-        var answer = await node.Tool.RunUntilAsync(text => text.Contains("failure"), "events");
+        var response = await node.Tool.RunUntilAsync(text => text.Contains("failure"), "events");
         end.SetResult();
         await failing;
-        Assert.Contains("shop/break", answer.Out, StringComparison.Ordinal);
+        Assert.Contains("shop/break", response.Out, StringComparison.Ordinal);
     }
 
     [Fact]

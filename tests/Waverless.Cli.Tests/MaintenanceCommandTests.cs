@@ -21,10 +21,10 @@ public sealed class MaintenanceCommandTests(ToolNode node) : IClassFixture<ToolN
     [Fact]
     public async Task Restoring_a_missing_backup_fails_and_names_the_folder()
     {
-        var answer = (await node.Tool.RunAsync("restore", "nothing", "other")).Ends(
+        var response = (await node.Tool.RunAsync("restore", "nothing", "other")).Ends(
             ExitCode.Failed
         );
-        Assert.Contains("nothing", answer.Error, StringComparison.Ordinal);
+        Assert.Contains("nothing", response.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class MaintenanceCommandTests(ToolNode node) : IClassFixture<ToolN
     public async Task Audit_prints_the_caller_of_a_change()
     {
         (await node.Tool.RunAsync("kv", "set", "shop", "note_audit", "1")).Ends(ExitCode.Ok);
-        var answer = (await node.Tool.RunAsync("audit")).Ends(ExitCode.Ok);
-        Assert.Contains("loopback", answer.Out, StringComparison.Ordinal);
+        var response = (await node.Tool.RunAsync("audit")).Ends(ExitCode.Ok);
+        Assert.Contains("loopback", response.Out, StringComparison.Ordinal);
     }
 }

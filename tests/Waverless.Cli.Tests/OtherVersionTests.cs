@@ -28,7 +28,7 @@ public sealed class OtherVersionTests
         Assert.Contains("$.nodes", result.Ends(ExitCode.Failed).Error);
     }
 
-    private static async Task<ToolAnswer> RunAsync(string response, params string[] arguments)
+    private static async Task<ToolResult> RunAsync(string response, params string[] arguments)
     {
         using var node = new HttpListener();
         var url = $"http://127.0.0.1:{FreePorts.Find()}/";

@@ -10,11 +10,11 @@ public sealed class OutputTests(ToolNode node) : IClassFixture<ToolNode>
     [Fact]
     public async Task A_piped_table_has_one_line_per_row_and_no_colours()
     {
-        var answer = (await node.Tool.RunAsync("functions")).Ends(ExitCode.Ok);
-        Assert.DoesNotContain(Escape, answer.Out);
-        Assert.StartsWith("FUNCTION", answer.Lines[0], StringComparison.Ordinal);
+        var response = (await node.Tool.RunAsync("functions")).Ends(ExitCode.Ok);
+        Assert.DoesNotContain(Escape, response.Out);
+        Assert.StartsWith("FUNCTION", response.Lines[0], StringComparison.Ordinal);
         Assert.Contains(
-            answer.Lines,
+            response.Lines,
             line => line.StartsWith("shop/order ", StringComparison.Ordinal)
         );
     }
@@ -72,8 +72,8 @@ public sealed class OutputTests(ToolNode node) : IClassFixture<ToolNode>
         ];
         foreach (var command in commands)
         {
-            var answer = await terminal.RunAsync(command);
-            var all = answer.Out + answer.Error;
+            var response = await terminal.RunAsync(command);
+            var all = response.Out + response.Error;
             Assert.DoesNotContain(Escape, all);
             Assert.DoesNotContain('\u202E', all);
             Assert.Contains("gnp", all, StringComparison.Ordinal);

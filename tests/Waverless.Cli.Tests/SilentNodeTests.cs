@@ -19,8 +19,8 @@ public sealed class SilentNodeTests : IDisposable
     [InlineData("quiet")]
     public async Task Wait_times_out_and_reports_an_unresponsive_node(string until)
     {
-        var answer = await Tool().RunAsync("wait", until, "--timeout", "5s");
-        Assert.Contains("did not respond", answer.Ends(ExitCode.TimedOut).Error);
+        var response = await Tool().RunAsync("wait", until, "--timeout", "5s");
+        Assert.Contains("did not respond", response.Ends(ExitCode.TimedOut).Error);
     }
 
     [Fact]
@@ -50,9 +50,9 @@ public sealed class SilentNodeTests : IDisposable
             context.Response.Close(Encoding.UTF8.GetBytes(Overview), false);
         });
         var tool = new ToolSession { Node = new Uri(url) };
-        var answer = await tool.RunAsync("wait", "quiet", "--timeout", "0s");
+        var response = await tool.RunAsync("wait", "quiet", "--timeout", "0s");
         await serving;
-        Assert.Contains("node 2", answer.Ends(ExitCode.TimedOut).Error);
+        Assert.Contains("node 2", response.Ends(ExitCode.TimedOut).Error);
     }
 
     private ToolSession Tool() =>

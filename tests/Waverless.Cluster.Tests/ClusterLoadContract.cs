@@ -34,7 +34,7 @@ public abstract class ClusterLoadContract
         await asking.MoreAsync(FullRun.Choose(500, 100));
         await Task.WhenAll(asking.StopAsync(), writing.StopAsync());
         Tell($"{Settings.Redeploys} redeploys over {Transport}: {tally}");
-        tally.CheckAllAnswered();
+        tally.CheckAllResponded();
         Assert.True(tally.Answered > 500, tally.ToString());
         await book.CheckAsync(cluster);
     }
@@ -96,7 +96,7 @@ public abstract class ClusterLoadContract
         await writing.MoreAsync(200);
         await Task.WhenAll(asking.StopAsync(), writing.StopAsync());
         Tell($"join and leave over {Transport}, maps {epoch} and {after}: {tally}");
-        tally.CheckAllAnswered();
+        tally.CheckAllResponded();
         await book.CheckAsync(cluster);
     }
 

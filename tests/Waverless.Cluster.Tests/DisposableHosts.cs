@@ -34,7 +34,10 @@ internal sealed class DisposableHosts : IAsyncDisposable
 
     /// <summary>Skips the test if PostgreSQL is missing.</summary>
     public static void Demand() =>
-        Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
+        Assert.SkipWhen(
+            PostgresServer.MissingReason is not null,
+            PostgresServer.MissingReason ?? ""
+        );
 
     /// <summary>Starts another host.</summary>
     public async Task<ProcessNode> AddAsync()
@@ -82,8 +85,8 @@ internal sealed class DisposableHosts : IAsyncDisposable
             await Eventually.HoldsAsync(async () =>
             {
                 using var body = new StringContent("asked_");
-                using var answer = await node.Http.PostAsync($"/ledger{ledger}/list", body);
-                return answer.IsSuccessStatusCode;
+                using var response = await node.Http.PostAsync($"/ledger{ledger}/list", body);
+                return response.IsSuccessStatusCode;
             });
         }
 

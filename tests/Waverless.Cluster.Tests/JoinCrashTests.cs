@@ -103,13 +103,13 @@ public sealed class JoinCrashTests
     }
 
     /// <summary>Checks that a host is rejected with the given reason.</summary>
-    private static async Task RefusedAsync(ProcessNode node, string why)
+    private static async Task RefusedAsync(ProcessNode node, string reason)
     {
         do
         {
             Assert.NotEqual(0, await node.RunAsync());
         } while (node.Output.Contains("Unreachable", StringComparison.Ordinal));
 
-        Assert.Contains(why, node.Output, StringComparison.Ordinal);
+        Assert.Contains(reason, node.Output, StringComparison.Ordinal);
     }
 }

@@ -17,13 +17,13 @@ internal sealed class LedgerBook(Tally tally)
     {
         var number = Interlocked.Increment(ref _next);
         var id = $"{number}";
-        var answer = await tally.AskAsync(node, HttpMethod.Post, PathOf(number, "add"), id);
-        if (answer is not null && answer != id)
+        var response = await tally.AskAsync(node, HttpMethod.Post, PathOf(number, "add"), id);
+        if (response is not null && response != id)
         {
-            tally.Wrong($"{id} was answered with '{answer}'");
+            tally.Wrong($"{id} was answered with '{response}'");
         }
 
-        _answered[id] = answer is not null;
+        _answered[id] = response is not null;
     }
 
     /// <summary>

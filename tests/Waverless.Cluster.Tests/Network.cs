@@ -41,12 +41,12 @@ internal sealed class Network : IAsyncDisposable
 
         await LeftNetworks.RemoveAsync();
         var probe = $"wv{Environment.ProcessId}-probe";
-        var why =
+        var reason =
             await TryAsync("ip", $"netns add {probe}")
             ?? await TryAsync("ip", $"link add {probe[..^3]} type bridge");
         await TryAsync("ip", $"link del {probe[..^3]}");
         await TryAsync("ip", $"netns del {probe}");
-        return why is null ? null : $"network namespaces cannot be made: {why}";
+        return reason is null ? null : $"network namespaces cannot be made: {reason}";
     }
 
     public static async Task<Network> CreateAsync(int count)
@@ -86,9 +86,9 @@ internal sealed class Network : IAsyncDisposable
         foreach (var node in Nodes)
         {
             var tc = $"netns exec {NameOf(node)} tc qdisc replace dev eth0 root {queue}";
-            if (await TryAsync("ip", tc) is { } why)
+            if (await TryAsync("ip", tc) is { } reason)
             {
-                return why;
+                return reason;
             }
         }
 
@@ -131,9 +131,9 @@ internal sealed class Network : IAsyncDisposable
 
     private static async Task RunAsync(string program, string arguments)
     {
-        if (await TryAsync(program, arguments) is { } why)
+        if (await TryAsync(program, arguments) is { } reason)
         {
-            throw new InvalidOperationException($"{program} {arguments}: {why}");
+            throw new InvalidOperationException($"{program} {arguments}: {reason}");
         }
     }
 

@@ -84,7 +84,7 @@ public sealed class PostgresClusterTests
         await app.DeployAsync(hosts.Nodes[0], 2);
         var added = await hosts.AddAsync();
         await app.AskAsync(added);
-        tally.CheckAllAnswered();
+        tally.CheckAllResponded();
     }
 
     [FullRunFact]

@@ -79,15 +79,15 @@ internal sealed class ProcessNode(NodePlace place, IReadOnlyList<string> options
     /// <summary>Sends a GET request to the cluster API.</summary>
     public async Task<JsonElement> GetAsync(string what)
     {
-        using var answer = await Http.GetAsync(Api + what);
-        return await ReadAsync(answer);
+        using var response = await Http.GetAsync(Api + what);
+        return await ReadAsync(response);
     }
 
     /// <summary>Sends a POST request to the cluster API.</summary>
     public async Task<JsonElement> PostAsync(string what)
     {
-        using var answer = await Http.PostAsync(Api + what, null);
-        return await ReadAsync(answer);
+        using var response = await Http.PostAsync(Api + what, null);
+        return await ReadAsync(response);
     }
 
     /// <summary>Kills the process if it is running, and releases it.</summary>
@@ -118,10 +118,10 @@ internal sealed class ProcessNode(NodePlace place, IReadOnlyList<string> options
             );
     }
 
-    private static async Task<JsonElement> ReadAsync(HttpResponseMessage answer)
+    private static async Task<JsonElement> ReadAsync(HttpResponseMessage response)
     {
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True(answer.IsSuccessStatusCode, text);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, text);
         using var json = JsonDocument.Parse(text);
         return json.RootElement.Clone();
     }

@@ -38,14 +38,14 @@ public sealed class ProcessOverloadTests(ITestOutputHelper output)
             NodePlace.OnLoopback(Nodes)
         );
         var before = await CalmAsync(cluster, Settings.OverloadSeconds);
-        before.CheckAllAnswered();
+        before.CheckAllResponded();
 
         var storm = await StormAsync(cluster);
         storm.Check();
 
         await RecoverAsync(cluster);
         var after = await CalmAsync(cluster, Settings.OverloadSeconds);
-        after.CheckAllAnswered();
+        after.CheckAllResponded();
         await _book.CheckAsync(cluster.Master, _tallies.Sum(tally => tally.Unknown));
         output.WriteLine($"before: {before}\nmeanwhile: {storm}\nafter: {after}");
         if (IsCompared)

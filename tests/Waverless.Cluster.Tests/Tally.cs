@@ -56,15 +56,15 @@ internal sealed class Tally
                 request.Content = new StringContent(body);
             }
 
-            using var answer = await node.Http.SendAsync(request);
-            var text = await answer.Content.ReadAsStringAsync();
-            if (answer.StatusCode == HttpStatusCode.OK)
+            using var response = await node.Http.SendAsync(request);
+            var text = await response.Content.ReadAsStringAsync();
+            if (response.StatusCode == HttpStatusCode.OK)
             {
                 Count("answered");
                 return text;
             }
 
-            CountRefusal(node, path, answer, text);
+            CountRefusal(node, path, response, text);
         }
         catch (HttpRequestException) when (mayBeAway || node.MayBeAway)
         {
@@ -93,7 +93,7 @@ internal sealed class Tally
     }
 
     /// <summary>Asserts that every request got a response.</summary>
-    public void CheckAllAnswered()
+    public void CheckAllResponded()
     {
         Check();
         Assert.True(_asked == Answered, $"{this}\n{string.Join('\n', _refusals.Take(20))}");
@@ -109,14 +109,14 @@ internal sealed class Tally
     private void CountRefusal(
         ProcessNode node,
         string path,
-        HttpResponseMessage answer,
+        HttpResponseMessage response,
         string text
     )
     {
-        var code = CodeOf(answer, text);
+        var code = CodeOf(response, text);
         var tellsWhen =
-            answer.Headers.RetryAfter is not null
-            || answer.StatusCode
+            response.Headers.RetryAfter is not null
+            || response.StatusCode
                 is not (HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable);
         if (Typed.Contains(code, StringComparer.Ordinal) && tellsWhen)
         {
@@ -125,13 +125,13 @@ internal sealed class Tally
         }
         else
         {
-            Wrong($"node {node.Id} {path}: {(int)answer.StatusCode} {text}");
+            Wrong($"node {node.Id} {path}: {(int)response.StatusCode} {text}");
         }
     }
 
-    private static string? CodeOf(HttpResponseMessage answer, string text)
+    private static string? CodeOf(HttpResponseMessage response, string text)
     {
-        if (answer.Content.Headers.ContentType?.MediaType != "application/problem+json")
+        if (response.Content.Headers.ContentType?.MediaType != "application/problem+json")
         {
             return null;
         }

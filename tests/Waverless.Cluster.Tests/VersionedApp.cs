@@ -33,9 +33,9 @@ internal sealed class VersionedApp(Tally tally)
         using var form = new MultipartFormDataContent();
         using var zip = new ByteArrayContent(Package(version));
         form.Add(zip, "versioned", "versioned.zip");
-        using var answer = await node.Http.PostAsync("/appmgmt/upload_app", form);
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True(answer.IsSuccessStatusCode, text);
+        using var response = await node.Http.PostAsync("/appmgmt/upload_app", form);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, text);
         Volatile.Write(ref _done, version);
     }
 
@@ -45,18 +45,18 @@ internal sealed class VersionedApp(Tally tally)
     public async Task AskAsync(ProcessNode node)
     {
         var oldest = Volatile.Read(ref _done);
-        var answer = await tally.AskAsync(node, HttpMethod.Get, "/versioned/ask", "");
+        var response = await tally.AskAsync(node, HttpMethod.Get, "/versioned/ask", "");
         var newest = Volatile.Read(ref _begun);
-        if (answer is null)
+        if (response is null)
         {
             return;
         }
 
-        var seen = answer.Split(' ');
+        var seen = response.Split(' ');
         var isOne = seen.Length == 3 && seen.Distinct(StringComparer.Ordinal).Count() == 1;
         if (!isOne || !int.TryParse(seen[0], CultureInfo.InvariantCulture, out var version))
         {
-            tally.Wrong($"a request has seen '{answer}'");
+            tally.Wrong($"a request has seen '{response}'");
         }
         else if (version < oldest || version > newest)
         {

@@ -19,13 +19,13 @@ internal sealed class WorkshopBook
         var number = Interlocked.Increment(ref _next);
         var id = number.ToString(CultureInfo.InvariantCulture);
         var path = $"/workshop{number % Workshops}/make";
-        var answer = await tally.AskAsync(node, HttpMethod.Post, path, id);
-        if (answer is not null && answer != id)
+        var response = await tally.AskAsync(node, HttpMethod.Post, path, id);
+        if (response is not null && response != id)
         {
-            tally.Wrong($"{id} was answered with '{answer}'");
+            tally.Wrong($"{id} was answered with '{response}'");
         }
 
-        _answered[id] = answer is not null;
+        _answered[id] = response is not null;
     }
 
     /// <summary>
@@ -42,9 +42,9 @@ internal sealed class WorkshopBook
         for (var workshop = 0; workshop < Workshops; workshop++)
         {
             using var body = new StringContent("made_");
-            using var answer = await node.Http.PostAsync($"/workshop{workshop}/list", body);
-            var text = await answer.Content.ReadAsStringAsync();
-            Assert.True(answer.IsSuccessStatusCode, text);
+            using var response = await node.Http.PostAsync($"/workshop{workshop}/list", body);
+            var text = await response.Content.ReadAsStringAsync();
+            Assert.True(response.IsSuccessStatusCode, text);
             made.AddRange(text.Split(',', StringSplitOptions.RemoveEmptyEntries));
         }
 

@@ -17,7 +17,7 @@ internal sealed class Chain
                 begun.TrySetResult();
             }
 
-            if (await BeginAsync(http, waits) is not { } answer)
+            if (await BeginAsync(http, waits) is not { } response)
             {
                 begun.TrySetResult();
                 return answered;
@@ -31,7 +31,7 @@ internal sealed class Chain
                 return answered;
             }
 
-            Assert.Contains("\"failures\":0,", answer);
+            Assert.Contains("\"failures\":0,", response);
         }
     }
 

@@ -23,7 +23,7 @@ internal sealed class WordCount(Random random)
                 begun.TrySetResult();
             }
 
-            if (await SplitAsync(http, _unanswered, waits) is not { } answer)
+            if (await SplitAsync(http, _unanswered, waits) is not { } response)
             {
                 begun.TrySetResult();
                 return answered;
@@ -37,7 +37,7 @@ internal sealed class WordCount(Random random)
                 return answered;
             }
 
-            Assert.Contains("\"failures\":0,", answer);
+            Assert.Contains("\"failures\":0,", response);
         }
     }
 

@@ -28,9 +28,9 @@ public sealed class CallTests
         var answered = new HashSet<ulong>();
         for (var i = 0; i < 101; i++)
         {
-            var answer = await host.Node.ReadAsync();
-            Assert.Equal(Status.Completed, answer.Result.Status);
-            answered.Add(answer.Id);
+            var response = await host.Node.ReadAsync();
+            Assert.Equal(Status.Completed, response.Result.Status);
+            answered.Add(response.Id);
         }
 
         Assert.Equal(101, answered.Count);

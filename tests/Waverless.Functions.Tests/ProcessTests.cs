@@ -116,11 +116,11 @@ public sealed class ProcessTests : IDisposable
     {
         using var process = Start(_node.SocketPath);
         var hello = await _node.MeetAsync();
-        var answer = (await _node.CallAsync("environment")).Result.Body.ToStringUtf8();
+        var response = (await _node.CallAsync("environment")).Result.Body.ToStringUtf8();
 
         Assert.Equal(FakeNode.Secret, hello.Secret);
-        Assert.Contains("WAVERLESS_APP=shop", answer);
-        Assert.DoesNotContain(FakeNode.Secret, answer);
+        Assert.Contains("WAVERLESS_APP=shop", response);
+        Assert.DoesNotContain(FakeNode.Secret, response);
         process.Kill();
     }
 

@@ -25,10 +25,10 @@ public sealed class RequestTests
             Revision = 5,
         };
 
-        Assert.Equal("a 1 5", await AnswerAsync(new Frame { Got = found }));
-        Assert.Equal("absent", await AnswerAsync(new Frame { Got = new GetReply() }));
+        Assert.Equal("a 1 5", await RespondAsync(new Frame { Got = found }));
+        Assert.Equal("absent", await RespondAsync(new Frame { Got = new GetReply() }));
 
-        async Task<string> AnswerAsync(Frame reply)
+        async Task<string> RespondAsync(Frame reply)
         {
             var request = await host.Node.CallAsync("get");
             Assert.Equal((7ul, "a"), (request.Get.Call, request.Get.Key.ToStringUtf8()));

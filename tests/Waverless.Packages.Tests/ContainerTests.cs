@@ -12,8 +12,11 @@ public sealed class ContainerTests(Containers containers, Templates templates)
     [FullRunFact]
     public async Task Hosts_in_containers_share_their_data()
     {
-        Assert.SkipWhen(Containers.WhyMissing is not null, Containers.WhyMissing ?? "");
-        Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
+        Assert.SkipWhen(Containers.MissingReason is not null, Containers.MissingReason ?? "");
+        Assert.SkipWhen(
+            PostgresServer.MissingReason is not null,
+            PostgresServer.MissingReason ?? ""
+        );
         var folder = await templates.CreateAsync("waverless", "boxed", "--postgres");
         await PublishAsync(folder);
         await BuildAsync(folder);

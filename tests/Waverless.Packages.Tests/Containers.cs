@@ -11,7 +11,7 @@ public sealed class Containers(Feed feed) : IAsyncLifetime
     internal string Folder { get; } = Path.Combine(feed.Folder, "containers");
 
     /// <summary>The reason why images cannot be built here. Null if they can.</summary>
-    internal static string? WhyMissing { get; } =
+    internal static string? MissingReason { get; } =
         !Environment.IsPrivilegedProcess ? "Containers need root."
         : !File.Exists("/usr/bin/buildah") || !File.Exists("/usr/sbin/debootstrap")
             ? "On Debian: apt-get install buildah debootstrap"
@@ -25,7 +25,7 @@ public sealed class Containers(Feed feed) : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        if (WhyMissing is not null || !FullRun.IsSelected)
+        if (MissingReason is not null || !FullRun.IsSelected)
         {
             return;
         }

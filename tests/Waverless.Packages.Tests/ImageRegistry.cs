@@ -44,7 +44,7 @@ internal sealed class ImageRegistry : IAsyncDisposable
             try
             {
                 var context = await _listener.GetContextAsync().WaitAsync(_stop.Token);
-                await AnswerAsync(context).WaitAsync(_stop.Token);
+                await RespondAsync(context).WaitAsync(_stop.Token);
             }
             catch (Exception e) when (e is HttpListenerException or OperationCanceledException)
             {
@@ -53,7 +53,7 @@ internal sealed class ImageRegistry : IAsyncDisposable
         }
     }
 
-    private async Task AnswerAsync(HttpListenerContext context)
+    private async Task RespondAsync(HttpListenerContext context)
     {
         var path = context.Request.Url!.AbsolutePath;
         var name = path[(path.LastIndexOf('/') + 1)..];

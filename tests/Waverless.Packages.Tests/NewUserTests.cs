@@ -207,8 +207,8 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
         {
             { new ByteArrayContent(zip.ToArray()), app, $"{app}.zip" },
         };
-        using var answer = await client.PostAsync("/appmgmt/upload_app", form);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await client.PostAsync("/appmgmt/upload_app", form);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 
     private static string SampleOf(string app) =>

@@ -11,7 +11,10 @@ public sealed class PlaybookTests(Templates templates) : IClassFixture<Templates
             "Runs only with WAVERLESS_TEST_PLAYBOOKS=1, as in .ci/deep."
         );
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "Namespaces need root.");
-        Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
+        Assert.SkipWhen(
+            PostgresServer.MissingReason is not null,
+            PostgresServer.MissingReason ?? ""
+        );
         Assert.SkipUnless(
             File.Exists("/usr/bin/ansible-playbook") && File.Exists("/usr/sbin/debootstrap"),
             "On Debian: apt-get install ansible-core debootstrap openssh-client iproute2"

@@ -68,8 +68,8 @@ internal sealed class RunningHost : IAsyncDisposable
     public async Task<string> PostAsync(string path, string text)
     {
         using var content = new StringContent(text);
-        using var answer = await Client.PostAsync(path, content);
-        return await answer.Content.ReadAsStringAsync();
+        using var response = await Client.PostAsync(path, content);
+        return await response.Content.ReadAsStringAsync();
     }
 
     /// <summary>Stops the host with SIGTERM, like a service manager.</summary>

@@ -35,7 +35,10 @@ public sealed class TemplateTests(Templates templates) : IClassFixture<Templates
     [FullRunFact]
     public async Task Hosts_with_postgres_share_their_data()
     {
-        Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
+        Assert.SkipWhen(
+            PostgresServer.MissingReason is not null,
+            PostgresServer.MissingReason ?? ""
+        );
         var folder = await templates.CreateAsync("waverless", "shared", "--postgres");
         using var database = PostgresServer.Start("fsync=off");
         var connection = $"--Waverless:Postgres:ConnectionString={database.ConnectionString}";

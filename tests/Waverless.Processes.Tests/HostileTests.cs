@@ -26,15 +26,15 @@ public sealed class HostileTests
         {
             using var stranger = await RawProcess.ConnectAsync(path);
             await stranger.SendAsync(words);
-            while (await RawProcess.ReadAsync(stranger) is { } answer)
+            while (await RawProcess.ReadAsync(stranger) is { } response)
             {
-                Assert.Equal(Status.PermissionDenied, answer.Refusal.Status);
+                Assert.Equal(Status.PermissionDenied, response.Refusal.Status);
             }
         }
 
         using var silent = await RawProcess.ConnectAsync(path);
         using var known = await IntroduceAsync(path, secret);
-        await AnswerAsync(known);
+        await RespondAsync(known);
         Assert.Equal("x", (await calling).Text);
     }
 
@@ -46,7 +46,7 @@ public sealed class HostileTests
         var (path, secret) = await raw.ListenAsync();
         using var known = await IntroduceAsync(path, secret);
         await Assert.ThrowsAnyAsync<SocketException>(() => RawProcess.ConnectAsync(path));
-        await AnswerAsync(known);
+        await RespondAsync(known);
         await calling;
     }
 
@@ -65,8 +65,8 @@ public sealed class HostileTests
         var (path, secret) = await raw.ListenAsync();
         using var socket = await RawProcess.ConnectAsync(path);
         await socket.SendAsync(RawProcess.Bytes(RawProcess.Hello(secret, app, protocol)));
-        var answer = await RawProcess.ReadAsync(socket);
-        Assert.Contains(expected, answer!.Refusal.Error, StringComparison.Ordinal);
+        var response = await RawProcess.ReadAsync(socket);
+        Assert.Contains(expected, response!.Refusal.Error, StringComparison.Ordinal);
         var result = await calling;
         Assert.Equal(InvocationStatus.Unavailable, result.Status);
         Assert.Contains(expected, result.Error, StringComparison.Ordinal);
@@ -106,7 +106,7 @@ public sealed class HostileTests
 
         Assert.Equal(5u, refusal!.Id);
         Assert.Equal(Status.Cancelled, refusal.Refusal.Status);
-        await AnswerAsync(socket, call!);
+        await RespondAsync(socket, call!);
         Assert.Equal("x", (await calling).Text);
     }
 
@@ -164,9 +164,9 @@ public sealed class HostileTests
         var call = (await RawProcess.ReadAsync(socket))!;
         var commit = new CommitRequest { Call = call.Id, Operations = { operation } };
         await socket.SendAsync(RawProcess.Bytes(new Frame { Id = 5, Commit = commit }));
-        var answer = await RawProcess.ReadAsync(socket).WaitAsync(TimeSpan.FromSeconds(10));
-        Assert.Equal(Status.BadPayload, answer!.Refusal.Status);
-        await AnswerAsync(socket, call);
+        var response = await RawProcess.ReadAsync(socket).WaitAsync(TimeSpan.FromSeconds(10));
+        Assert.Equal(Status.BadPayload, response!.Refusal.Status);
+        await RespondAsync(socket, call);
         Assert.Equal("x", (await calling).Text);
     }
 
@@ -187,7 +187,7 @@ public sealed class HostileTests
         }
 
         Assert.NotNull((await RawProcess.ReadAsync(socket))!.Call);
-        await AnswerAsync(socket, call);
+        await RespondAsync(socket, call);
         Assert.Equal("x", (await calling.WaitAsync(TimeSpan.FromSeconds(10))).Text);
     }
 
@@ -199,10 +199,10 @@ public sealed class HostileTests
         return socket;
     }
 
-    private static async Task AnswerAsync(Socket socket) =>
-        await AnswerAsync(socket, (await RawProcess.ReadAsync(socket))!);
+    private static async Task RespondAsync(Socket socket) =>
+        await RespondAsync(socket, (await RawProcess.ReadAsync(socket))!);
 
-    private static async Task AnswerAsync(Socket socket, Frame call)
+    private static async Task RespondAsync(Socket socket, Frame call)
     {
         var result = new Result { Body = call.Call.Payload };
         await socket.SendAsync(RawProcess.Bytes(new Frame { Id = call.Id, Result = result }));

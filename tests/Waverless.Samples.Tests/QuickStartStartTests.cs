@@ -44,8 +44,8 @@ public sealed class QuickStartStartTests : IDisposable
         var line = Assert.Single(child.Output.Split('\n'));
         Assert.Contains(_folder.Path, line);
         Assert.Contains($"another process (pid {holder.Child.Id})", line);
-        using var answer = await holder.Http.PostAsync("/fn2/fn2", null);
-        Assert.Equal("hello world", await answer.Content.ReadAsStringAsync());
+        using var response = await holder.Http.PostAsync("/fn2/fn2", null);
+        Assert.Equal("hello world", await response.Content.ReadAsStringAsync());
     }
 
     [Fact]

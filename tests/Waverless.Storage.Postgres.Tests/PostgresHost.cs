@@ -87,7 +87,7 @@ internal sealed class PostgresHost : IAsyncDisposable
     public IKvStore Store(string app) => Services.GetRequiredKeyedService<IKvStore>(app);
 
     /// <summary>Number of shards that this node owns and serves.</summary>
-    public int Shards => Node.Cluster!.Homes.Map.ShardCountOf(Node.Cluster!.Self);
+    public int Shards => Node.Cluster!.Owners.Map.ShardCountOf(Node.Cluster!.Self);
 
     public async ValueTask DisposeAsync()
     {

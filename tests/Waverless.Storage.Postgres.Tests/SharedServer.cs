@@ -18,7 +18,10 @@ public sealed class SharedServer : IDisposable
     {
         get
         {
-            Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
+            Assert.SkipWhen(
+                PostgresServer.MissingReason is not null,
+                PostgresServer.MissingReason ?? ""
+            );
             lock (Gate)
             {
                 return _server ??= PostgresServer.Start("fsync=off");

@@ -84,7 +84,7 @@ internal static class ChildServer
                 app.MapPost(Route, static () => "hello world");
                 break;
             case Lean:
-                app.MapPost(Route, static context => AnswerAsync(context, Guest.Answer));
+                app.MapPost(Route, static context => RespondAsync(context, Guest.Answer));
                 break;
             case Raw:
                 app.MapPost(Route, () => RunRaw(module!));
@@ -115,7 +115,7 @@ internal static class ChildServer
     }
 
     /// <summary>Writes the response with as little overhead as possible.</summary>
-    private static Task AnswerAsync(HttpContext context, ReadOnlySpan<byte> text)
+    private static Task RespondAsync(HttpContext context, ReadOnlySpan<byte> text)
     {
         context.Response.ContentType = "text/plain; charset=utf-8";
         context.Response.ContentLength = text.Length;

@@ -17,13 +17,13 @@ internal sealed class LoadGenerator : IDisposable
     private const int ReceiveTimeoutMs = 10_000;
     private readonly Socket[] _sockets;
     private readonly byte[][] _requests;
-    private readonly byte[] _answer;
+    private readonly byte[] _response;
     private readonly byte[] _buffer = new byte[BufferBytes];
 
     public LoadGenerator(int port, HttpLoad load)
     {
         _requests = [.. Enumerable.Range(1, load.Connections).Select(load.RequestOf(port))];
-        _answer = Encoding.ASCII.GetBytes(load.Answer);
+        _response = Encoding.ASCII.GetBytes(load.Answer);
         _sockets = new Socket[load.Connections];
         for (var index = 0; index < load.Connections; index++)
         {
@@ -81,7 +81,7 @@ internal sealed class LoadGenerator : IDisposable
     private void Receive(Socket socket)
     {
         var length = 0;
-        int answerBytes;
+        int responseBytes;
         do
         {
             var read = socket.Receive(_buffer, length, _buffer.Length - length, SocketFlags.None);
@@ -91,11 +91,11 @@ internal sealed class LoadGenerator : IDisposable
             }
 
             length += read;
-            answerBytes = AnswerParser.Measure(_buffer.AsSpan(0, length));
-        } while (answerBytes == 0);
+            responseBytes = ResponseParser.Measure(_buffer.AsSpan(0, length));
+        } while (responseBytes == 0);
 
         var isRight =
-            answerBytes == length && AnswerParser.IsRight(_buffer.AsSpan(0, length), _answer);
+            responseBytes == length && ResponseParser.IsRight(_buffer.AsSpan(0, length), _response);
         Errors += isRight ? 0 : 1;
     }
 }

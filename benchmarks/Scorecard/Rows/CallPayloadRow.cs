@@ -83,7 +83,7 @@ internal sealed class CallPayloadRow : IRow
             var began = Stopwatch.GetTimestamp();
             for (var i = 0; i < RoundCalls; i++)
             {
-                var answer = await peers.RequestAsync(
+                var response = await peers.RequestAsync(
                     to,
                     ClusterMessages.Call,
                     call,
@@ -92,7 +92,7 @@ internal sealed class CallPayloadRow : IRow
                     default,
                     payload: payload
                 );
-                errors += answer.Reply?.Status == PayloadBytes ? 0 : 1;
+                errors += response.Reply?.Status == PayloadBytes ? 0 : 1;
             }
 
             return Stopwatch.GetElapsedTime(began).TotalMicroseconds / RoundCalls;

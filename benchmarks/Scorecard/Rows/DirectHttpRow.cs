@@ -32,8 +32,8 @@ internal sealed class DirectHttpRow(DirectApp app) : IRow
     {
         using var client = new HttpClient();
         var url = new Uri($"http://127.0.0.1:{node}{app.PortRoute}");
-        using var answer = await client.PostAsync(url, null);
-        var text = await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
+        using var response = await client.PostAsync(url, null);
+        var text = await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
         return int.Parse(text, CultureInfo.InvariantCulture);
     }
 

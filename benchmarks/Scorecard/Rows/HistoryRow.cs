@@ -67,10 +67,10 @@ internal sealed class HistoryRow : IRow
         var port = await child.ReadLineAsync();
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         var began = Stopwatch.GetTimestamp();
-        var answer = await http.GetStringAsync(Invocations + query);
+        var response = await http.GetStringAsync(Invocations + query);
         var elapsed = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
         await child.StopAsync();
-        using var json = JsonDocument.Parse(answer);
+        using var json = JsonDocument.Parse(response);
         var count = json.RootElement.GetProperty("invocations").GetArrayLength();
         return count == expected
             ? elapsed

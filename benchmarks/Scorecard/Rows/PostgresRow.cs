@@ -12,7 +12,7 @@ internal abstract class PostgresRow(string name) : IRow
 
     public virtual bool IsLong => false;
 
-    public string? Missing => PostgresServer.WhyMissing;
+    public string? Missing => PostgresServer.MissingReason;
 
     public async Task<IReadOnlyList<Line>> MeasureAsync()
     {

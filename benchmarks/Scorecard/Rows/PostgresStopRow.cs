@@ -34,7 +34,7 @@ internal sealed class PostgresStopRow() : PostgresRow("postgres-stop")
         {
             var other = await StartAsync(database, data, $"other{round}");
             var cluster = other.Services.GetRequiredService<Node>().Cluster!;
-            while (cluster.Homes.Map.ShardCountOf(cluster.Self) < 100)
+            while (cluster.Owners.Map.ShardCountOf(cluster.Self) < 100)
             {
                 await Task.Delay(50);
             }

@@ -22,22 +22,22 @@ internal sealed class RawEchoes(Socket socket, int senders)
     /// <summary>Sends the message of a sender and waits until it is returned.</summary>
     public Task AskAsync(int sender)
     {
-        var answer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _waiting[sender] = answer;
+        var response = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _waiting[sender] = response;
         lock (_gate)
         {
             BitConverter.TryWriteBytes(_filling.AsSpan(_filled), sender);
             _filled += MessageBytes;
             if (_isSending)
             {
-                return answer.Task;
+                return response.Task;
             }
 
             _isSending = true;
         }
 
         _ = SendAsync();
-        return answer.Task;
+        return response.Task;
     }
 
     /// <summary>Reads answers until the socket is closed.</summary>

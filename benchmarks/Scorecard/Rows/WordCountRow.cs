@@ -68,10 +68,10 @@ internal sealed class WordCountRow : IRow
 
     private static async Task<bool> IsSameAsync(IFunctionInvoker invoker, WordCounter counter)
     {
-        var answer = await invoker.InvokeAsync(
+        var response = await invoker.InvokeAsync(
             new InvocationRequest("word_count/result", Payload.FromText($"top={Top}"))
         );
-        using var json = JsonDocument.Parse(answer.Body);
+        using var json = JsonDocument.Parse(response.Body);
         var top = json
             .RootElement.GetProperty("top")
             .EnumerateArray()

@@ -7,35 +7,35 @@ namespace Waverless.AspNetCore.Direct;
 /// <summary>Converts errors of the HTTP forwarder to invocation results.</summary>
 internal static class ForwardFailures
 {
-    public static InvocationResult ToResult(ForwarderError error, Exception? why) =>
+    public static InvocationResult ToResult(ForwarderError error, Exception? reason) =>
         error switch
         {
-            ForwarderError.Request when IsNotConnected(why) => Fail(
+            ForwarderError.Request when IsNotConnected(reason) => Fail(
                 InvocationStatus.Unavailable,
                 "The app's process does not accept connections at its endpoint",
-                why
+                reason
             ),
             ForwarderError.Request or ForwarderError.RequestBodyDestination => Fail(
                 InvocationStatus.Trapped,
                 "The app's process ended or closed the connection before it responded",
-                why
+                reason
             ),
             ForwarderError.ResponseBodyDestination or ForwarderError.UpgradeResponseDestination =>
                 Fail(
                     InvocationStatus.Trapped,
                     "The app's process did not complete its response",
-                    why
+                    reason
                 ),
-            ForwarderError.RequestBodyClient => FailedBody(why),
+            ForwarderError.RequestBodyClient => FailedBody(reason),
             ForwarderError.RequestTimedOut => Fail(
                 InvocationStatus.TimedOut,
                 "The app's process did not start responding in time",
-                why
+                reason
             ),
             ForwarderError.RequestCreation or ForwarderError.ResponseHeaders => Fail(
                 InvocationStatus.Failed,
                 "The request or the response has headers that cannot be forwarded",
-                why
+                reason
             ),
 
             // The caller has disconnected, or an open-ended stream was closed. Neither is a failure
@@ -43,9 +43,9 @@ internal static class ForwardFailures
             _ => InvocationResult.Completed(),
         };
 
-    private static InvocationResult FailedBody(Exception? why)
+    private static InvocationResult FailedBody(Exception? reason)
     {
-        for (var cause = why; cause is not null; cause = cause.InnerException)
+        for (var cause = reason; cause is not null; cause = cause.InnerException)
         {
             if (cause is BadHttpRequestException { StatusCode: 413 })
             {
@@ -53,12 +53,12 @@ internal static class ForwardFailures
             }
         }
 
-        return Fail(InvocationStatus.BadPayload, "The body was not received completely", why);
+        return Fail(InvocationStatus.BadPayload, "The body was not received completely", reason);
     }
 
-    private static bool IsNotConnected(Exception? why) =>
-        why is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
+    private static bool IsNotConnected(Exception? reason) =>
+        reason is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
 
-    private static InvocationResult Fail(InvocationStatus status, string what, Exception? why) =>
-        InvocationResult.Fail(status, why is null ? $"{what}." : $"{what}: {why.Message}");
+    private static InvocationResult Fail(InvocationStatus status, string what, Exception? reason) =>
+        InvocationResult.Fail(status, reason is null ? $"{what}." : $"{what}: {reason.Message}");
 }

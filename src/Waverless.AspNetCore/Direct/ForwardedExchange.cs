@@ -22,12 +22,12 @@ internal sealed class ForwardedExchange(
     public async ValueTask<InvocationResult> ForwardAsync(
         AppServer server,
         ulong call,
-        Action answering,
+        Action responding,
         CancellationToken ct
     )
     {
         _call = call.ToString(CultureInfo.InvariantCulture);
-        _onResponse = answering;
+        _onResponse = responding;
         var error = await forwarder.SendAsync(context, Server, server.Client, config, this, ct);
         if (error == ForwarderError.None)
         {

@@ -60,5 +60,6 @@ internal sealed class OwnRoute(
         field ??= new TemplateMatcher(TemplateParser.Parse(Path), new RouteValueDictionary());
 
     /// <summary>Creates the exception for a function that cannot be mapped.</summary>
-    public InvalidOperationException Invalid(string why) => new($"The function '{function}' {why}");
+    public InvalidOperationException Invalid(string reason) =>
+        new($"The function '{function}' {reason}");
 }

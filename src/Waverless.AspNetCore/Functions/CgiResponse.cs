@@ -33,38 +33,38 @@ internal sealed class CgiResponse
 
     /// <summary>
     /// Copies the status and headers from the function's output to the HTTP response. Only the body
-    /// remains in <paramref name="answer"/>.
+    /// remains in <paramref name="reply"/>.
     /// </summary>
     /// <returns>The reason why the output is invalid. Null if it is valid.</returns>
-    internal static string? ApplyHead(HttpContext context, ref ReadOnlyMemory<byte> answer)
+    internal static string? ApplyHead(HttpContext context, ref ReadOnlyMemory<byte> reply)
     {
         var response = context.Response;
-        var length = Read(answer.Span, response, out var why);
-        if (why is null)
+        var length = Read(reply.Span, response, out var reason);
+        if (reason is null)
         {
-            answer = answer[length..];
+            reply = reply[length..];
             return null;
         }
 
         response.Headers.Clear();
         response.StatusCode = StatusCodes.Status200OK;
-        return why;
+        return reason;
     }
 
     /// <summary>Copies the headers to the response and returns the offset of the body.</summary>
-    private static int Read(ReadOnlySpan<byte> answer, HttpResponse response, out string? why)
+    private static int Read(ReadOnlySpan<byte> reply, HttpResponse response, out string? reason)
     {
         var at = 0;
         var hasStatus = false;
-        while (at < Math.Min(answer.Length, HeadBytesMax))
+        while (at < Math.Min(reply.Length, HeadBytesMax))
         {
-            var end = answer[at..].IndexOf((byte)'\n');
+            var end = reply[at..].IndexOf((byte)'\n');
             if (end < 0)
             {
                 break;
             }
 
-            var line = Encoding.Latin1.GetString(answer.Slice(at, end)).TrimEnd('\r');
+            var line = Encoding.Latin1.GetString(reply.Slice(at, end)).TrimEnd('\r');
             at += end + 1;
             if (line.Length == 0)
             {
@@ -73,18 +73,18 @@ internal sealed class CgiResponse
                     response.StatusCode = StatusCodes.Status302Found;
                 }
 
-                why = null;
+                reason = null;
                 return at;
             }
 
             if (!TryApplyHeader(line, response, ref hasStatus))
             {
-                why = $"The function's response has an invalid line '{Show(line)}'; {Expected}.";
+                reason = $"The function's response has an invalid line '{Show(line)}'; {Expected}.";
                 return 0;
             }
         }
 
-        why = $"The function's response has no empty line after its headers; {Expected}.";
+        reason = $"The function's response has no empty line after its headers; {Expected}.";
         return 0;
     }
 

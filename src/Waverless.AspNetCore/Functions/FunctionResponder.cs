@@ -43,9 +43,9 @@ internal static class FunctionResponder
         var (body, contentType) = (result.Body, result.ContentType);
         if (context.Features.Get<CgiResponse>() is not null)
         {
-            if (CgiResponse.ApplyHead(context, ref body) is { } why)
+            if (CgiResponse.ApplyHead(context, ref body) is { } reason)
             {
-                return FailAsync(context, StatusTable.Failed, why);
+                return FailAsync(context, StatusTable.Failed, reason);
             }
 
             contentType = context.Response.ContentType;

@@ -66,8 +66,8 @@ internal sealed class DeadLetterRoutes(NodeAccess node)
     ) =>
         async context =>
         {
-            var answer = await read(context, context.RequestAborted);
-            await ViewResponses.WriteAsync(context, answer);
+            var response = await read(context, context.RequestAborted);
+            await ViewResponses.WriteAsync(context, response);
         };
 
     private RequestDelegate ChangeOne(bool isReplay) =>
@@ -78,10 +78,10 @@ internal sealed class DeadLetterRoutes(NodeAccess node)
         var query = ViewResponses.QueryOf(context);
         if (query["limit"] is not null)
         {
-            var why =
+            var reason =
                 "'limit' is not supported here. The request changes all dead letters that match "
                 + "the other filters.";
-            await ProblemWriter.WriteAsync(context, StatusTable.BadRequest, why);
+            await ProblemWriter.WriteAsync(context, StatusTable.BadRequest, reason);
             return;
         }
 
@@ -92,8 +92,12 @@ internal sealed class DeadLetterRoutes(NodeAccess node)
             return;
         }
 
-        var answer = await node.DeadLetters.ChangeAllAsync(query, isReplay, context.RequestAborted);
-        await ViewResponses.WriteAsync(context, answer);
+        var response = await node.DeadLetters.ChangeAllAsync(
+            query,
+            isReplay,
+            context.RequestAborted
+        );
+        await ViewResponses.WriteAsync(context, response);
     }
 
     private static string IdOf(HttpContext context) => (string)context.Request.RouteValues["id"]!;

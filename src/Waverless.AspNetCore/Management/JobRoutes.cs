@@ -25,8 +25,8 @@ internal sealed class JobRoutes(NodeAccess node)
                 guard.Protect(
                     StoreFailures.HandleErrors(async context =>
                     {
-                        var answer = await read(context, context.RequestAborted);
-                        await ViewResponses.WriteAsync(context, answer);
+                        var response = await read(context, context.RequestAborted);
+                        await ViewResponses.WriteAsync(context, response);
                     })
                 )
             );
@@ -34,13 +34,13 @@ internal sealed class JobRoutes(NodeAccess node)
         Route(
             Path,
             Get,
-            (context, ct) => node.JobAnswers.ListAsync(ViewResponses.QueryOf(context), ct)
+            (context, ct) => node.JobResponses.ListAsync(ViewResponses.QueryOf(context), ct)
         );
-        Route(Path + "/{id}", Get, (context, ct) => node.JobAnswers.FindAsync(IdOf(context), ct));
+        Route(Path + "/{id}", Get, (context, ct) => node.JobResponses.FindAsync(IdOf(context), ct));
         Route(
             Path + "/{id}",
             Delete,
-            (context, ct) => node.JobAnswers.CancelAsync(IdOf(context), ct)
+            (context, ct) => node.JobResponses.CancelAsync(IdOf(context), ct)
         );
     }
 

@@ -52,7 +52,7 @@ internal sealed class MaintenanceRoutes(
     private static async Task CountAsync(
         HttpContext context,
         StrongBox<int> running,
-        Func<HttpContext, int, Task> answer
+        Func<HttpContext, int, Task> response
     )
     {
         var isCounted = 1;
@@ -63,7 +63,7 @@ internal sealed class MaintenanceRoutes(
         });
         try
         {
-            await answer(context, Interlocked.Increment(ref running.Value));
+            await response(context, Interlocked.Increment(ref running.Value));
         }
         finally
         {
@@ -110,9 +110,9 @@ internal sealed class MaintenanceRoutes(
 
         var name = context.Request.Query["name"].ToString();
         name = name.Length > 0 ? name : BackupName.Of(time.GetUtcNow());
-        if (BackupName.Validate(name) is { } why)
+        if (BackupName.Validate(name) is { } reason)
         {
-            await ProblemWriter.WriteAsync(context, StatusTable.BadRequest, why);
+            await ProblemWriter.WriteAsync(context, StatusTable.BadRequest, reason);
         }
         else if (count > 1)
         {

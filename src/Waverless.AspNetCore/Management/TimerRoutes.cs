@@ -18,8 +18,8 @@ internal sealed class TimerRoutes(NodeAccess node)
 
     private async Task RunAsync(HttpContext context)
     {
-        Task RejectAsync(string code, string why) =>
-            ViewResponses.RejectAsync(context, ViewResponse.Error(code, why));
+        Task RejectAsync(string code, string reason) =>
+            ViewResponses.RejectAsync(context, ViewResponse.Error(code, reason));
 
         var (route, query) = (context.Request.RouteValues, ViewResponses.QueryOf(context));
         var (app, function) = ((string)route["app"]!, (string)route["function"]!);

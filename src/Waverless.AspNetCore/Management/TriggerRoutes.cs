@@ -35,7 +35,7 @@ internal sealed class TriggerRoutes(NodeAccess node)
             query[NodeViews.NodeArgument] is null or "all" && node.Cluster?.Triggers is { } all
                 ? TriggerChange.ForCluster(await all.PublishAsync(pause, ct))
                 : TriggerChange.ForNode(query, pause);
-        var answer = await node.Views.ReadAsync(TriggerChange.ViewName, change, ct);
-        await ViewResponses.WriteAsync(context, answer);
+        var response = await node.Views.ReadAsync(TriggerChange.ViewName, change, ct);
+        await ViewResponses.WriteAsync(context, response);
     }
 }

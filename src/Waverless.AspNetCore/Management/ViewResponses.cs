@@ -25,17 +25,17 @@ internal static class ViewResponses
             item.Value.Length > 0 && item.Key is not ("limit" or "after" or NodeViews.NodeArgument)
         );
 
-    public static Task WriteAsync(HttpContext context, in ViewResponse answer)
+    public static Task WriteAsync(HttpContext context, in ViewResponse response)
     {
-        if (answer.Code is not null)
+        if (response.Code is not null)
         {
-            return RejectAsync(context, answer);
+            return RejectAsync(context, response);
         }
 
         context.Response.Headers.CacheControl = "no-store";
-        return ManagementResponse.WriteAsync(context, answer.Json, MediaType.Json);
+        return ManagementResponse.WriteAsync(context, response.Json, MediaType.Json);
     }
 
-    public static Task RejectAsync(HttpContext context, in ViewResponse answer) =>
-        ProblemWriter.WriteAsync(context, StatusTable.OfView(answer.Code!), answer.Message);
+    public static Task RejectAsync(HttpContext context, in ViewResponse response) =>
+        ProblemWriter.WriteAsync(context, StatusTable.OfView(response.Code!), response.Message);
 }

@@ -38,8 +38,8 @@ internal sealed class ViewRoutes(NodeAccess node)
 
         var query = ViewResponses.QueryOf(context);
         query = id is null ? query : query.With("id", id);
-        var answer = await node.Views.ReadAsync(name, query, context.RequestAborted);
-        await ViewResponses.WriteAsync(context, answer);
+        var response = await node.Views.ReadAsync(name, query, context.RequestAborted);
+        await ViewResponses.WriteAsync(context, response);
     }
 
     /// <summary>

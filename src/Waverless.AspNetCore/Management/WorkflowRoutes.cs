@@ -22,26 +22,26 @@ internal sealed class WorkflowRoutes(NodeAccess node)
     private static readonly string[] Get = [HttpMethods.Get];
     private static readonly string[] Post = [HttpMethods.Post];
 
-    private WorkflowResponses Answers => node.WorkflowAnswers;
+    private WorkflowResponses Responses => node.WorkflowResponses;
 
     public void Map(IEndpointRouteBuilder routes, ManagementGuard guard)
     {
         void Route(
             string path,
             string[] methods,
-            Func<HttpContext, CancellationToken, ValueTask<ViewResponse>> answer
+            Func<HttpContext, CancellationToken, ValueTask<ViewResponse>> response
         ) =>
             routes.MapMethods(
                 path,
                 methods,
-                guard.Protect(StoreFailures.HandleErrors(context => WriteAsync(context, answer)))
+                guard.Protect(StoreFailures.HandleErrors(context => WriteAsync(context, response)))
             );
 
-        Route(All, Get, (context, ct) => Answers.ListAsync(ViewResponses.QueryOf(context), ct));
+        Route(All, Get, (context, ct) => Responses.ListAsync(ViewResponses.QueryOf(context), ct));
         Route(
             One,
             Get,
-            (context, ct) => Answers.FindAsync(FunctionOf(context), Value(context, "id"), ct)
+            (context, ct) => Responses.FindAsync(FunctionOf(context), Value(context, "id"), ct)
         );
         Route(OfFunction, Post, StartAsync);
         Route(One + "/events/{name}", Post, RaiseAsync);
@@ -67,12 +67,15 @@ internal sealed class WorkflowRoutes(NodeAccess node)
 
     private static async Task WriteAsync(
         HttpContext context,
-        Func<HttpContext, CancellationToken, ValueTask<ViewResponse>> answer
+        Func<HttpContext, CancellationToken, ValueTask<ViewResponse>> response
     )
     {
         try
         {
-            await ViewResponses.WriteAsync(context, await answer(context, context.RequestAborted));
+            await ViewResponses.WriteAsync(
+                context,
+                await response(context, context.RequestAborted)
+            );
         }
         catch (KvWriteException rejected)
         {
@@ -85,7 +88,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
     }
 
     private async ValueTask<ViewResponse> StartAsync(HttpContext context, CancellationToken ct) =>
-        await Answers.StartAsync(
+        await Responses.StartAsync(
             FunctionOf(context),
             context.Request.Query["id"],
             await ReadBodyAsync(context, ct),
@@ -110,8 +113,9 @@ internal sealed class WorkflowRoutes(NodeAccess node)
         {
             if (!long.TryParse(text, CultureInfo.InvariantCulture, out var number) || number < 0)
             {
-                var why = $"'step={text}' is not valid; expected a step number from the history.";
-                return ViewResponse.Error(ViewResponse.BadRequest, why);
+                var reason =
+                    $"'step={text}' is not valid; expected a step number from the history.";
+                return ViewResponse.Error(ViewResponse.BadRequest, reason);
             }
 
             step = number;
@@ -119,7 +123,13 @@ internal sealed class WorkflowRoutes(NodeAccess node)
 
         var body = await ReadBodyAsync(context, ct);
         var input = body.IsEmpty ? default(ReadOnlyMemory<byte>?) : body;
-        return await Answers.RetryAsync(FunctionOf(context), Value(context, "id"), step, input, ct);
+        return await Responses.RetryAsync(
+            FunctionOf(context),
+            Value(context, "id"),
+            step,
+            input,
+            ct
+        );
     }
 
     private ValueTask<ViewResponse> ChangeAsync(
@@ -129,7 +139,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
     )
     {
         var (function, id) = (FunctionOf(context), Value(context, "id"));
-        return Answers.ChangeAsync(function, id, flows => change(flows, function, id), ct);
+        return Responses.ChangeAsync(function, id, flows => change(flows, function, id), ct);
     }
 
     /// <summary>

@@ -33,10 +33,10 @@ internal sealed class ScrapedMeters : IDisposable
     public async Task ScrapeAsync(HttpContext context)
     {
         var isOpenMetrics = ScrapeFormat.IsOpenMetrics(context.Request);
-        var answer = await ReadAsync(isOpenMetrics, context.RequestAborted);
+        var response = await ReadAsync(isOpenMetrics, context.RequestAborted);
         context.Response.ContentType = isOpenMetrics ? ScrapeFormat.OpenMetrics : ScrapeFormat.Text;
         context.Response.Headers.Vary = "Accept, Accept-Encoding";
-        await context.Response.Body.WriteAsync(answer, context.RequestAborted);
+        await context.Response.Body.WriteAsync(response, context.RequestAborted);
     }
 
     public void Dispose()

@@ -47,9 +47,9 @@ internal static class AppsCommand
             ("limit", run.Get(PageOptions.Limit)),
             ("after", run.Get(PageOptions.After))
         );
-        var answer = await run.Node.GetAsync<AppList>("apps", query, ct);
-        run.Output.PrintResponse(answer, TableOf);
-        run.NoteNext(answer.Value);
+        var response = await run.Node.GetAsync<AppList>("apps", query, ct);
+        run.Output.PrintResponse(response, TableOf);
+        run.NoteNext(response.Value);
     }
 
     private static async Task ShowAsync(
@@ -85,7 +85,7 @@ internal static class AppsCommand
         run.Output.Table(VersionsOf(detail));
     }
 
-    private static TextTable TableOf(AppList answer)
+    private static TextTable TableOf(AppList response)
     {
         var table = new TextTable(
             "App",
@@ -101,7 +101,7 @@ internal static class AppsCommand
         {
             EmptyText = "No apps are deployed. To deploy one, run 'waverless deploy FOLDER'.",
         };
-        foreach (var app in answer.Apps)
+        foreach (var app in response.Apps)
         {
             table.Add(
                 new(app.App, Tone.Strong),

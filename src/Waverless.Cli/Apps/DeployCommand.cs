@@ -42,8 +42,8 @@ internal static class DeployCommand
             async (run, ct) =>
             {
                 var packages = Read(run, run.Get(paths), run.Get(name));
-                var answer = await SendAsync(run.Node, packages, ct);
-                run.Output.PrintResponse(answer, TableOf);
+                var response = await SendAsync(run.Node, packages, ct);
+                run.Output.PrintResponse(response, TableOf);
             }
         );
     }
@@ -106,10 +106,10 @@ internal static class DeployCommand
         return form;
     }
 
-    private static TextTable TableOf(UploadResult answer)
+    private static TextTable TableOf(UploadResult response)
     {
         var table = new TextTable("Deployed", "Version");
-        foreach (var app in answer.Apps)
+        foreach (var app in response.Apps)
         {
             table.Add(new(app.App, Tone.Good), app.Version);
         }

@@ -15,7 +15,7 @@ internal static class FunctionsCommand
             "Lists functions with their triggers, call rates and latencies",
             "waverless functions --app shop",
             "functions",
-            answer => FunctionTable.Of(answer.Functions),
+            response => FunctionTable.Of(response.Functions),
             ScopeOptions.App,
             ScopeOptions.Text
         );

@@ -43,15 +43,15 @@ internal static class GraphCommand
                     return;
                 }
 
-                var answer = await run.Node.GetAsync<GraphInfo>("graph", QueryText.None, ct);
+                var response = await run.Node.GetAsync<GraphInfo>("graph", QueryText.None, ct);
                 if (run.Output.IsJson)
                 {
-                    run.Output.Json(answer.Json);
+                    run.Output.Json(response.Json);
                     return;
                 }
 
                 var app = run.Get(ScopeOptions.App);
-                var graph = EventGraph.Read(answer.Value, app);
+                var graph = EventGraph.Read(response.Value, app);
                 graph = load is null ? graph : graph.With(GraphLoad.Read(load.Value));
                 var text = run.Get(format) switch
                 {

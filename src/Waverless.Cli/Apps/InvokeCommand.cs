@@ -68,38 +68,39 @@ internal static class InvokeCommand
                 );
         }
 
-        var answer = await run.Node.PostAsync<InvokeResult>(
+        var response = await run.Node.PostAsync<InvokeResult>(
             $"functions/{Uri.EscapeDataString(app)}/{Uri.EscapeDataString(function)}/invoke",
             QueryText.Of(("partition", run.Get(Partition))),
             body,
             ct
         );
-        return await PrintAsync(run, answer, ct);
+        return await PrintAsync(run, response, ct);
     }
 
     private static async Task<ExitCode> PrintAsync(
         CommandRun run,
-        NodeResponse<InvokeResult> answer,
+        NodeResponse<InvokeResult> response,
         CancellationToken ct
     )
     {
-        var isCompleted = answer.Value.Outcome == "completed";
+        var isCompleted = response.Value.Outcome == "completed";
         if (run.Output.IsJson)
         {
-            run.Output.Json(answer.Json);
+            run.Output.Json(response.Json);
         }
         else if (!isCompleted)
         {
             throw new ToolException(
                 ExitCode.Failed,
                 "function_failed",
-                $"{run.Get(Function)} ended with status {answer.Value.Outcome}: {answer.Value.Error}",
-                $"For details, run: waverless trace {answer.Value.Trace}"
+                $"{run.Get(Function)} ended with status {response.Value.Outcome}: {response.Value.Error}",
+                $"For details, run: waverless trace {response.Value.Trace}"
             );
         }
         else
         {
-            var bytes = answer.Value.BodyBase64 ?? Encoding.UTF8.GetBytes(answer.Value.Body ?? "");
+            var bytes =
+                response.Value.BodyBase64 ?? Encoding.UTF8.GetBytes(response.Value.Body ?? "");
             using var content = new ByteArrayContent(bytes);
             await run.Output.CopyAsync(content, ct);
         }

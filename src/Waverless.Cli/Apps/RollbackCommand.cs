@@ -29,15 +29,15 @@ internal static class RollbackCommand
         }.WithAction(
             async (run, ct) =>
             {
-                var answer = await run.Node.PostAsync<DeploymentInfo>(
+                var response = await run.Node.PostAsync<DeploymentInfo>(
                     $"apps/{Uri.EscapeDataString(run.Get(app))}/rollback",
                     QueryText.Of(("version", run.Get(version))),
                     null,
                     ct
                 );
                 run.Output.PrintResponse(
-                    answer,
-                    $"{answer.Value.App} runs version {answer.Value.Version} again"
+                    response,
+                    $"{response.Value.App} runs version {response.Value.Version} again"
                 );
             }
         );

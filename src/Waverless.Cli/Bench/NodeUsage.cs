@@ -15,10 +15,10 @@ internal sealed class NodeUsage(NodeClient node, TimeProvider time) : IUsageSour
 
     public async ValueTask<Usage?> ReadAsync(CancellationToken ct)
     {
-        JsonElement answer;
+        JsonElement response;
         try
         {
-            answer = await node.GetAsync("nodes", QueryText.None, ct);
+            response = await node.GetAsync("nodes", QueryText.None, ct);
         }
         catch (ToolException)
         {
@@ -30,7 +30,7 @@ internal sealed class NodeUsage(NodeClient node, TimeProvider time) : IUsageSour
         var passed = time.GetElapsedTime(_sampledAt, now).TotalSeconds;
         _sampledAt = now;
         var memory = 0.0;
-        foreach (var one in answer.List("nodes"))
+        foreach (var one in response.List("nodes"))
         {
             if (
                 one.Number("cpu") is not { } share

@@ -116,9 +116,9 @@ internal sealed class NodeProcess : IAsyncDisposable
             Url = new Uri(url);
             _ready.TrySetResult();
         }
-        else if (line.Failed is { } why)
+        else if (line.Failed is { } reason)
         {
-            _ready.TrySetException(NotStarted(why));
+            _ready.TrySetException(NotStarted(reason));
         }
         else
         {
@@ -126,6 +126,6 @@ internal sealed class NodeProcess : IAsyncDisposable
         }
     }
 
-    private static ToolException NotStarted(string why) =>
-        new(ExitCode.Failed, "node_not_started", $"A node could not start: {why}.");
+    private static ToolException NotStarted(string reason) =>
+        new(ExitCode.Failed, "node_not_started", $"A node could not start: {reason}.");
 }

@@ -28,15 +28,15 @@ internal static class DrainCommand
                 var leaving = run.GetOptional(node);
                 run.Output.Note($"Draining node {leaving?.ToString() ?? run.Url.Authority} ...");
                 var query = QueryText.Of(("node", leaving));
-                var answer = await run.Node.PostAsync<LeaveResult>(
+                var response = await run.Node.PostAsync<LeaveResult>(
                     "cluster/leave",
                     query,
                     null,
                     ct
                 );
                 run.Output.PrintResponse(
-                    answer,
-                    $"Node {answer.Value.Node} has {answer.Value.State} the cluster and can be stopped."
+                    response,
+                    $"Node {response.Value.Node} has {response.Value.State} the cluster and can be stopped."
                 );
             }
         );

@@ -20,16 +20,16 @@ internal static class MembersCommand
         ).WithAction(
             async (run, ct) =>
             {
-                var answer = await run.Node.GetAsync<MembersInfo>(
+                var response = await run.Node.GetAsync<MembersInfo>(
                     "cluster/members",
                     QueryText.None,
                     ct
                 );
-                run.Output.PrintResponse(answer, TableOf);
+                run.Output.PrintResponse(response, TableOf);
             }
         );
 
-    private static TextTable TableOf(MembersInfo answer)
+    private static TextTable TableOf(MembersInfo response)
     {
         var table = new TextTable(
             ">Node",
@@ -41,7 +41,7 @@ internal static class MembersCommand
             ">Shards",
             "Takes work"
         );
-        foreach (var member in answer.Members)
+        foreach (var member in response.Members)
         {
             table.Add(
                 new($"{member.Node}", Tone.Strong),

@@ -17,8 +17,8 @@ internal static class NodesCommand
         ).WithAction(
             async (run, ct) =>
             {
-                var answer = await run.Node.GetAsync<NodesInfo>("nodes", QueryText.None, ct);
-                run.Output.PrintResponse(answer, list => TableOf(list.Nodes));
+                var response = await run.Node.GetAsync<NodesInfo>("nodes", QueryText.None, ct);
+                run.Output.PrintResponse(response, list => TableOf(list.Nodes));
             }
         );
 

@@ -21,19 +21,23 @@ internal static class PlacementCommand
             async (run, ct) =>
             {
                 var query = QueryText.Of(("app", run.Get(ScopeOptions.App)));
-                var answer = await run.Node.GetAsync<PlacementInfo>("cluster/placement", query, ct);
-                run.Output.PrintResponse(answer, TableOf);
-                if (answer.Value.Due is > 0 and var due)
+                var response = await run.Node.GetAsync<PlacementInfo>(
+                    "cluster/placement",
+                    query,
+                    ct
+                );
+                run.Output.PrintResponse(response, TableOf);
+                if (response.Value.Due is > 0 and var due)
                 {
                     run.Output.Note($"{due} shards are still being moved.");
                 }
             }
         );
 
-    private static TextTable TableOf(PlacementInfo answer)
+    private static TextTable TableOf(PlacementInfo response)
     {
         var table = new TextTable(">Node", ">Shards", "Partitions");
-        foreach (var node in answer.Nodes)
+        foreach (var node in response.Nodes)
         {
             table.Add(
                 new($"{node.Node}", Tone.Strong),

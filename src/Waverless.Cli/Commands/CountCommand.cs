@@ -21,16 +21,16 @@ internal static class CountCommand
                     ("app", run.Get(ScopeOptions.App)),
                     ("function", run.Get(ScopeOptions.Function))
                 );
-                var answer = await run.Node.GetAsync<CountsInfo>($"counts/{list}", query, ct);
-                run.Output.PrintResponse(answer, TableOf);
+                var response = await run.Node.GetAsync<CountsInfo>($"counts/{list}", query, ct);
+                run.Output.PrintResponse(response, TableOf);
             }
         );
 
-    private static TextTable TableOf(CountsInfo answer)
+    private static TextTable TableOf(CountsInfo response)
     {
-        var isPartial = !answer.Complete || answer.Silent is not null;
+        var isPartial = !response.Complete || response.Silent is not null;
         var table = new TextTable("State", isPartial ? "At least" : "Count");
-        foreach (var state in answer.States)
+        foreach (var state in response.States)
         {
             table.Add(state.Key, state.Value.ToString(CultureInfo.InvariantCulture));
         }

@@ -45,9 +45,9 @@ internal static class ListCommand
                     ("limit", run.Get(PageOptions.Limit)),
                     ("after", run.Get(PageOptions.After)),
                 ]);
-                var answer = await run.Node.GetAsync<T>(path, query, ct);
-                run.Output.PrintResponse(answer, table);
-                run.NoteNext(answer.Value);
+                var response = await run.Node.GetAsync<T>(path, query, ct);
+                run.Output.PrintResponse(response, table);
+                run.NoteNext(response.Value);
             }
         );
     }

@@ -23,8 +23,8 @@ internal static class KvReads
         ).WithAction(
             async (run, ct) =>
             {
-                var answer = await run.Node.GetAsync<KvAppList>("kv", QueryText.None, ct);
-                run.Output.PrintResponse(answer, KvTables.OfApps);
+                var response = await run.Node.GetAsync<KvAppList>("kv", QueryText.None, ct);
+                run.Output.PrintResponse(response, KvTables.OfApps);
             }
         );
 
@@ -43,9 +43,9 @@ internal static class KvReads
         }.WithAction(
             async (run, ct) =>
             {
-                var answer = await KeyPages.ReadAsync(run, ct);
-                run.Output.PrintResponse(answer, KvTables.OfEntries);
-                run.NoteNext(answer.Value);
+                var response = await KeyPages.ReadAsync(run, ct);
+                run.Output.PrintResponse(response, KvTables.OfEntries);
+                run.NoteNext(response.Value);
             }
         );
 
@@ -76,8 +76,14 @@ internal static class KvReads
                     ("asOf", AsOf(run, asOf))
                 );
                 var path = NodeClient.Api + KvArguments.PathOf(run, "/value");
-                using var answer = await run.Node.SendAsync(HttpMethod.Get, path, query, null, ct);
-                await PrintAsync(run, answer, ct);
+                using var response = await run.Node.SendAsync(
+                    HttpMethod.Get,
+                    path,
+                    query,
+                    null,
+                    ct
+                );
+                await PrintAsync(run, response, ct);
             }
         );
     }
@@ -128,13 +134,13 @@ internal static class KvReads
                     ("limit", run.Get(PageOptions.Limit)),
                     ("after", run.Get(PageOptions.After))
                 );
-                var answer = await run.Node.GetAsync<KvChangeList>(
+                var response = await run.Node.GetAsync<KvChangeList>(
                     KvArguments.PathOf(run, "/history"),
                     query,
                     ct
                 );
-                run.Output.PrintResponse(answer, KvTables.OfChanges);
-                run.NoteNext(answer.Value);
+                run.Output.PrintResponse(response, KvTables.OfChanges);
+                run.NoteNext(response.Value);
             }
         );
 
@@ -145,27 +151,27 @@ internal static class KvReads
 
     private static async Task PrintAsync(
         CommandRun run,
-        HttpResponseMessage answer,
+        HttpResponseMessage response,
         CancellationToken ct
     )
     {
         if (!run.Output.IsJson)
         {
             // Copy directly to the output, because a blob may be larger than the available memory.
-            await run.Output.CopyAsync(answer.Content, ct);
+            await run.Output.CopyAsync(response.Content, ct);
             return;
         }
 
-        var bytes = await answer.Content.ReadAsByteArrayAsync(ct);
+        var bytes = await response.Content.ReadAsByteArrayAsync(ct);
         run.Output.Json(json =>
         {
             json.WriteString("key", run.Get(KvArguments.Key));
-            if (ulong.TryParse(HeaderOf(answer, RevisionHeader), out var revision))
+            if (ulong.TryParse(HeaderOf(response, RevisionHeader), out var revision))
             {
                 json.WriteNumber("revision", revision);
             }
 
-            if (HeaderOf(answer, ExpiresHeader) is { } expires)
+            if (HeaderOf(response, ExpiresHeader) is { } expires)
             {
                 json.WriteString("expires", expires);
             }
@@ -181,8 +187,8 @@ internal static class KvReads
         });
     }
 
-    private static string? HeaderOf(HttpResponseMessage answer, string header) =>
-        answer.Headers.TryGetValues(header, out var values) ? values.First() : null;
+    private static string? HeaderOf(HttpResponseMessage response, string header) =>
+        response.Headers.TryGetValues(header, out var values) ? values.First() : null;
 
     private static void Print(CommandOutput output, JsonElement json)
     {

@@ -6,13 +6,13 @@ namespace Waverless.Cli.Data;
 /// <summary>Creates the tables of the <c>kv</c> commands.</summary>
 internal static class KvTables
 {
-    public static TextTable OfApps(KvAppList answer)
+    public static TextTable OfApps(KvAppList response)
     {
         var table = new TextTable("App", ">Partitions", ">Keys", ">Size")
         {
             EmptyText = "No apps.",
         };
-        foreach (var app in answer.Apps)
+        foreach (var app in response.Apps)
         {
             table.Add(
                 new(app.App, Tone.Strong),
@@ -25,13 +25,13 @@ internal static class KvTables
         return table;
     }
 
-    public static TextTable OfEntries(KvEntryList answer)
+    public static TextTable OfEntries(KvEntryList response)
     {
         var table = new TextTable("Key", ">Size", ">Revision", "Expires", "Value")
         {
             EmptyText = "No keys.",
         };
-        foreach (var entry in answer.Entries)
+        foreach (var entry in response.Entries)
         {
             table.Add(
                 new(KeyText.Of(entry.Key, entry.KeyBase64), Tone.Strong),
@@ -47,13 +47,13 @@ internal static class KvTables
         return table;
     }
 
-    public static TextTable OfChanges(KvChangeList answer)
+    public static TextTable OfChanges(KvChangeList response)
     {
         var table = new TextTable(">Revision", "Time", "Change", ">Size", "By", "Started")
         {
             EmptyText = "The change log contains no changes to this key.",
         };
-        foreach (var change in answer.Changes)
+        foreach (var change in response.Changes)
         {
             table.Add(
                 $"{change.Revision}",

@@ -123,13 +123,13 @@ internal static class KvWrites
         CancellationToken ct
     )
     {
-        var answer = await run.Node.SendJsonAsync<WriteResult>(
+        var response = await run.Node.SendJsonAsync<WriteResult>(
             method,
             KvArguments.PathOf(run, path),
             query,
             body,
             ct
         );
-        run.Output.PrintResponse(answer, $"revision {answer.Value.Revision}");
+        run.Output.PrintResponse(response, $"revision {response.Value.Revision}");
     }
 }

@@ -21,13 +21,13 @@ internal static class LocksCommand
             ScopeOptions.Node
         );
 
-    private static TextTable TableOf(LockList answer)
+    private static TextTable TableOf(LockList response)
     {
         var table = new TextTable("App", "Key", "Mode", ">Holders", ">Waiting", "Expires", ">Node")
         {
             EmptyText = "No locks are held.",
         };
-        foreach (var held in answer.Locks)
+        foreach (var held in response.Locks)
         {
             table.Add(
                 held.App,

@@ -7,11 +7,11 @@ namespace Waverless.Cli.Diagnosis;
 /// <summary>Determines why no node answers at an address.</summary>
 internal static class PortCheck
 {
-    public static Finding Run(Uri url, ToolException why)
+    public static Finding Run(Uri url, ToolException reason)
     {
         if (!url.IsLoopback)
         {
-            return new Finding("node", FindingStatus.Problem, why.Message) { Fix = why.Hint };
+            return new Finding("node", FindingStatus.Problem, reason.Message) { Fix = reason.Hint };
         }
 
         try

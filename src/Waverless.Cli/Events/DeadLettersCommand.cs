@@ -54,9 +54,9 @@ internal static class DeadLettersCommand
             {
                 var limit = run.Get(PageOptions.Limit);
                 var query = DeadLetterFilter.Read(run, limit, run.Get(PageOptions.After));
-                var answer = await run.Node.GetAsync<DeadLetterList>(Path, query, ct);
-                run.Output.PrintResponse(answer, TableOf);
-                run.NoteNext(answer.Value);
+                var response = await run.Node.GetAsync<DeadLetterList>(Path, query, ct);
+                run.Output.PrintResponse(response, TableOf);
+                run.NoteNext(response.Value);
             }
         );
     }
@@ -131,13 +131,13 @@ internal static class DeadLettersCommand
         );
     }
 
-    private static TextTable TableOf(DeadLetterList answer)
+    private static TextTable TableOf(DeadLetterList response)
     {
         var table = new TextTable("Id", "Function", "Key", "Error", ">Attempts", "Failed", "Reason")
         {
             EmptyText = "No dead letters.",
         };
-        foreach (var letter in answer.DeadLetters)
+        foreach (var letter in response.DeadLetters)
         {
             table.Add(
                 letter.Id,

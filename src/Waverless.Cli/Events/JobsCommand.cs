@@ -100,7 +100,7 @@ internal static class JobsCommand
             async (run, ct) =>
             {
                 var path = PathOf(run.Get(id));
-                var answer = await run.Node.SendJsonAsync<CancelResult>(
+                var response = await run.Node.SendJsonAsync<CancelResult>(
                     HttpMethod.Delete,
                     path,
                     QueryText.None,
@@ -108,8 +108,8 @@ internal static class JobsCommand
                     ct
                 );
                 run.Output.PrintResponse(
-                    answer,
-                    answer.Value.Cancelled ? "cancelled" : "the job had already ended"
+                    response,
+                    response.Value.Cancelled ? "cancelled" : "the job had already ended"
                 );
             }
         );
@@ -117,7 +117,7 @@ internal static class JobsCommand
 
     private static string PathOf(string id) => $"{Path}/{Uri.EscapeDataString(id)}";
 
-    private static TextTable TableOf(JobList answer)
+    private static TextTable TableOf(JobList response)
     {
         var table = new TextTable(
             "Id",
@@ -131,7 +131,7 @@ internal static class JobsCommand
         {
             EmptyText = "No jobs.",
         };
-        foreach (var job in answer.Jobs)
+        foreach (var job in response.Jobs)
         {
             var state = job.State;
             table.Add(

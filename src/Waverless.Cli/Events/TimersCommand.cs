@@ -25,13 +25,13 @@ internal static class TimersCommand
             }
         );
 
-    private static TextTable TableOf(TimerList answer)
+    private static TextTable TableOf(TimerList response)
     {
         var table = new TextTable("Next", "Function", "Kind", "Schedule", "Name", "Last")
         {
             EmptyText = "No timers.",
         };
-        foreach (var timer in answer.Timers)
+        foreach (var timer in response.Timers)
         {
             table.Add(
                 Units.Time(timer.Next),

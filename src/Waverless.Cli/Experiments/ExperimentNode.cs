@@ -123,12 +123,12 @@ internal sealed class ExperimentNode : IAsyncDisposable
     {
         using var http = new HttpClient();
         using var request = call.ToRequest();
-        using var answer = await http.SendAsync(request, ct);
-        var text = await answer.Content.ReadAsStringAsync(ct);
-        if (!answer.IsSuccessStatusCode || !text.Contains(expected, StringComparison.Ordinal))
+        using var response = await http.SendAsync(request, ct);
+        var text = await response.Content.ReadAsStringAsync(ct);
+        if (!response.IsSuccessStatusCode || !text.Contains(expected, StringComparison.Ordinal))
         {
             throw new WrongResponseException(
-                $"{call.Url.PathAndQuery} returned status {(int)answer.StatusCode} and '{text}'; "
+                $"{call.Url.PathAndQuery} returned status {(int)response.StatusCode} and '{text}'; "
                     + $"expected a response with '{expected}'."
             );
         }

@@ -36,9 +36,9 @@ internal static class HistoryCommand
     private static async Task ListAsync(CommandRun run, CancellationToken ct)
     {
         var query = HistoryFilter.Read(run, run.Get(PageOptions.After));
-        var answer = await run.Node.GetAsync<InvocationList>("invocations", query, ct);
-        run.Output.PrintResponse(answer, TableOf);
-        run.NoteNext(answer.Value);
+        var response = await run.Node.GetAsync<InvocationList>("invocations", query, ct);
+        run.Output.PrintResponse(response, TableOf);
+        run.NoteNext(response.Value);
     }
 
     private static async Task ShowAsync(CommandRun run, string id, CancellationToken ct)
@@ -85,7 +85,7 @@ internal static class HistoryCommand
         }
     }
 
-    private static TextTable TableOf(InvocationList answer)
+    private static TextTable TableOf(InvocationList response)
     {
         var table = new TextTable(
             "Id",
@@ -100,7 +100,7 @@ internal static class HistoryCommand
         {
             EmptyText = "No matching invocations.",
         };
-        foreach (var entry in answer.Invocations)
+        foreach (var entry in response.Invocations)
         {
             table.Add(
                 entry.Id,

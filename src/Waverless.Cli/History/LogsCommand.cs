@@ -51,22 +51,22 @@ internal static class LogsCommand
             ? await run.Node.ListenAsync("logs/stream", QueryOf(run, null), ct)
             : null;
         var limit = run.Get(PageOptions.Limit);
-        var answer = await run.Node.GetAsync<LogLineList>("logs", QueryOf(run, limit), ct);
+        var response = await run.Node.GetAsync<LogLineList>("logs", QueryOf(run, limit), ct);
         if (run.Output.IsJson && events is null)
         {
-            run.Output.Json(answer.Json);
+            run.Output.Json(response.Json);
             return;
         }
 
         var shown = new HashSet<string>();
-        foreach (var json in answer.JsonOf("lines"))
+        foreach (var json in response.JsonOf("lines"))
         {
             var line = new NodeResponse<LogLineInfo>(json);
             LogLine.Print(run.Output, line);
             shown.Add(KeyOf(line.Value));
         }
 
-        run.Output.NoteUnresponsive(answer);
+        run.Output.NoteUnresponsive(response);
         if (events is null)
         {
             if (shown.Count == 0)

@@ -46,7 +46,7 @@ internal static class ReplayCommand
     private static async Task<ExitCode> ReplayAsync(CommandRun run, string id, CancellationToken ct)
     {
         using var input = await run.ReadInputAsync(null, ct);
-        var answer = await run.Node.PostAsync<ReplayInfo>(
+        var response = await run.Node.PostAsync<ReplayInfo>(
             $"invocations/{Uri.EscapeDataString(id)}/replay",
             QueryText.Of(("dryRun", run.Get(DryRun))),
             input,
@@ -54,14 +54,14 @@ internal static class ReplayCommand
         );
         if (run.Output.IsJson)
         {
-            run.Output.Json(answer.Json);
+            run.Output.Json(response.Json);
         }
         else
         {
-            Show(run.Output, answer.Value);
+            Show(run.Output, response.Value);
         }
 
-        return answer.Value.Outcome == "completed" ? ExitCode.Ok : ExitCode.Failed;
+        return response.Value.Outcome == "completed" ? ExitCode.Ok : ExitCode.Failed;
     }
 
     private static async Task<ExitCode> ReplayAllAsync(CommandRun run, CancellationToken ct)
@@ -77,29 +77,29 @@ internal static class ReplayCommand
             throw ToolException.Usage("--dry-run and --file require the id of an invocation.");
         }
 
-        var answer = await run.Node.PostAsync<ReplayAllResult>(
+        var response = await run.Node.PostAsync<ReplayAllResult>(
             "invocations/replay",
             filters,
             null,
             ct
         );
-        var failed = answer.Value.Failed;
+        var failed = response.Value.Failed;
         run.Output.PrintResponse(
-            answer,
-            $"{answer.Value.Replayed} replayed, ",
+            response,
+            $"{response.Value.Replayed} replayed, ",
             new($"{failed} failed", failed > 0 ? Tone.Bad : Tone.Plain),
-            answer.Value.Next is null ? "" : "; there are older matches"
+            response.Value.Next is null ? "" : "; there are older matches"
         );
         return failed > 0 ? ExitCode.Failed : ExitCode.Ok;
     }
 
-    private static void Show(CommandOutput output, ReplayInfo answer)
+    private static void Show(CommandOutput output, ReplayInfo response)
     {
         output.Line(
-            Phrases.Outcome(answer.Outcome),
-            $" in {Units.Duration(answer.DurationMs)} {answer.Error}"
+            Phrases.Outcome(response.Outcome),
+            $" in {Units.Duration(response.DurationMs)} {response.Error}"
         );
-        if (answer.Output is { } result)
+        if (response.Output is { } result)
         {
             output.Text(result.Text ?? result.Base64 ?? "");
         }
@@ -108,17 +108,17 @@ internal static class ReplayCommand
         {
             EmptyText = "Nothing would be written or sent.",
         };
-        foreach (var write in answer.Writes ?? [])
+        foreach (var write in response.Writes ?? [])
         {
             effects.Add(write.Op, write.Key, write.ValueText);
         }
 
-        foreach (var message in answer.Messages ?? [])
+        foreach (var message in response.Messages ?? [])
         {
             effects.Add("message", message.To, message.Text);
         }
 
-        if (answer.Writes is not null)
+        if (response.Writes is not null)
         {
             output.Table(effects);
         }

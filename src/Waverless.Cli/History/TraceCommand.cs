@@ -41,8 +41,8 @@ internal static class TraceCommand
                 }
 
                 var path = "traces/" + Uri.EscapeDataString(id);
-                var answer = await run.Node.GetAsync<TraceInfo>(path, QueryText.None, ct);
-                run.Output.PrintResponse(answer, TableOf);
+                var response = await run.Node.GetAsync<TraceInfo>(path, QueryText.None, ct);
+                run.Output.PrintResponse(response, TableOf);
             }
         );
     }
@@ -50,11 +50,11 @@ internal static class TraceCommand
     private static async Task ListAsync(CommandRun run, CancellationToken ct)
     {
         var query = QueryText.Of(("app", run.Get(ScopeOptions.App)), ("limit", InvocationsRead));
-        var answer = await run.Node.GetAsync<InvocationList>("invocations", query, ct);
-        run.Output.PrintResponse(answer, TraceList.Of);
+        var response = await run.Node.GetAsync<InvocationList>("invocations", query, ct);
+        run.Output.PrintResponse(response, TraceList.Of);
     }
 
-    private static TextTable TableOf(TraceInfo answer)
+    private static TextTable TableOf(TraceInfo response)
     {
         var table = new TextTable(
             "Function",
@@ -68,7 +68,7 @@ internal static class TraceCommand
         {
             EmptyText = "There are no invocations with this trace id.",
         };
-        var spans = answer.Spans;
+        var spans = response.Spans;
         var whole = spans.Select(End).DefaultIfEmpty().Max();
         var parents = spans
             .GroupBy(span => span.Id)

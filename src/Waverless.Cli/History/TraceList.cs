@@ -7,13 +7,13 @@ namespace Waverless.Cli.History;
 /// <summary>Groups invocations by trace and creates a table with one row per trace.</summary>
 internal static class TraceList
 {
-    public static TextTable Of(InvocationList answer)
+    public static TextTable Of(InvocationList response)
     {
         var table = new TextTable("Trace", "Started", "First function", ">Invocations", ">Failed")
         {
             EmptyText = "No matching traces.",
         };
-        var traces = answer
+        var traces = response
             .Invocations.Where(entry => entry.Trace is not null)
             .GroupBy(entry => entry.Trace);
         foreach (var trace in traces)

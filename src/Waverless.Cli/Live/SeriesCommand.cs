@@ -35,13 +35,13 @@ internal static class SeriesCommand
                     ("function", run.Get(ScopeOptions.Function)),
                     ("node", run.Get(ScopeOptions.Node))
                 );
-                var answer = await run.Node.GetAsync<SeriesInfo>("overview/series", query, ct);
-                run.Output.PrintResponse(answer, TableOf);
+                var response = await run.Node.GetAsync<SeriesInfo>("overview/series", query, ct);
+                run.Output.PrintResponse(response, TableOf);
             }
         );
     }
 
-    private static TextTable TableOf(SeriesInfo answer)
+    private static TextTable TableOf(SeriesInfo response)
     {
         var table = new TextTable(
             "From",
@@ -57,7 +57,7 @@ internal static class SeriesCommand
         {
             EmptyText = "There is no data for this period.",
         };
-        foreach (var point in answer.Points)
+        foreach (var point in response.Points)
         {
             table.Add(
                 Units.Time(point.Time),

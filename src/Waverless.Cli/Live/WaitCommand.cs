@@ -113,7 +113,7 @@ internal static class WaitCommand
     {
         try
         {
-            using var answer = await run.Node.SendAsync(
+            using var response = await run.Node.SendAsync(
                 HttpMethod.Get,
                 "health/ready",
                 QueryText.None,

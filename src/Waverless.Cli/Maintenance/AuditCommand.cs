@@ -19,13 +19,13 @@ internal static class AuditCommand
             TableOf
         );
 
-    private static TextTable TableOf(AuditList answer)
+    private static TextTable TableOf(AuditList response)
     {
         var table = new TextTable("Time", "Who", "From", "Action", "Target", ">Status")
         {
             EmptyText = "No changes.",
         };
-        foreach (var entry in answer.Entries)
+        foreach (var entry in response.Entries)
         {
             table.Add(
                 Units.Time(entry.Time),

@@ -28,11 +28,11 @@ internal static class BackupCommand
             async (run, ct) =>
             {
                 var query = QueryText.Of(("name", run.GetOptional(name)));
-                var answer = await run.Node.PostAsync<BackupInfo>("backups", query, null, ct);
+                var response = await run.Node.PostAsync<BackupInfo>("backups", query, null, ct);
                 run.Output.PrintResponse(
-                    answer,
-                    new(answer.Value.Folder, Tone.Good),
-                    $": {Units.Count(answer.Value.Files, "file")}, {Units.Bytes(answer.Value.Bytes)}"
+                    response,
+                    new(response.Value.Folder, Tone.Good),
+                    $": {Units.Count(response.Value.Files, "file")}, {Units.Bytes(response.Value.Bytes)}"
                 );
             }
         );

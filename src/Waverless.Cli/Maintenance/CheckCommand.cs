@@ -17,24 +17,24 @@ internal static class CheckCommand
         ).WithAction(
             async (run, ct) =>
             {
-                var answer = await run.Node.PostAsync<IntegrityInfo>(
+                var response = await run.Node.PostAsync<IntegrityInfo>(
                     "integrity-check",
                     QueryText.None,
                     null,
                     ct
                 );
-                var isSound = answer.Value.Sound;
+                var isSound = response.Value.Sound;
                 run.Output.PrintResponse(
-                    answer,
+                    response,
                     isSound
                         ? new("sound", Tone.Good)
-                        : new(Units.Count(answer.Value.DefectCount, "defect"), Tone.Bad),
-                    $": {Units.Count(answer.Value.Records, "record")}, "
-                        + Units.Bytes(answer.Value.Bytes)
+                        : new(Units.Count(response.Value.DefectCount, "defect"), Tone.Bad),
+                    $": {Units.Count(response.Value.Records, "record")}, "
+                        + Units.Bytes(response.Value.Bytes)
                 );
                 if (!run.Output.IsJson)
                 {
-                    foreach (var defect in answer.Value.Defects)
+                    foreach (var defect in response.Value.Defects)
                     {
                         run.Output.Line("  ", defect);
                     }

@@ -43,20 +43,20 @@ internal static class TriggersCommand
         new ToolCommand(name, description, $"waverless triggers {name}") { Node }.WithAction(
             async (run, ct) =>
             {
-                var answer = await run.Node.SendJsonAsync<TriggersInfo>(
+                var response = await run.Node.SendJsonAsync<TriggersInfo>(
                     method,
                     "triggers" + path,
                     QueryText.Of(("node", run.Get(Node))),
                     null,
                     ct
                 );
-                run.Output.PrintResponse(answer, StateOf(answer.Value));
+                run.Output.PrintResponse(response, StateOf(response.Value));
             }
         );
 
-    private static Phrase StateOf(TriggersInfo answer)
+    private static Phrase StateOf(TriggersInfo response)
     {
-        var nodes = answer.Nodes.ToLookup(node => node.Paused, node => node.Node);
+        var nodes = response.Nodes.ToLookup(node => node.Paused, node => node.Node);
         return !nodes.Contains(true) ? new("running", Tone.Good)
             : !nodes.Contains(false) ? new("paused", Tone.Warning)
             : new($"paused on node {string.Join(", ", nodes[true])}", Tone.Warning);

@@ -42,10 +42,10 @@ internal static class NewCommand
         var typed = run.Get(Folder);
         var folder = Path.TrimEndingDirectorySeparator(run.Terminal.PathOf(typed));
         var app = Path.GetFileName(folder);
-        if (NameRules.RefuseApp(app) is { } why)
+        if (NameRules.RefuseApp(app) is { } reason)
         {
             throw ToolException.Usage(
-                $"The folder name '{app}' is not a valid app name: the name {why}."
+                $"The folder name '{app}' is not a valid app name: the name {reason}."
             );
         }
 

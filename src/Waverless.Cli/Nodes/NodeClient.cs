@@ -94,8 +94,8 @@ internal sealed class NodeClient : IDisposable
         CancellationToken ct
     )
     {
-        using var answer = await SendAsync(method, Api + path, query, body, ct);
-        return await NodeFailures.ReadJsonAsync(answer, Url, ct);
+        using var response = await SendAsync(method, Api + path, query, body, ct);
+        return await NodeFailures.ReadJsonAsync(response, Url, ct);
     }
 
     /// <summary>
@@ -116,24 +116,24 @@ internal sealed class NodeClient : IDisposable
     )
     {
         using var request = new HttpRequestMessage(method, path + query) { Content = body };
-        HttpResponseMessage answer;
+        HttpResponseMessage response;
         try
         {
-            answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
+            response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
         }
         catch (HttpRequestException e)
         {
             throw NodeFailures.Unreachable(Url, e);
         }
 
-        if (answer.IsSuccessStatusCode)
+        if (response.IsSuccessStatusCode)
         {
-            return answer;
+            return response;
         }
 
-        using (answer)
+        using (response)
         {
-            throw await NodeFailures.ReadAsync(answer, Url, ct);
+            throw await NodeFailures.ReadAsync(response, Url, ct);
         }
     }
 

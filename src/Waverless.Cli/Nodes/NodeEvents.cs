@@ -6,7 +6,7 @@ using Waverless.Hosting.Api;
 namespace Waverless.Cli.Nodes;
 
 /// <summary>A stream of server-sent events from a node.</summary>
-internal sealed class NodeEvents(HttpResponseMessage answer, Uri url) : IDisposable
+internal sealed class NodeEvents(HttpResponseMessage response, Uri url) : IDisposable
 {
     /// <summary>Type of the last event in a stream that ended because of an error.</summary>
     private const string Error = "error";
@@ -19,7 +19,7 @@ internal sealed class NodeEvents(HttpResponseMessage answer, Uri url) : IDisposa
         [EnumeratorCancellation] CancellationToken ct
     )
     {
-        await using var stream = await answer.Content.ReadAsStreamAsync(ct);
+        await using var stream = await response.Content.ReadAsStreamAsync(ct);
         await using var events = SseParser
             .Create(stream, static (_, data) => JsonElement.Parse(data))
             .EnumerateAsync(ct)
@@ -38,7 +38,7 @@ internal sealed class NodeEvents(HttpResponseMessage answer, Uri url) : IDisposa
         throw NodeFailures.Ended(url, null);
     }
 
-    public void Dispose() => answer.Dispose();
+    public void Dispose() => response.Dispose();
 
     private async ValueTask<bool> NextAsync(IAsyncEnumerator<SseItem<JsonElement>> events)
     {

@@ -10,43 +10,43 @@ internal static class NodeFailures
     private const string Problem = "application/problem+json";
 
     /// <summary>Returns the exception for a node that did not respond.</summary>
-    public static ToolException Unreachable(Uri url, Exception why) =>
+    public static ToolException Unreachable(Uri url, Exception reason) =>
         new(
             ExitCode.Unreachable,
             "unreachable",
-            $"No node responded at {url.GetLeftPart(UriPartial.Authority)}: {Reason(why)}",
+            $"No node responded at {url.GetLeftPart(UriPartial.Authority)}: {Reason(reason)}",
             "Set another address with --url or WAVERLESS_URL, or start a node with 'waverless dev'."
         );
 
     /// <summary>Returns the exception for an event stream that ended unexpectedly.</summary>
-    public static ToolException Ended(Uri url, string? why) =>
+    public static ToolException Ended(Uri url, string? reason) =>
         new(
             ExitCode.Failed,
             "ended",
             $"The node at {url.Authority} has ended the stream, so later events would be "
-                + $"missing: {why ?? "no reason was given."}"
+                + $"missing: {reason ?? "no reason was given."}"
         );
 
     /// <summary>Returns the exception for a response with an error status.</summary>
     public static async Task<ToolException> ReadAsync(
-        HttpResponseMessage answer,
+        HttpResponseMessage response,
         Uri url,
         CancellationToken ct
     )
     {
-        var exit = answer.StatusCode switch
+        var exit = response.StatusCode switch
         {
             HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden or HttpStatusCode.Conflict =>
                 ExitCode.Refused,
             HttpStatusCode.NotFound => ExitCode.NotFound,
             _ => ExitCode.Failed,
         };
-        if (answer.Content.Headers.ContentType?.MediaType != Problem)
+        if (response.Content.Headers.ContentType?.MediaType != Problem)
         {
-            return BadResponse(answer, url);
+            return BadResponse(response, url);
         }
 
-        var problem = new NodeResponse<ProblemInfo>(await ReadJsonAsync(answer, url, ct)).Value;
+        var problem = new NodeResponse<ProblemInfo>(await ReadJsonAsync(response, url, ct)).Value;
         var code = problem.Code is "" ? "failed" : problem.Code;
         exit = code == "bad_request" ? ExitCode.Usage : exit;
         var told =
@@ -62,36 +62,36 @@ internal static class NodeFailures
     /// Returns the reason for a failure from the response. Empty if the response has none.
     /// </summary>
     public static async Task<string> ReadReasonAsync(
-        HttpResponseMessage answer,
+        HttpResponseMessage response,
         CancellationToken ct
     )
     {
-        if (answer.Content.Headers.ContentType?.MediaType == Problem)
+        if (response.Content.Headers.ContentType?.MediaType == Problem)
         {
-            var json = await ReadJsonAsync(answer, answer.RequestMessage!.RequestUri!, ct);
+            var json = await ReadJsonAsync(response, response.RequestMessage!.RequestUri!, ct);
             var problem = new NodeResponse<ProblemInfo>(json).Value;
             return problem.Detail ?? problem.Title;
         }
 
-        return answer.ReasonPhrase ?? "";
+        return response.ReasonPhrase ?? "";
     }
 
     /// <summary>Reads the body of a response as JSON.</summary>
     public static async Task<JsonElement> ReadJsonAsync(
-        HttpResponseMessage answer,
+        HttpResponseMessage response,
         Uri url,
         CancellationToken ct
     )
     {
         try
         {
-            await using var body = await answer.Content.ReadAsStreamAsync(ct);
+            await using var body = await response.Content.ReadAsStreamAsync(ct);
             using var json = await JsonDocument.ParseAsync(body, default, ct);
             return json.RootElement.Clone();
         }
         catch (JsonException)
         {
-            throw BadResponse(answer, url);
+            throw BadResponse(response, url);
         }
         catch (Exception e) when (e is IOException or HttpRequestException)
         {
@@ -103,12 +103,12 @@ internal static class NodeFailures
     public static string ListOf(string what, IEnumerable<string> reasons) =>
         string.Join('\n', reasons.Prepend(what)).ReplaceLineEndings("\n  ");
 
-    private static ToolException BadResponse(HttpResponseMessage answer, Uri url) =>
+    private static ToolException BadResponse(HttpResponseMessage response, Uri url) =>
         new(
             ExitCode.Failed,
             "not_understood",
             $"The server at {url} does not support this tool: it returned status "
-                + $"{(int)answer.StatusCode} for {answer.RequestMessage?.RequestUri?.AbsolutePath}; "
+                + $"{(int)response.StatusCode} for {response.RequestMessage?.RequestUri?.AbsolutePath}; "
                 + "expected a Waverless node of this version with management routes."
         );
 
@@ -123,5 +123,5 @@ internal static class NodeFailures
             _ => null,
         };
 
-    private static string Reason(Exception why) => (why.InnerException ?? why).Message;
+    private static string Reason(Exception reason) => (reason.InnerException ?? reason).Message;
 }

@@ -38,16 +38,16 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
     public IAnsiConsole? Screen => isJson ? null : _rich;
 
     /// <summary>Prints a response as JSON or as a table.</summary>
-    public void PrintResponse<T>(NodeResponse<T> answer, Func<T, TextTable> table)
+    public void PrintResponse<T>(NodeResponse<T> response, Func<T, TextTable> table)
     {
         if (isJson)
         {
-            Json(answer.Json);
+            Json(response.Json);
         }
         else
         {
-            Table(table(answer.Value));
-            NoteUnresponsive(answer);
+            Table(table(response.Value));
+            NoteUnresponsive(response);
         }
     }
 
@@ -56,23 +56,23 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
         PrintResponse(new NodeResponse<JsonElement>(json, json), _ => table());
 
     /// <summary>Prints a response as JSON or as a line of text.</summary>
-    public void PrintResponse<T>(NodeResponse<T> answer, params Phrase[] line)
+    public void PrintResponse<T>(NodeResponse<T> response, params Phrase[] line)
     {
         if (isJson)
         {
-            Json(answer.Json);
+            Json(response.Json);
         }
         else
         {
             Line(line);
-            NoteUnresponsive(answer);
+            NoteUnresponsive(response);
         }
     }
 
     /// <summary>Prints a note for each node whose data is missing in a response.</summary>
-    public void NoteUnresponsive<T>(NodeResponse<T> answer)
+    public void NoteUnresponsive<T>(NodeResponse<T> response)
     {
-        foreach (var node in (answer.Value as IMergedResponse)?.Silent ?? [])
+        foreach (var node in (response.Value as IMergedResponse)?.Silent ?? [])
         {
             Note($"Node {node} did not respond. Its data is missing.");
         }

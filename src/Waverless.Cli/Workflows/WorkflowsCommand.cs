@@ -126,13 +126,13 @@ internal static class WorkflowsCommand
             {
                 using var body = await run.ReadInputAsync(run.GetOptional(Input), ct);
                 var query = QueryText.Of(("id", run.Get(id)));
-                var answer = await run.Node.PostAsync<WorkflowStartResult>(
+                var response = await run.Node.PostAsync<WorkflowStartResult>(
                     PathOfFunction(run),
                     query,
                     body,
                     ct
                 );
-                run.Output.PrintResponse(answer, answer.Value.Id);
+                run.Output.PrintResponse(response, response.Value.Id);
             }
         );
     }
@@ -245,14 +245,17 @@ internal static class WorkflowsCommand
         CancellationToken ct
     )
     {
-        var answer = await run.Node.PostAsync<WorkflowChangeResult>(
+        var response = await run.Node.PostAsync<WorkflowChangeResult>(
             $"{PathOf(run)}/{action}",
             query,
             body,
             ct
         );
         var hint = action == "retry" ? ". Use --step to run it again" : "";
-        run.Output.PrintResponse(answer, answer.Value.Accepted ? done : AlreadyEndedText + hint);
+        run.Output.PrintResponse(
+            response,
+            response.Value.Accepted ? done : AlreadyEndedText + hint
+        );
     }
 
     private static string PathOf(CommandRun run) =>
@@ -265,7 +268,7 @@ internal static class WorkflowsCommand
                 $"'{run.Get(Function)}' is not the address of a function; expected app/function."
             );
 
-    private static TextTable TableOf(WorkflowList answer)
+    private static TextTable TableOf(WorkflowList response)
     {
         var table = new TextTable(
             "Function",
@@ -278,7 +281,7 @@ internal static class WorkflowsCommand
         {
             EmptyText = "No workflows.",
         };
-        foreach (var workflow in answer.Workflows)
+        foreach (var workflow in response.Workflows)
         {
             var state = workflow.State;
             table.Add(

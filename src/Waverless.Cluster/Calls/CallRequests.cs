@@ -64,7 +64,7 @@ internal sealed class CallRequests(
 
         if (_storedResults.Add(result) is { } id)
         {
-            reply.AnswerId = id;
+            reply.ResponseId = id;
             return PeerCodec.Reply(reply);
         }
 
@@ -100,7 +100,7 @@ internal sealed class CallRequests(
 
     private async ValueTask SendResultAsync(TransportStream stream, CancellationToken ct)
     {
-        var wire = await PeerFrames.ReadAsync(stream.Input, AnswerRequest.Parser, ct);
+        var wire = await PeerFrames.ReadAsync(stream.Input, ResponseRequest.Parser, ct);
         if (wire is not null && _storedResults.Take(wire.Id) is { } result)
         {
             await WriteAsync(stream, result, ct);

@@ -49,7 +49,7 @@ internal sealed class CallRouter(
         }
 
         var home = AttemptFactory.HomeOf(function, route.PartitionKey);
-        var leader = picker.Homes.HomeOf(home);
+        var leader = picker.Owners.OwnerOf(home);
         var isBound = !function.IsStateless || route.IsIdempotent;
         if (isBound && function.Affinity.IsUnrestricted)
         {

@@ -79,8 +79,8 @@ internal sealed class EventPlacer(
         {
             pending.MayHaveDuplicate = true;
             request.Value = await values.ReadAsync(function, home, pending, ct);
-            var answer = await RequestAsync(node, function.Manifest.Limits.Timeout, request, ct);
-            if (answer.Reply is { } reply)
+            var response = await RequestAsync(node, function.Manifest.Limits.Timeout, request, ct);
+            if (response.Reply is { } reply)
             {
                 EventValues.RecordUsage(function, reply);
                 return EventCodec.Decode(reply);
@@ -126,7 +126,7 @@ internal sealed class EventPlacer(
         using var absence = nodeLoss.Watch(node, ct);
         try
         {
-            var answer = await peers.RequestAsync(
+            var response = await peers.RequestAsync(
                 node,
                 ClusterMessages.RunEvent,
                 request,
@@ -134,9 +134,9 @@ internal sealed class EventPlacer(
                 timeout,
                 absence.Token
             );
-            return answer.Reply is { Overdue: true }
+            return response.Reply is { Overdue: true }
                 ? await WaitForOutcomeAsync(node, request.Run, absence.Token)
-                : answer;
+                : response;
         }
         catch (OperationCanceledException)
         {
@@ -159,7 +159,7 @@ internal sealed class EventPlacer(
         var lastReply = time.GetTimestamp();
         while (true)
         {
-            var answer = await peers.RequestAsync(
+            var response = await peers.RequestAsync(
                 node,
                 ClusterMessages.EventOutcome,
                 request,
@@ -167,18 +167,18 @@ internal sealed class EventPlacer(
                 CallLimits.OutcomeTimeout,
                 ct
             );
-            if (answer.Reply is { Overdue: true })
+            if (response.Reply is { Overdue: true })
             {
                 lastReply = time.GetTimestamp();
                 continue;
             }
 
             if (
-                answer.Error is null
+                response.Error is null
                 || time.GetElapsedTime(lastReply) > CallLimits.UnresponsiveTimeout
             )
             {
-                return answer;
+                return response;
             }
 
             await Task.Delay(RetryDelay, time, ct);

@@ -80,7 +80,7 @@ internal sealed class EventRequests(
         var limit = function.Manifest.Limits.Timeout;
         var left = patience - CallLimits.ResponseGrace;
         var deadline = Deadline.After(runner.Time, left < limit ? left.Value : limit);
-        var answerBy = Deadline.After(runner.Time, left ?? limit);
+        var respondBy = Deadline.After(runner.Time, left ?? limit);
         var value = EventCodec.ValueOf(wire, pending);
         wire.Value = null;
         if (!function.Gate.TryEnter())
@@ -116,7 +116,7 @@ internal sealed class EventRequests(
         try
         {
             var wait = deadline.Remaining(runner.Time) + OverdueDelay;
-            var rest = answerBy.Remaining(runner.Time);
+            var rest = respondBy.Remaining(runner.Time);
             wait = wait < rest ? wait : rest;
             await running.WithinAsync(wait, runner.Time, CancellationToken.None);
         }
@@ -227,8 +227,8 @@ internal sealed class EventRequests(
     )
     {
         var home = new PartitionId(wire.App, (int)wire.Partition);
-        var window = function.Manifest.Batch is null ? null : new EventWindow([pending]);
-        var invocation = EventInvocation.Of(runner, function, home, pending, deadline, window);
+        var batch = function.Manifest.Batch is null ? null : new EventBatch([pending]);
+        var invocation = EventInvocation.Of(runner, function, home, pending, deadline, batch);
         var claim = new EventClaim(
             Encoding.UTF8.GetBytes(wire.Function),
             pending.State,
@@ -237,7 +237,7 @@ internal sealed class EventRequests(
         );
         var call = new FunctionCall(invocation, null, null, ct, Claim: claim);
         var outcome = await StartAsync(function, call);
-        return outcome.Result.IsCompleted && window?.FailureAt(0) is { } failure
+        return outcome.Result.IsCompleted && batch?.FailureAt(0) is { } failure
             ? new FunctionOutcome(failure, false)
             : outcome;
     }

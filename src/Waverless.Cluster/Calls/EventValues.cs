@@ -14,8 +14,8 @@ namespace Waverless.Cluster.Calls;
 /// first.
 /// </summary>
 /// <param name="engine">The node's local store.</param>
-/// <param name="homes">The owners of the partitions.</param>
-internal sealed class EventValues(IStorageEngine engine, PartitionOwners homes)
+/// <param name="owners">The owners of the partitions.</param>
+internal sealed class EventValues(IStorageEngine engine, PartitionOwners owners)
 {
     /// <summary>
     /// Reads the current value of the key that triggered an event. Returns null if the value should
@@ -30,7 +30,7 @@ internal sealed class EventValues(IStorageEngine engine, PartitionOwners homes)
     {
         if (
             !CanSendValue(pending.Record)
-            || !homes.IsServed(home)
+            || !owners.IsServed(home)
             || !function.ValuePrefetch.ShouldPrefetch()
         )
         {

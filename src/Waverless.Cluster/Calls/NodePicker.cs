@@ -13,7 +13,7 @@ namespace Waverless.Cluster.Calls;
 /// Selects the node for an invocation. A scheduler picks one of the nodes that the function's
 /// affinity rules allow. Thread-safe.
 /// </summary>
-/// <param name="homes">The owners of the partitions.</param>
+/// <param name="owners">The owners of the partitions.</param>
 /// <param name="usual">
 /// The cluster's default scheduler, for apps that do not specify a scheduler.
 /// </param>
@@ -22,7 +22,7 @@ namespace Waverless.Cluster.Calls;
 /// </param>
 /// <param name="cluster">Returns the workers that accept invocations.</param>
 internal sealed class NodePicker(
-    PartitionOwners homes,
+    PartitionOwners owners,
     IScheduler usual,
     SchedulerCatalog? schedulers,
     Func<ClusterSnapshot> cluster
@@ -36,9 +36,9 @@ internal sealed class NodePicker(
     /// <summary>The apps of all nodes. Null unless the cluster shares a database.</summary>
     public ClusterApps? Apps { get; init; }
 
-    public NodeId Self => homes.Self;
+    public NodeId Self => owners.Self;
 
-    public PartitionOwners Homes => homes;
+    public PartitionOwners Owners => owners;
 
     /// <summary>
     /// Returns the nodes that a function may run on, or the reason why there are none.
@@ -66,8 +66,8 @@ internal sealed class NodePicker(
             function.Address,
             trigger,
             home,
-            homes.HomeOf(home),
-            homes.Self
+            owners.OwnerOf(home),
+            owners.Self
         )
         {
             Key = key is null ? null : FrozenHash.Of(key),

@@ -74,7 +74,7 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
             CancellationToken cancel
         )
         {
-            var answer = await peers.RequestAsync(
+            var response = await peers.RequestAsync(
                 to,
                 ClusterMessages.Call,
                 call,
@@ -85,19 +85,20 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
                 connectTimeout,
                 new BytesField(CallRequest.PayloadFieldNumber, payload.Bytes)
             );
-            if (answer.Reply is { AnswerId: not 0 } kept)
+            if (response.Reply is { ResponseId: not 0 } kept)
             {
                 return Responded(await FetchAsync(to, kept, cancel));
             }
 
-            if (answer.Reply is { OtherVersion: true })
+            if (response.Reply is { OtherVersion: true })
             {
                 return VersionMismatch(to, call, CallFailure.OtherVersion);
             }
 
-            return answer.Reply is { } reply ? Responded(CallCodec.Decode(reply, reply.Body.Memory))
-                : answer.Error is { } error ? Failed(request, error)
-                : Refused(request, answer.Refusal);
+            return response.Reply is { } reply
+                    ? Responded(CallCodec.Decode(reply, reply.Body.Memory))
+                : response.Error is { } error ? Failed(request, error)
+                : Refused(request, response.Refusal);
         }
     }
 
@@ -158,7 +159,7 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
     )
     {
         await using var stream = await peers.ConnectAsync(node, ClusterMessages.FetchResult, ct);
-        PeerFrames.Write(stream.Output, 0, new AnswerRequest { Id = kept.AnswerId });
+        PeerFrames.Write(stream.Output, 0, new ResponseRequest { Id = kept.ResponseId });
         await stream.Output.CompleteAsync();
         return (await ReadResponseAsync(stream, ct)).Result;
     }

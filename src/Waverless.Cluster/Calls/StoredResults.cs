@@ -18,7 +18,7 @@ internal sealed class StoredResults
     private long _bytes;
 
     /// <summary>Stores a response and returns its id. Returns null if there is no room.</summary>
-    public ulong? Add(in InvocationResult answer)
+    public ulong? Add(in InvocationResult response)
     {
         while (_results.Count >= CountMax || Volatile.Read(ref _bytes) > BytesMax)
         {
@@ -32,20 +32,20 @@ internal sealed class StoredResults
         }
 
         var id = Interlocked.Increment(ref _lastId);
-        Interlocked.Add(ref _bytes, answer.Body.Length);
-        _results[id] = answer;
+        Interlocked.Add(ref _bytes, response.Body.Length);
+        _results[id] = response;
         return id;
     }
 
     /// <summary>Removes a response and returns it. Returns null if it is not stored.</summary>
     public InvocationResult? Take(ulong id)
     {
-        if (!_results.TryRemove(id, out var answer))
+        if (!_results.TryRemove(id, out var response))
         {
             return null;
         }
 
-        Interlocked.Add(ref _bytes, -answer.Body.Length);
-        return answer;
+        Interlocked.Add(ref _bytes, -response.Body.Length);
+        return response;
     }
 }

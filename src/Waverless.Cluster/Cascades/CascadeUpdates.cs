@@ -78,7 +78,7 @@ internal sealed class CascadeUpdates(
         var pause = RetryDelay;
         for (var attempt = 1; attempt <= TriesMax; attempt++)
         {
-            var answer = await peers.RequestAsync(
+            var response = await peers.RequestAsync(
                 node,
                 ClusterMessages.Cascade,
                 news,
@@ -86,7 +86,7 @@ internal sealed class CascadeUpdates(
                 Timeout,
                 CancellationToken.None
             );
-            if (answer.Reply is not null)
+            if (response.Reply is not null)
             {
                 return;
             }

@@ -316,13 +316,13 @@ internal sealed class ClusterCatalog(
     )
     {
         var app = record.App;
-        var why = isDone ? "" : await TryAsync(app, hash, work, ct);
-        if (why.Length > 0)
+        var reason = isDone ? "" : await TryAsync(app, hash, work, ct);
+        if (reason.Length > 0)
         {
             // A failure to prepare a version is not logged as a warning: the active version is
             // unchanged, and the caller of the deployment receives the error.
             var level = phase == DeployPhase.Ready ? LogLevel.Information : LogLevel.Warning;
-            Log.DeploymentFailed(logger, level, app, hash, phase, why);
+            Log.DeploymentFailed(logger, level, app, hash, phase, reason);
         }
         else if (_acknowledged.GetValueOrDefault((app, phase)) == deployment)
         {
@@ -330,14 +330,14 @@ internal sealed class ClusterCatalog(
         }
 
         var key = CatalogKeys.AckOf(app, deployment, phase, _self);
-        await catalog.AckAsync(key, why, ct);
-        Acks.Add(key, why);
-        if (why.Length == 0)
+        await catalog.AckAsync(key, reason, ct);
+        Acks.Add(key, reason);
+        if (reason.Length == 0)
         {
             _acknowledged[(app, phase)] = deployment;
         }
 
-        return why.Length == 0;
+        return reason.Length == 0;
     }
 
     private async Task<string> TryAsync(

@@ -89,7 +89,7 @@ internal sealed class ClusterDeployer(
             unready = await WaitAsync(app, number, DeployPhase.Ready, trial, ct);
         } while (IsStarting(app, number, trial, unready));
 
-        if (unready.Values.Any(why => why.Length > 0))
+        if (unready.Values.Any(reason => reason.Length > 0))
         {
             await ChangeAsync(app, record => Abandon(record, number), CancellationToken.None);
             throw trial.Rejection is null
@@ -127,7 +127,7 @@ internal sealed class ClusterDeployer(
         && catalog.IsPreparing
         && catalog.LatestOf(app) <= number
         && unready.ContainsKey(catalog.Self)
-        && unready.Values.All(why => why.Length == 0);
+        && unready.Values.All(reason => reason.Length == 0);
 
     private async Task FinishUploadAsync(string app, Upload upload)
     {

@@ -85,7 +85,7 @@ internal sealed class RemoteExchanges(PeerClient peers, TimeProvider time)
         var reply =
             await PeerFrames.ReadAsync(stream.Input, CallReply.Parser, ending.Token)
             ?? throw new InvalidDataException("The stream ended before the response.");
-        if (reply.AnswerId == 0)
+        if (reply.ResponseId == 0)
         {
             return RemoteCalls.Responded(CallCodec.Decode(reply, default));
         }
@@ -98,7 +98,7 @@ internal sealed class RemoteExchanges(PeerClient peers, TimeProvider time)
         );
         var result = await exchange.ForwardAsync(
             server,
-            reply.AnswerId,
+            reply.ResponseId,
             () => ending.CancelAfter(AttemptFactory.ExchangeTimeout),
             ending.Token
         );

@@ -20,7 +20,7 @@ internal sealed class TunnelledExchange(TransportStream stream) : IHttpExchange
     public async ValueTask<InvocationResult> ForwardAsync(
         AppServer server,
         ulong call,
-        Action answering,
+        Action responding,
         CancellationToken ct
     )
     {
@@ -41,13 +41,13 @@ internal sealed class TunnelledExchange(TransportStream stream) : IHttpExchange
         await using (process)
         {
             HasBegun = true;
-            PeerFrames.Write(stream.Output, 0, new CallReply { AnswerId = call });
+            PeerFrames.Write(stream.Output, 0, new CallReply { ResponseId = call });
             await stream.Output.FlushAsync(ct);
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
             var sending = SendAsync(process, ending);
             try
             {
-                await ReceiveAsync(process, answering, ending.Token);
+                await ReceiveAsync(process, responding, ending.Token);
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
@@ -88,7 +88,7 @@ internal sealed class TunnelledExchange(TransportStream stream) : IHttpExchange
         ending.Cancel();
     }
 
-    private async Task ReceiveAsync(Stream process, Action answering, CancellationToken ct)
+    private async Task ReceiveAsync(Stream process, Action responding, CancellationToken ct)
     {
         for (var isFirst = true; ; isFirst = false)
         {
@@ -100,7 +100,7 @@ internal sealed class TunnelledExchange(TransportStream stream) : IHttpExchange
 
             if (isFirst)
             {
-                answering();
+                responding();
             }
 
             stream.Output.Advance(read);

@@ -111,10 +111,10 @@ internal sealed class PeerProbes(LeaseParts parts, Action changed)
     private async Task ProbeAsync(RegisteredNode node, Peer peer, ReachRequest request)
     {
         // Any answer proves the connection. A node of an earlier release refuses the request.
-        var answer = await SendAsync(node.Id, request, ProbeTimeout * 2);
-        var error = answer.Reply is { HasError: true } reply
+        var response = await SendAsync(node.Id, request, ProbeTimeout * 2);
+        var error = response.Reply is { HasError: true } reply
             ? $"Node {node.Id} cannot connect to this node: {reply.Error}"
-            : ErrorOf(answer);
+            : ErrorOf(response);
         bool wasReached;
         string? before;
         string? after;
@@ -186,8 +186,8 @@ internal sealed class PeerProbes(LeaseParts parts, Action changed)
             connectTimeout: ProbeTimeout
         );
 
-    private static string? ErrorOf(PeerResponse<ReachReply> answer) =>
-        answer.Error is { Code: not TransportErrorCode.Overloaded } error ? error.Message : null;
+    private static string? ErrorOf(PeerResponse<ReachReply> response) =>
+        response.Error is { Code: not TransportErrorCode.Overloaded } error ? error.Message : null;
 
     private sealed class Peer
     {

@@ -154,7 +154,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         (
             shard == PartitionOwners.MetadataShard
                 ? parts.Owners.Coordinator
-                : parts.Owners.Map.Homes[shard]
+                : parts.Owners.Map.Owners[shard]
         ) == parts.Owners.Self;
 
     private bool MayLoad(int shard) =>

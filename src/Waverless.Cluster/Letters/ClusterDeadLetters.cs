@@ -29,19 +29,19 @@ internal sealed class ClusterDeadLetters(IDeadLetters own, ClusterConnection clu
     public ValueTask<DeadLetter?> FindAsync(DeadLetterId id, CancellationToken ct = default)
     {
         using var outside = CallerContext.Suspend();
-        return HomeOf(id).FindAsync(id, ct);
+        return OwnerOf(id).FindAsync(id, ct);
     }
 
     public ValueTask<bool> ReplayAsync(DeadLetterId id, CancellationToken ct = default)
     {
         using var outside = CallerContext.Suspend();
-        return HomeOf(id).ReplayAsync(id, ct);
+        return OwnerOf(id).ReplayAsync(id, ct);
     }
 
     public ValueTask<bool> DropAsync(DeadLetterId id, CancellationToken ct = default)
     {
         using var outside = CallerContext.Suspend();
-        return HomeOf(id).DropAsync(id, ct);
+        return OwnerOf(id).DropAsync(id, ct);
     }
 
     public async ValueTask<int> ReplayAllAsync(
@@ -51,7 +51,7 @@ internal sealed class ClusterDeadLetters(IDeadLetters own, ClusterConnection clu
     {
         CallerContext.Leave();
         return (await RequestAllAsync(node => Of(node).ReplayAllAsync(query, ct))).Sum(item =>
-            item.Answer
+            item.Response
         );
     }
 
@@ -59,17 +59,17 @@ internal sealed class ClusterDeadLetters(IDeadLetters own, ClusterConnection clu
     {
         CallerContext.Leave();
         return (await RequestAllAsync(node => Of(node).DropAllAsync(query, ct))).Sum(item =>
-            item.Answer
+            item.Response
         );
     }
 
-    private IDeadLetters HomeOf(DeadLetterId id) => Of(cluster.Homes.HomeOf(id.Partition));
+    private IDeadLetters OwnerOf(DeadLetterId id) => Of(cluster.Owners.OwnerOf(id.Partition));
 
     /// <summary>
     /// Sends a request to every available node, including this one. The result lacks the dead letters
     /// of nodes that are down.
     /// </summary>
-    private async ValueTask<(NodeId Node, T Answer)[]> RequestAllAsync<T>(
+    private async ValueTask<(NodeId Node, T Response)[]> RequestAllAsync<T>(
         Func<NodeId, ValueTask<T>> ask
     )
     {

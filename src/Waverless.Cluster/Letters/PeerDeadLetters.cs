@@ -76,7 +76,7 @@ internal sealed class PeerDeadLetters(NodeId node, PeerClient peers) : IDeadLett
         CancellationToken ct
     )
     {
-        var answer = await peers.RequestAsync(
+        var response = await peers.RequestAsync(
             node,
             ClusterMessages.DeadLetters,
             request,
@@ -85,11 +85,15 @@ internal sealed class PeerDeadLetters(NodeId node, PeerClient peers) : IDeadLett
             ct
         );
         ct.ThrowIfCancellationRequested();
-        return answer.Reply
+        return response.Reply
             ?? throw new StorageException(
                 StorageError.Unavailable,
                 $"The dead letters of node {node} are unavailable: "
-                    + (answer.Error?.Message ?? answer.Refusal?.Message ?? answer.Failure?.Message)
+                    + (
+                        response.Error?.Message
+                        ?? response.Refusal?.Message
+                        ?? response.Failure?.Message
+                    )
             );
     }
 }

@@ -20,7 +20,7 @@ namespace Waverless.Cluster.Loads;
 internal sealed class WarmRequests(
     ChainWarmer chains,
     PeerClient peers,
-    PartitionOwners homes,
+    PartitionOwners owners,
     IScheduler scheduler,
     Func<ClusterSnapshot> cluster
 )
@@ -57,9 +57,9 @@ internal sealed class WarmRequests(
     {
         var home = new PartitionId(app.Manifest.Name, 0);
         var node = app.Functions.Values.Any(function => !function.IsStateless)
-            ? homes.HomeOf(home)
+            ? owners.OwnerOf(home)
             : WarmOrPicked(app, home);
-        return node == homes.Self ? null : node;
+        return node == owners.Self ? null : node;
     }
 
     private NodeId WarmOrPicked(DeployedApp app, PartitionId home)
@@ -74,10 +74,16 @@ internal sealed class WarmRequests(
         }
 
         var function = app.Functions.Values.First();
-        var asked = new SchedulingRequest(function.Address, TriggerKind.Rpc, home, null, homes.Self)
+        var asked = new SchedulingRequest(
+            function.Address,
+            TriggerKind.Rpc,
+            home,
+            null,
+            owners.Self
+        )
         {
             Character = function.Character,
         };
-        return scheduler.Pick(asked, view) ?? homes.Self;
+        return scheduler.Pick(asked, view) ?? owners.Self;
     }
 }

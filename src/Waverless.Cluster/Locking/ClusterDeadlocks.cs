@@ -68,7 +68,7 @@ internal sealed class ClusterDeadlocks(
 
     private async Task<List<LockWait>> GetWaitsAsync(NodeId node)
     {
-        var answer = await peers.RequestAsync(
+        var response = await peers.RequestAsync(
             node,
             ClusterMessages.LockWaits,
             new LockWaitsRequest(),
@@ -78,6 +78,6 @@ internal sealed class ClusterDeadlocks(
         );
 
         // Nodes of earlier versions reject the request, so deadlock detection ignores their locks.
-        return answer.Reply is { } reply ? [.. LockWaitCodec.Decode(reply)] : [];
+        return response.Reply is { } reply ? [.. LockWaitCodec.Decode(reply)] : [];
     }
 }

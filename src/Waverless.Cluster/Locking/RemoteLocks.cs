@@ -12,25 +12,25 @@ namespace Waverless.Cluster.Locking;
 /// Acquires locks for keys that other nodes own. A repeated lock request reuses the number of the
 /// original request, so it keeps its position in the queue for the lock.
 /// </summary>
-internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadlocks deadlocks)
+internal sealed class RemoteLocks(OwnerClient client, ulong bootId, ClusterDeadlocks deadlocks)
     : IRemoteLocks
 {
     public Task<List<(InvocationRef Waiter, string Deadlock)>> FindDeadlocksAsync(
         Func<List<LockWait>> readOwn
     ) => deadlocks.FindAsync(readOwn);
 
-    public bool IsLocal(PartitionId partition) => home.Homes.IsLocal(partition);
+    public bool IsLocal(PartitionId partition) => client.Owners.IsLocal(partition);
 
     public async ValueTask<bool> AcquireAsync(LockHolder holder, CancellationToken ct)
     {
         var (partition, key) = holder.Name;
         for (var lost = 0; ; )
         {
-            var asked = home.Time.GetUtcNow();
-            OwnerResponse<LockReply> answer;
+            var asked = client.Time.GetUtcNow();
+            OwnerResponse<LockReply> response;
             try
             {
-                answer = await home.RequestAsync(
+                response = await client.RequestAsync(
                     partition,
                     ClusterMessages.Lock,
                     target => new LockRequest
@@ -55,17 +55,17 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
                 throw;
             }
 
-            if (answer.IsLocal)
+            if (response.IsLocal)
             {
                 return false;
             }
 
-            switch (answer.Reply?.State)
+            switch (response.Reply?.State)
             {
                 case LockReply.Types.State.Held:
                     var lease = holder.Lease ?? LockLeases.Lease;
-                    holder.Record = answer.Reply.Record.ToByteArray();
-                    holder.Token = PartitionCodec.Revision(answer.Reply.Token);
+                    holder.Record = response.Reply.Record.ToByteArray();
+                    holder.Token = PartitionCodec.Revision(response.Reply.Token);
 
                     // This node counts the lease from the time at which it sent the request, so the
                     // lease expires here no later than on the node that owns the key.
@@ -73,20 +73,20 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
                     return true;
                 case LockReply.Types.State.Waiting:
                     lost = 0;
-                    holder.HeldBy = answer.Reply.HeldBy is { Length: > 0 } by ? by : null;
+                    holder.HeldBy = response.Reply.HeldBy is { Length: > 0 } by ? by : null;
                     continue;
                 case LockReply.Types.State.Refused:
                     throw new InvocationRefusedException(
-                        (InvocationStatus)answer.Reply.Status,
-                        answer.Reply.Message
+                        (InvocationStatus)response.Reply.Status,
+                        response.Reply.Message
                     );
             }
 
-            if (!answer.MayHaveBegun || ++lost == OwnerRequestLimits.TriesMax)
+            if (!response.MayHaveBegun || ++lost == OwnerRequestLimits.TriesMax)
             {
                 throw new InvocationRefusedException(
                     InvocationStatus.Unavailable,
-                    $"'{key}' cannot be locked: {answer.Reason ?? answer.Failure?.Message}"
+                    $"'{key}' cannot be locked: {response.Reason ?? response.Failure?.Message}"
                 );
             }
         }
@@ -94,7 +94,7 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
 
     public async ValueTask<bool?> RenewAsync(LockHolder holder)
     {
-        var answer = await home.RequestAsync(
+        var response = await client.RequestAsync(
             holder.Name.Partition,
             ClusterMessages.LockRenew,
             target => new LockRenewal { Target = target, Hold = HoldOf(holder) },
@@ -105,8 +105,8 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
 
         // If the key's partition has moved to this node, the lock is lost, because locks do not move
         // with their partition.
-        return answer.IsLocal ? false
-            : answer.Reply is { } reply ? IsHeld(reply)
+        return response.IsLocal ? false
+            : response.Reply is { } reply ? IsHeld(reply)
             : null;
     }
 
@@ -114,7 +114,7 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
     {
         // Retry the release after a connection failure. Otherwise, other callers would wait until the
         // lease expires.
-        await home.RequestAsync(
+        await client.RequestAsync(
             holder.Name.Partition,
             ClusterMessages.LockRelease,
             target => new LockRelease

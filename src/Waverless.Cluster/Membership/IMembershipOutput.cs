@@ -12,7 +12,7 @@ internal interface IMembershipOutput
     /// Called when the record of a node has changed. <paramref name="before"/> is null if the node
     /// is new.
     /// </summary>
-    void Changed(MemberRecord? before, MemberRecord after, string why);
+    void Changed(MemberRecord? before, MemberRecord after, string reason);
 
     /// <summary>Called when a node was removed from the list of members.</summary>
     void Removed(MemberRecord member);

@@ -171,12 +171,12 @@ internal sealed class MembershipProtocol
             return;
         }
 
-        var message = MembershipCodec.TryDecode(bytes, out var why);
+        var message = MembershipCodec.TryDecode(bytes, out var reason);
         if (message is null || message.From.Id != from)
         {
             _output.Malformed(
                 from,
-                why ?? $"a message with the wrong sender id {message!.From.Id}"
+                reason ?? $"a message with the wrong sender id {message!.From.Id}"
             );
             return;
         }

@@ -211,7 +211,7 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
     void IMembershipOutput.Send(NodeAddress to, ushort kind, byte[] message) =>
         _outgoing.Add((to, kind, message));
 
-    void IMembershipOutput.Changed(MemberRecord? before, MemberRecord after, string why)
+    void IMembershipOutput.Changed(MemberRecord? before, MemberRecord after, string reason)
     {
         if (before is null || before.State != after.State || before.Boot != after.Boot)
         {
@@ -222,7 +222,7 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
                 after.State,
                 after.Boot,
                 after.Incarnation,
-                why
+                reason
             );
             _metrics.Changed(after.State);
         }

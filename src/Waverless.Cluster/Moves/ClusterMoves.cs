@@ -29,13 +29,13 @@ internal sealed class ClusterMoves
         _balancer = new ShardBalancer(parts, _mover);
         Departure = new ClusterDeparture(
             parts.Follower.Store,
-            parts.Homes,
+            parts.Owners,
             parts.Members,
             parts.Time
         );
         _mover.Ended += _keeper.Signal;
         parts.Follower.Changed += CheckLeaving;
-        parts.Homes.Changed += (_, _) =>
+        parts.Owners.Changed += (_, _) =>
         {
             _imports.RemoveOwned();
             _keeper.Signal();
@@ -61,7 +61,7 @@ internal sealed class ClusterMoves
 
     /// <summary>Whether the node is leaving or has left the cluster.</summary>
     public bool IsLeaving =>
-        _parts.Follower.Members.TryGetValue(_parts.Homes.Self, out var self)
+        _parts.Follower.Members.TryGetValue(_parts.Owners.Self, out var self)
         && self.State != MemberEntry.Types.State.InService;
 
     public void Serve(PeerRequests requests)
@@ -80,21 +80,21 @@ internal sealed class ClusterMoves
         _parts.NodeState.Load();
         if (_parts.NodeState.Map is { } map)
         {
-            _parts.Homes.TryUpdate(map);
+            _parts.Owners.TryUpdate(map);
             foreach (var shard in _parts.Transfer.Fenced)
             {
-                _parts.Homes.Close(shard);
+                _parts.Owners.Close(shard);
             }
         }
         else
         {
             for (var shard = 0; shard < Shards.Count; shard++)
             {
-                _parts.Homes.Close(shard);
+                _parts.Owners.Close(shard);
             }
         }
 
-        _parts.Homes.DefersNewShards = true;
+        _parts.Owners.DefersNewShards = true;
     }
 
     /// <summary>
@@ -133,7 +133,7 @@ internal sealed class ClusterMoves
 
         _keeper.Signal();
         _parts.Start(SweepAsync);
-        if (_parts.Homes.Self == _parts.Homes.Coordinator)
+        if (_parts.Owners.Self == _parts.Owners.Coordinator)
         {
             await _balancer.RunAsync();
         }
@@ -196,7 +196,7 @@ internal sealed class ClusterMoves
     private async Task EndAsync()
     {
         var quiet = 0;
-        var self = _parts.Homes.Self;
+        var self = _parts.Owners.Self;
         try
         {
             while (
@@ -204,7 +204,7 @@ internal sealed class ClusterMoves
             )
             {
                 await Task.Delay(MoveLimits.LeaveCheckInterval, _parts.Time, _parts.Stopping);
-                var hasNothing = _parts.Homes.Map.ShardCountOf(self) == 0 && IsIdle();
+                var hasNothing = _parts.Owners.Map.ShardCountOf(self) == 0 && IsIdle();
                 quiet = hasNothing ? quiet + 1 : 0;
             }
         }

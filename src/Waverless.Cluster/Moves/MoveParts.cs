@@ -23,7 +23,7 @@ internal sealed record MoveParts
     /// <summary>The data that the node stores about itself.</summary>
     public required NodeStateStore NodeState { get; init; }
 
-    public required PartitionOwners Homes { get; init; }
+    public required PartitionOwners Owners { get; init; }
 
     public required PeerClient Peers { get; init; }
 
@@ -70,7 +70,7 @@ internal sealed record MoveParts
     /// Whether the node can send and receive shards. False while the node does not serve its data.
     /// </summary>
     public bool IsReady =>
-        Ready.IsCompletedSuccessfully && Follower.IsSynced && Homes.SuspendReason is null;
+        Ready.IsCompletedSuccessfully && Follower.IsSynced && Owners.SuspendReason is null;
 
     /// <summary>Returns the partitions of the given shards that are in the node's store.</summary>
     public List<PartitionId> PartitionsOf(IReadOnlyCollection<int> shards) =>

@@ -40,18 +40,18 @@ internal sealed class PartitionCopies(MoveParts parts)
 
         // The snapshot is requested only because the reply contains the partition's revision. Older
         // nodes support no other request that returns the revision.
-        var answer = await parts.Peers.RequestAsync(
+        var response = await parts.Peers.RequestAsync(
             owner,
             ClusterMessages.Snapshot,
             new SnapshotRequest
             {
-                Target = Routing.OwnerClient.TargetOf(partition, parts.Homes.Map),
+                Target = Routing.OwnerClient.TargetOf(partition, parts.Owners.Map),
             },
             SnapshotReply.Parser,
             MoveLimits.StepTimeout,
             ct
         );
-        if (answer.Reply is not { } reply)
+        if (response.Reply is not { } reply)
         {
             return false;
         }
@@ -83,7 +83,7 @@ internal sealed class PartitionCopies(MoveParts parts)
     {
         foreach (var partition in _kept.Keys)
         {
-            if (parts.Homes.IsLocal(partition) || !parts.Engine.Partitions.Contains(partition))
+            if (parts.Owners.IsLocal(partition) || !parts.Engine.Partitions.Contains(partition))
             {
                 _kept.TryRemove(partition, out _);
             }

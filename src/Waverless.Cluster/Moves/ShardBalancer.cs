@@ -42,12 +42,12 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
     {
         get
         {
-            var (target, map) = (Target(), parts.Homes.Map);
+            var (target, map) = (Target(), parts.Owners.Map);
             return target.IsEmpty
                 ? 0
                 : Enumerable
                     .Range(0, Shards.Count)
-                    .Count(shard => map.Homes[shard] != target[shard]);
+                    .Count(shard => map.Owners[shard] != target[shard]);
         }
     }
 
@@ -65,11 +65,11 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
             return false;
         }
 
-        var map = parts.Homes.Map;
+        var map = parts.Owners.Map;
         var due = Enumerable
             .Range(0, Shards.Count)
-            .Where(shard => map.Homes[shard] != target[shard])
-            .GroupBy(shard => (From: map.Homes[shard], To: target[shard]))
+            .Where(shard => map.Owners[shard] != target[shard])
+            .GroupBy(shard => (From: map.Owners[shard], To: target[shard]))
             .OrderBy(move => (move.Key.From.Value, move.Key.To.Value))
             .Where(move => CanMove(move.Key))
             .Take(MoveLimits.MovesMax)
@@ -111,7 +111,7 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
     /// </summary>
     private async Task<int> RequestMoveAsync(NodeId from, NodeId to, List<int> shards)
     {
-        if (from == parts.Homes.Self)
+        if (from == parts.Owners.Self)
         {
             local.Start(shards, to);
             return shards.Count(local.IsBusy);
@@ -119,7 +119,7 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
 
         var request = new MoveRequest { To = to.Value, Start = true };
         request.Shards.AddRange(shards.Select(shard => (uint)shard));
-        var answer = await parts.Peers.RequestAsync(
+        var response = await parts.Peers.RequestAsync(
             from,
             ClusterMessages.Move,
             request,
@@ -127,7 +127,7 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
             MoveLimits.StepTimeout,
             parts.Stopping
         );
-        return answer.Reply?.Running.Count ?? 0;
+        return response.Reply?.Running.Count ?? 0;
     }
 }
 

@@ -246,10 +246,10 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
                     return new(Refuse("the move is unknown"));
                 }
 
-                if (step(import) is { } why)
+                if (step(import) is { } reason)
                 {
                     Discard(move, import);
-                    return new(Refuse(why));
+                    return new(Refuse(reason));
                 }
 
                 parts.OnStep(which);
@@ -312,8 +312,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
         import.Discard();
     }
 
-    private bool IsOwn(int shard) => parts.Homes.Map.Homes[shard] == parts.Homes.Self;
+    private bool IsOwn(int shard) => parts.Owners.Map.Owners[shard] == parts.Owners.Self;
 
-    private static TransportReply Refuse(string why) =>
-        PeerCodec.Refuse(Refusal.Types.Code.NotReady, why);
+    private static TransportReply Refuse(string reason) =>
+        PeerCodec.Refuse(Refusal.Types.Code.NotReady, reason);
 }

@@ -44,14 +44,14 @@ internal sealed class ShardKeeper(
         var fenced = parts.Transfer.Fenced;
         for (var shard = 0; shard < Shards.Count; shard++)
         {
-            if (parts.Homes.Map.Homes[shard] == parts.Homes.Self && parts.Homes.IsClosed(shard))
+            if (parts.Owners.Map.Owners[shard] == parts.Owners.Self && parts.Owners.IsClosed(shard))
             {
                 if (fenced.Contains(shard))
                 {
                     parts.Transfer.Unfence(shard);
                 }
 
-                parts.Homes.Open(shard);
+                parts.Owners.Open(shard);
             }
         }
     }
@@ -63,7 +63,7 @@ internal sealed class ShardKeeper(
             Interlocked.Exchange(ref _state, 1);
             try
             {
-                var map = parts.Homes.Map;
+                var map = parts.Owners.Map;
                 parts.NodeState.SaveMap(map);
                 parts.OnStep(MoveStep.Remembered);
                 await OpenAssignedAsync();
@@ -88,8 +88,8 @@ internal sealed class ShardKeeper(
         for (var shard = 0; shard < Shards.Count; shard++)
         {
             if (
-                parts.Homes.Map.Homes[shard] == parts.Homes.Self
-                && parts.Homes.IsClosed(shard)
+                parts.Owners.Map.Owners[shard] == parts.Owners.Self
+                && parts.Owners.IsClosed(shard)
                 && parts.IsReady
                 && !isBusy(shard)
             )
@@ -111,7 +111,7 @@ internal sealed class ShardKeeper(
         parts.OnStep(MoveStep.EventsRead);
         parts.Transfer.Unfence(shard);
         parts.OnStep(MoveStep.TargetUnfenced);
-        parts.Homes.Open(shard);
+        parts.Owners.Open(shard);
         parts.OnStep(MoveStep.Opened);
         foreach (var (partition, lanes) in opened)
         {
@@ -144,7 +144,7 @@ internal sealed class ShardKeeper(
     {
         foreach (var partition in parts.Engine.Partitions)
         {
-            var owner = parts.Homes.HomeOf(partition);
+            var owner = parts.Owners.OwnerOf(partition);
             if (
                 IsForeign(partition, remembered)
                 && await copies.OwnerHasDataAsync(partition, owner, parts.Stopping)
@@ -162,8 +162,8 @@ internal sealed class ShardKeeper(
         foreach (var shard in parts.Transfer.Fenced)
         {
             var isForeign =
-                remembered.Homes[shard] != parts.Homes.Self
-                && parts.Homes.Map.Homes[shard] != parts.Homes.Self;
+                remembered.Owners[shard] != parts.Owners.Self
+                && parts.Owners.Map.Owners[shard] != parts.Owners.Self;
             if (isForeign && !isBusy(shard) && parts.PartitionsOf([shard]).Count == 0)
             {
                 parts.Transfer.Unfence(shard);
@@ -177,6 +177,6 @@ internal sealed class ShardKeeper(
         // completes between the two checks would be missed by both.
         Shards.CanMove(partition)
         && !isExpected(partition)
-        && !parts.Homes.IsLocal(partition)
-        && remembered.HomeOf(partition) != parts.Homes.Self;
+        && !parts.Owners.IsLocal(partition)
+        && remembered.OwnerOf(partition) != parts.Owners.Self;
 }

@@ -138,7 +138,7 @@ internal sealed class ShardMove(
             _closedSince = parts.Time.GetTimestamp();
             foreach (var shard in shards)
             {
-                parts.Homes.Close(shard);
+                parts.Owners.Close(shard);
             }
 
             Drop();
@@ -215,7 +215,7 @@ internal sealed class ShardMove(
         for (var attempt = 1; ; attempt++)
         {
             parts.Stopping.ThrowIfCancellationRequested();
-            var answer = await parts.Peers.RequestAsync(
+            var response = await parts.Peers.RequestAsync(
                 to,
                 kind,
                 message,
@@ -223,19 +223,19 @@ internal sealed class ShardMove(
                 MoveLimits.StepTimeout,
                 parts.Stopping
             );
-            if (answer.Reply is { } reply)
+            if (response.Reply is { } reply)
             {
                 return reply;
             }
 
-            var why =
-                answer.Error?.Message
-                ?? answer.Refusal?.Message
-                ?? answer.Failure?.Message
+            var reason =
+                response.Error?.Message
+                ?? response.Refusal?.Message
+                ?? response.Failure?.Message
                 ?? "there is no response";
-            if (answer.Error is null || attempt == MoveLimits.StepTriesMax)
+            if (response.Error is null || attempt == MoveLimits.StepTriesMax)
             {
-                throw new MoveFailedException($"node {to}: {why}");
+                throw new MoveFailedException($"node {to}: {reason}");
             }
 
             await Task.Delay(MoveLimits.RetryDelay, parts.Time, parts.Stopping);
@@ -251,7 +251,7 @@ internal sealed class ShardMove(
     {
         (NodeId, ulong)[] greetings =
         [
-            (parts.Homes.Self, parts.Follower.Registration),
+            (parts.Owners.Self, parts.Follower.Registration),
             (to, theirs),
         ];
         while (true)
@@ -284,17 +284,17 @@ internal sealed class ShardMove(
             throw new MoveFailedException("the metadata has no map");
         }
 
-        if (found.Map.Epoch < parts.Homes.Map.Epoch)
+        if (found.Map.Epoch < parts.Owners.Map.Epoch)
         {
             throw new MoveFailedException(
                 "the placement map in the metadata is older than this node's copy"
             );
         }
 
-        var (map, number) = (found.Map.WithDefaultsFrom(parts.Homes.Map), found.Number);
-        if (shards.All(shard => map.Homes[shard] == to))
+        var (map, number) = (found.Map.WithDefaultsFrom(parts.Owners.Map), found.Number);
+        if (shards.All(shard => map.Owners[shard] == to))
         {
-            parts.Homes.TryUpdate(map);
+            parts.Owners.TryUpdate(map);
             return true;
         }
 
@@ -303,7 +303,7 @@ internal sealed class ShardMove(
             // The target is leaving, so report the move as failed. This node may have lost the shards
             // anyway: an earlier map update may have given them to the target, which then passed them
             // on. Update the local placement map to learn the current owner.
-            parts.Homes.TryUpdate(map);
+            parts.Owners.TryUpdate(map);
             throw new MoveFailedException($"node {to} started leaving the cluster during the move");
         }
 
@@ -325,7 +325,7 @@ internal sealed class ShardMove(
         if (status == CommitStatus.Committed)
         {
             parts.OnStep(MoveStep.MapChanged);
-            parts.Homes.TryUpdate(next);
+            parts.Owners.TryUpdate(next);
             return true;
         }
 

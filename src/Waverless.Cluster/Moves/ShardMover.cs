@@ -44,7 +44,7 @@ internal sealed class ShardMover(MoveParts parts)
         {
             var mayStart = parts.IsReady && _moves < MoveLimits.ExportsMax && !IsBackingOff(to);
             chosen = mayStart ? Choose(shards) : [];
-            if (chosen.Count == 0 || to == parts.Homes.Self)
+            if (chosen.Count == 0 || to == parts.Owners.Self)
             {
                 return;
             }
@@ -70,8 +70,8 @@ internal sealed class ShardMover(MoveParts parts)
         {
             var isOwn =
                 (uint)shard < Shards.Count
-                && parts.Homes.Map.Homes[shard] == parts.Homes.Self
-                && !parts.Homes.IsClosed(shard)
+                && parts.Owners.Map.Owners[shard] == parts.Owners.Self
+                && !parts.Owners.IsClosed(shard)
                 && !_running.Contains(shard);
             if (!isOwn)
             {

@@ -101,8 +101,8 @@ internal sealed class PeerClient(ITransport transport, PeerDirectory book, NodeI
                 && !ct.IsCancellationRequested
             )
         {
-            var why = $"{book.Find(to)}: not connected within {timeout.TotalSeconds} s.";
-            throw new TransportStreamException(new(TransportErrorCode.Unreachable, self, why));
+            var reason = $"{book.Find(to)}: not connected within {timeout.TotalSeconds} s.";
+            throw new TransportStreamException(new(TransportErrorCode.Unreachable, self, reason));
         }
     }
 

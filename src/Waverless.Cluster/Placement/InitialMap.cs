@@ -26,13 +26,13 @@ internal static class InitialMap
         }
 
         Straw[] straws = [.. workers.Select(node => new Straw(node.Id.Value, node.Weight))];
-        var homes = ImmutableArray.CreateBuilder<NodeId>(Shards.Count);
+        var owners = ImmutableArray.CreateBuilder<NodeId>(Shards.Count);
         for (var shard = 0; shard < Shards.Count; shard++)
         {
-            homes.Add(workers[Straw2.Pick((ulong)shard, straws)].Id);
+            owners.Add(workers[Straw2.Pick((ulong)shard, straws)].Id);
         }
 
-        return new PlacementMap(0, homes.MoveToImmutable());
+        return new PlacementMap(0, owners.MoveToImmutable());
     }
 
     /// <summary>

@@ -49,17 +49,17 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     /// <summary>The owner of the cluster's metadata.</summary>
     public NodeId Coordinator => _map.Coordinator ?? coordinator;
 
-    public NodeId HomeOf(PartitionId partition) => HomeOf(partition, _map);
+    public NodeId OwnerOf(PartitionId partition) => OwnerOf(partition, _map);
 
     /// <summary>Returns the owner of a partition according to a given map.</summary>
-    public NodeId HomeOf(PartitionId partition, PlacementMap map) =>
-        Shards.CanMove(partition) ? map.HomeOf(partition) : map.Coordinator ?? coordinator;
+    public NodeId OwnerOf(PartitionId partition, PlacementMap map) =>
+        Shards.CanMove(partition) ? map.OwnerOf(partition) : map.Coordinator ?? coordinator;
 
     /// <summary>Returns the shard of a partition, or <see cref="MetadataShard"/>.</summary>
     public static int ShardOf(PartitionId partition) =>
         Shards.CanMove(partition) ? Shards.Of(partition) : MetadataShard;
 
-    public bool IsLocal(PartitionId partition) => HomeOf(partition, _map) == self;
+    public bool IsLocal(PartitionId partition) => OwnerOf(partition, _map) == self;
 
     /// <summary>Returns whether this node owns and serves a partition.</summary>
     public bool IsServed(PartitionId partition) =>
@@ -98,12 +98,12 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     }
 
     /// <summary>Stops serving this node's partitions until the process ends.</summary>
-    /// <param name="why">The reason, which is returned to callers.</param>
-    public void Suspend(string why)
+    /// <param name="reason">The reason, which is returned to callers.</param>
+    public void Suspend(string reason)
     {
         lock (_lock)
         {
-            _suspendReason = why;
+            _suspendReason = reason;
             for (var shard = 0; shard < Shards.Count; shard++)
             {
                 Set(shard, isClosed: true);
@@ -115,11 +115,11 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     /// Stops serving all partitions, including the cluster's metadata, because another process has
     /// replaced this one.
     /// </summary>
-    /// <param name="why">The reason, which is returned to callers.</param>
-    public void SuspendAll(string why)
+    /// <param name="reason">The reason, which is returned to callers.</param>
+    public void SuspendAll(string reason)
     {
         Close(MetadataShard);
-        Suspend(why);
+        Suspend(reason);
     }
 
     /// <summary>
@@ -157,7 +157,7 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
             // served before their data is loaded.
             for (var shard = 0; DefersNewShards && shard < Shards.Count; shard++)
             {
-                if (before.Homes[shard] != self && map.Homes[shard] == self)
+                if (before.Owners[shard] != self && map.Owners[shard] == self)
                 {
                     Set(shard, isClosed: true);
                 }
@@ -173,7 +173,7 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
             _changes++;
             for (var shard = 0; shard < Shards.Count; shard++)
             {
-                if (map.Homes[shard] != self && _suspendReason is null)
+                if (map.Owners[shard] != self && _suspendReason is null)
                 {
                     Set(shard, isClosed: false);
                 }

@@ -14,7 +14,7 @@ internal sealed class PlacementMap
     /// <param name="epoch">
     /// The version of the map. 0 if it was computed from the cluster file and never stored.
     /// </param>
-    /// <param name="homes">The owner of each shard.</param>
+    /// <param name="owners">The owner of each shard.</param>
     /// <param name="history">Id of the sequence of maps that this map belongs to. 0 if unknown.</param>
     /// <param name="since">
     /// The epoch in which each shard got its owner. If omitted, <paramref name="epoch"/> is used for
@@ -22,21 +22,21 @@ internal sealed class PlacementMap
     /// </param>
     public PlacementMap(
         ulong epoch,
-        ImmutableArray<NodeId> homes,
+        ImmutableArray<NodeId> owners,
         ulong history = 0,
         ImmutableArray<ulong> since = default
     )
     {
-        if (homes.Length != Shards.Count)
+        if (owners.Length != Shards.Count)
         {
             throw new ArgumentException(
-                $"The placement map has {homes.Length} shards; expected {Shards.Count}.",
-                nameof(homes)
+                $"The placement map has {owners.Length} shards; expected {Shards.Count}.",
+                nameof(owners)
             );
         }
 
         Epoch = epoch;
-        Homes = homes;
+        Owners = owners;
         History = history;
         Since = since.IsDefault ? [.. Enumerable.Repeat(epoch, Shards.Count)] : since;
         HasSince = !since.IsDefault;
@@ -47,7 +47,7 @@ internal sealed class PlacementMap
     /// <summary>Whether this map or an earlier one was stored in the metadata.</summary>
     public bool IsStored => Epoch > 0;
 
-    public ImmutableArray<NodeId> Homes { get; }
+    public ImmutableArray<NodeId> Owners { get; }
 
     /// <summary>
     /// Id of the sequence of maps that this map belongs to. Epochs can be compared only within one
@@ -69,25 +69,25 @@ internal sealed class PlacementMap
     /// </summary>
     public NodeId? Coordinator { get; init; }
 
-    public NodeId HomeOf(PartitionId partition) => Homes[Shards.Of(partition)];
+    public NodeId OwnerOf(PartitionId partition) => Owners[Shards.Of(partition)];
 
     /// <summary>Returns the number of shards that a node owns.</summary>
-    public int ShardCountOf(NodeId node) => Homes.Count(home => home == node);
+    public int ShardCountOf(NodeId node) => Owners.Count(owner => owner == node);
 
     /// <summary>
     /// Returns a map with the next epoch, in which the given shards have a new owner.
     /// </summary>
-    public PlacementMap With(IEnumerable<int> shards, NodeId home)
+    public PlacementMap With(IEnumerable<int> shards, NodeId owner)
     {
-        var homes = Homes.ToBuilder();
+        var owners = Owners.ToBuilder();
         var since = Since.ToBuilder();
         foreach (var shard in shards)
         {
-            homes[shard] = home;
+            owners[shard] = owner;
             since[shard] = Epoch + 1;
         }
 
-        return new(Epoch + 1, homes.MoveToImmutable(), History, since.MoveToImmutable())
+        return new(Epoch + 1, owners.MoveToImmutable(), History, since.MoveToImmutable())
         {
             Coordinator = Coordinator,
         };
@@ -95,7 +95,7 @@ internal sealed class PlacementMap
 
     /// <summary>Returns a copy of this map with another epoch and <see cref="History"/>.</summary>
     public PlacementMap At(ulong epoch, ulong history) =>
-        new(epoch, Homes, history, Since) { Coordinator = Coordinator };
+        new(epoch, Owners, history, Since) { Coordinator = Coordinator };
 
     /// <summary>
     /// Returns whether both maps have the same <see cref="History"/>. Also returns true if the
@@ -118,8 +118,8 @@ internal sealed class PlacementMap
 
         var since = Enumerable
             .Range(0, Shards.Count)
-            .Select(shard => Homes[shard] == before.Homes[shard] ? before.Since[shard] : Epoch);
-        return new(Epoch, Homes, history, [.. since]) { Coordinator = Coordinator };
+            .Select(shard => Owners[shard] == before.Owners[shard] ? before.Since[shard] : Epoch);
+        return new(Epoch, Owners, history, [.. since]) { Coordinator = Coordinator };
     }
 
     /// <summary>
@@ -132,28 +132,28 @@ internal sealed class PlacementMap
     /// </returns>
     public static PlacementMap Merge(PlacementMap stored, PlacementMap own)
     {
-        var (homes, since) = (stored.Homes.ToBuilder(), stored.Since.ToBuilder());
+        var (owners, since) = (stored.Owners.ToBuilder(), stored.Since.ToBuilder());
         for (var shard = 0; shard < Shards.Count; shard++)
         {
             if (own.Since[shard] > stored.Since[shard])
             {
-                (homes[shard], since[shard]) = (own.Homes[shard], own.Since[shard]);
+                (owners[shard], since[shard]) = (own.Owners[shard], own.Since[shard]);
             }
         }
 
-        if (stored.Epoch > own.Epoch && homes.SequenceEqual(stored.Homes))
+        if (stored.Epoch > own.Epoch && owners.SequenceEqual(stored.Owners))
         {
             return stored;
         }
 
-        if (stored.Epoch == own.Epoch && own.Homes.SequenceEqual(stored.Homes))
+        if (stored.Epoch == own.Epoch && own.Owners.SequenceEqual(stored.Owners))
         {
             return stored;
         }
 
         var history = stored.History == 0 ? own.History : stored.History;
         var epoch = Math.Max(stored.Epoch, own.Epoch) + 1;
-        return new(epoch, homes.MoveToImmutable(), history, since.MoveToImmutable());
+        return new(epoch, owners.MoveToImmutable(), history, since.MoveToImmutable());
     }
 
     public Waverless.Cluster.Messages.Wire.PlacementMap ToWire()
@@ -164,7 +164,7 @@ internal sealed class PlacementMap
             History = History,
             Coordinator = Coordinator?.Value ?? 0,
         };
-        wire.Homes.AddRange(Homes.Select(home => home.Value));
+        wire.Owners.AddRange(Owners.Select(owner => owner.Value));
         wire.Since.AddRange(Since);
         return wire;
     }
@@ -173,23 +173,23 @@ internal sealed class PlacementMap
     public static PlacementMap? FromWire(Messages.Wire.PlacementMap? wire) =>
         wire is null
             ? null
-            : Of(wire.Epoch, wire.Homes, wire.History, wire.Since, wire.Coordinator);
+            : Of(wire.Epoch, wire.Owners, wire.History, wire.Since, wire.Coordinator);
 
     /// <summary>
     /// Creates a map from its fields. Returns null if the number of shards is wrong.
     /// </summary>
     public static PlacementMap? Of(
         ulong epoch,
-        IReadOnlyCollection<uint> homes,
+        IReadOnlyCollection<uint> owners,
         ulong history,
         IReadOnlyCollection<ulong> since,
         uint coordinator = 0
     ) =>
-        homes.Count != Shards.Count
+        owners.Count != Shards.Count
             ? null
             : new PlacementMap(
                 epoch,
-                [.. homes.Select(home => new NodeId(home))],
+                [.. owners.Select(owner => new NodeId(owner))],
                 history,
                 since.Count == Shards.Count ? [.. since] : default
             )

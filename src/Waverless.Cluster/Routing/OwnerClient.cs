@@ -12,9 +12,9 @@ namespace Waverless.Cluster.Routing;
 /// Sends requests to the owner of a partition. If the owner has changed, cannot be reached or is
 /// not ready, the request is repeated, provided that this is safe.
 /// </summary>
-internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeProvider time)
+internal sealed class OwnerClient(PeerClient peers, PartitionOwners owners, TimeProvider time)
 {
-    public PartitionOwners Homes => homes;
+    public PartitionOwners Owners => owners;
 
     public PeerClient Peers => peers;
 
@@ -53,16 +53,16 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
         var hasBegun = false;
         for (var attempt = 1; ; attempt++)
         {
-            var map = homes.Map;
-            var home = homes.HomeOf(partition, map);
-            if (home == homes.Self)
+            var map = owners.Map;
+            var owner = owners.OwnerOf(partition, map);
+            if (owner == owners.Self)
             {
                 return new(null, IsLocal: true, null, hasBegun, null);
             }
 
             var message = request(TargetOf(partition, map));
-            var answer = await peers.RequestAsync(
-                home,
+            var response = await peers.RequestAsync(
+                owner,
                 kind,
                 message,
                 parser,
@@ -71,20 +71,20 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
                 connectTimeout: reach.ConnectTimeout
             );
             ct.ThrowIfCancellationRequested();
-            if (answer.Reply is not null || answer.Failure is not null)
+            if (response.Reply is not null || response.Failure is not null)
             {
-                return new(answer.Reply, false, answer.Failure, hasBegun, null);
+                return new(response.Reply, false, response.Failure, hasBegun, null);
             }
 
-            var wasSent = answer.Error is { MayHaveBegun: true };
+            var wasSent = response.Error is { MayHaveBegun: true };
             hasBegun |= wasSent;
-            if (answer.Refusal?.Code == Refusal.Types.Code.Moving)
+            if (response.Refusal?.Code == Refusal.Types.Code.Moving)
             {
                 // The partition is moving to another node. A move takes only a moment, so the
                 // rejected request does not count as a failed attempt.
                 if (time.GetElapsedTime(since) > MoveLimits.GateTimeout)
                 {
-                    return Refused(partition, home, answer, hasBegun);
+                    return Refused(partition, owner, response, hasBegun);
                 }
 
                 attempt--;
@@ -94,7 +94,7 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
             }
 
             if (
-                answer.Error is not null
+                response.Error is not null
                 && (mayRepeat || !wasSent)
                 && time.GetElapsedTime(since) < TakeoverTimeout
             )
@@ -106,14 +106,14 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
             }
 
             if (
-                !CanRetry(answer, attempt, mayRepeat)
-                || (answer.Error is not null && !reach.CanRetry(wasSent, pause))
+                !CanRetry(response, attempt, mayRepeat)
+                || (response.Error is not null && !reach.CanRetry(wasSent, pause))
             )
             {
-                return Refused(partition, home, answer, hasBegun);
+                return Refused(partition, owner, response, hasBegun);
             }
 
-            if (!homes.TryUpdate(Placement.PlacementMap.FromWire(answer.Refusal?.Map)))
+            if (!owners.TryUpdate(Placement.PlacementMap.FromWire(response.Refusal?.Map)))
             {
                 await Task.Delay(pause, time, ct);
                 pause *= 2;
@@ -129,33 +129,33 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
             Epoch = map.Epoch,
         };
 
-    private static bool CanRetry<T>(in PeerResponse<T> answer, int attempt, bool mayRepeat)
+    private static bool CanRetry<T>(in PeerResponse<T> response, int attempt, bool mayRepeat)
         where T : class =>
         attempt < OwnerRequestLimits.TriesMax
         && (
-            answer.Error is { MayHaveBegun: false }
-            || (mayRepeat && answer.Error?.Code == TransportErrorCode.ConnectionLost)
-            || answer.Refusal?.Code
-                is Refusal.Types.Code.NotHome
+            response.Error is { MayHaveBegun: false }
+            || (mayRepeat && response.Error?.Code == TransportErrorCode.ConnectionLost)
+            || response.Refusal?.Code
+                is Refusal.Types.Code.NotOwner
                     or Refusal.Types.Code.NotReady
                     or Refusal.Types.Code.OtherVersion
         );
 
     private static OwnerResponse<T> Refused<T>(
         PartitionId partition,
-        NodeId home,
-        in PeerResponse<T> answer,
+        NodeId owner,
+        in PeerResponse<T> response,
         bool hasBegun
     )
         where T : class
     {
-        var why = answer.Error?.Message ?? answer.Refusal?.Message ?? "there is no response";
+        var reason = response.Error?.Message ?? response.Refusal?.Message ?? "there is no response";
         return new(
             null,
             false,
             null,
             hasBegun,
-            $"The request for {partition} to owner node {home} failed: {why}"
+            $"The request for {partition} to owner node {owner} failed: {reason}"
         );
     }
 }

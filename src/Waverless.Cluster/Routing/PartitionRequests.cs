@@ -14,7 +14,7 @@ namespace Waverless.Cluster.Routing;
 internal sealed class PartitionRequests(
     CommitPipeline commits,
     IStorageEngine engine,
-    PartitionOwners homes,
+    PartitionOwners owners,
     Func<string, string?> versionOf,
     TimeProvider time,
     ulong bootId,
@@ -252,7 +252,7 @@ internal sealed class PartitionRequests(
             var after = PartitionCodec.Revision(request.After);
             await foreach (var change in engine.WatchAsync(partition, after, ct))
             {
-                if (!homes.IsLocal(partition))
+                if (!owners.IsLocal(partition))
                 {
                     break;
                 }
@@ -290,27 +290,27 @@ internal sealed class PartitionRequests(
         }
 
         var partition = new PartitionId(target.App, (int)target.Number);
-        if (!homes.IsLocal(partition))
+        if (!owners.IsLocal(partition))
         {
             return new Refusal
             {
-                Code = Refusal.Types.Code.NotHome,
-                Message = $"{partition} is owned by node {homes.HomeOf(partition)}.",
-                Map = homes.Map.Epoch > target.Epoch ? homes.Map.ToWire() : null,
+                Code = Refusal.Types.Code.NotOwner,
+                Message = $"{partition} is owned by node {owners.OwnerOf(partition)}.",
+                Map = owners.Map.Epoch > target.Epoch ? owners.Map.ToWire() : null,
             };
         }
 
-        if (homes.SuspendReason is { } why && Shards.CanMove(partition))
+        if (owners.SuspendReason is { } reason && Shards.CanMove(partition))
         {
-            return new Refusal { Code = Refusal.Types.Code.NotReady, Message = why };
+            return new Refusal { Code = Refusal.Types.Code.NotReady, Message = reason };
         }
 
-        if (!homes.IsServed(partition))
+        if (!owners.IsServed(partition))
         {
             return new Refusal
             {
                 Code = Refusal.Types.Code.Moving,
-                Message = $"{partition} is moving to or from node {homes.Self}.",
+                Message = $"{partition} is moving to or from node {owners.Self}.",
             };
         }
 
@@ -321,7 +321,7 @@ internal sealed class PartitionRequests(
             : new Refusal
             {
                 Code = Refusal.Types.Code.NotReady,
-                Message = $"Node {homes.Self} is starting or stopping.",
+                Message = $"Node {owners.Self} is starting or stopping.",
             };
     }
 }

@@ -9,7 +9,7 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Routing;
 
 /// <summary>Reads and writes partitions that other nodes own.</summary>
-internal sealed class RemotePartitions(OwnerClient home)
+internal sealed class RemotePartitions(OwnerClient client)
 {
     private static readonly TimeSpan WatchRetryDelay = TimeSpan.FromMilliseconds(200);
 
@@ -24,7 +24,7 @@ internal sealed class RemotePartitions(OwnerClient home)
     )
     {
         var bytes = UnsafeByteOperations.UnsafeWrap(key.Utf8);
-        var answer = await home.RequestAsync(
+        var response = await client.RequestAsync(
             p,
             ClusterMessages.Get,
             target => new GetRequest
@@ -39,12 +39,12 @@ internal sealed class RemotePartitions(OwnerClient home)
             ct,
             mayRepeat: true
         );
-        if (answer.IsLocal)
+        if (response.IsLocal)
         {
             return null;
         }
 
-        var reply = ReplyOrThrow(answer);
+        var reply = ReplyOrThrow(response);
         if (!reply.Found)
         {
             return KvRead.Absent;
@@ -63,7 +63,7 @@ internal sealed class RemotePartitions(OwnerClient home)
         ulong snapshot = 0
     )
     {
-        var answer = await home.RequestAsync(
+        var response = await client.RequestAsync(
             p,
             ClusterMessages.Scan,
             target => new ScanRequest
@@ -81,12 +81,12 @@ internal sealed class RemotePartitions(OwnerClient home)
             ct,
             mayRepeat: true
         );
-        if (answer.IsLocal)
+        if (response.IsLocal)
         {
             return null;
         }
 
-        var reply = ReplyOrThrow(answer);
+        var reply = ReplyOrThrow(response);
         var entries = reply.Entries.Select(entry => new KvEntry(
             new KvKey(entry.Key.Memory),
             entry.Value.Memory,
@@ -108,7 +108,7 @@ internal sealed class RemotePartitions(OwnerClient home)
         CancellationToken ct
     )
     {
-        var answer = await home.RequestAsync(
+        var response = await client.RequestAsync(
             p,
             ClusterMessages.Snapshot,
             target => new SnapshotRequest { Target = target, AtLeast = how.AtLeast },
@@ -116,12 +116,12 @@ internal sealed class RemotePartitions(OwnerClient home)
             ct,
             mayRepeat: true
         );
-        if (answer.IsLocal)
+        if (response.IsLocal)
         {
             return null;
         }
 
-        var reply = ReplyOrThrow(answer);
+        var reply = ReplyOrThrow(response);
         return new RemoteSnapshot(this, p, reply.Snapshot, reply.Number)
         {
             Incarnation = reply.Incarnation,
@@ -133,8 +133,8 @@ internal sealed class RemotePartitions(OwnerClient home)
     /// idle snapshots when it opens a new one.
     /// </summary>
     public void Close(PartitionId p, ulong snapshot) =>
-        home.Peers.Post(
-            home.Homes.HomeOf(p),
+        client.Peers.Post(
+            client.Owners.OwnerOf(p),
             ClusterMessages.SnapshotClose,
             new SnapshotClose { Snapshot = snapshot }
         );
@@ -153,7 +153,7 @@ internal sealed class RemotePartitions(OwnerClient home)
     {
         // Copy the bytes, because the caller may reuse the commit object after a cancellation.
         var encoded = ByteString.CopyFrom(commit.Encoded);
-        var answer = await home.RequestAsync(
+        var response = await client.RequestAsync(
             p,
             ClusterMessages.Commit,
             target => new CommitRequest
@@ -167,25 +167,27 @@ internal sealed class RemotePartitions(OwnerClient home)
             ct,
             mayRepeat: commit.CommandId.IsPresent
         );
-        if (answer.Reply is { } reply)
+        if (response.Reply is { } reply)
         {
             var result = PartitionCodec.Result(reply);
-            return answer.MayHaveBegun && IsOwnerFailure(result) ? Unknown(result.Reason) : result;
+            return response.MayHaveBegun && IsOwnerFailure(result)
+                ? Unknown(result.Reason)
+                : result;
         }
 
-        if (answer.MayHaveBegun)
+        if (response.MayHaveBegun)
         {
-            return Unknown(answer.Reason ?? answer.Failure?.Message);
+            return Unknown(response.Reason ?? response.Failure?.Message);
         }
 
-        if (answer.IsLocal)
+        if (response.IsLocal)
         {
             return null;
         }
 
-        return answer.Failure is { } failure
+        return response.Failure is { } failure
             ? throw PartitionCodec.Failure(failure)
-            : CommitResult.Rejected(CommitRejection.Unavailable, answer.Reason!);
+            : CommitResult.Rejected(CommitRejection.Unavailable, response.Reason!);
     }
 
     /// <summary>
@@ -210,7 +212,7 @@ internal sealed class RemotePartitions(OwnerClient home)
         [EnumeratorCancellation] CancellationToken ct
     )
     {
-        while (!home.Homes.IsLocal(p))
+        while (!client.Owners.IsLocal(p))
         {
             place.Restart();
             await using var changes = WatchOnceAsync(p, place.After, ct).GetAsyncEnumerator(ct);
@@ -222,7 +224,7 @@ internal sealed class RemotePartitions(OwnerClient home)
                 }
             }
 
-            await Task.Delay(WatchRetryDelay, home.Time, ct);
+            await Task.Delay(WatchRetryDelay, client.Time, ct);
         }
     }
 
@@ -248,9 +250,9 @@ internal sealed class RemotePartitions(OwnerClient home)
         [EnumeratorCancellation] CancellationToken ct
     )
     {
-        var map = home.Homes.Map;
-        var stream = await home.Peers.ConnectAsync(
-            home.Homes.HomeOf(p, map),
+        var map = client.Owners.Map;
+        var stream = await client.Peers.ConnectAsync(
+            client.Owners.OwnerOf(p, map),
             ClusterMessages.Watch,
             ct
         );
@@ -281,7 +283,7 @@ internal sealed class RemotePartitions(OwnerClient home)
 
                     if (frame.Refusal is { } refusal)
                     {
-                        home.Homes.TryUpdate(Placement.PlacementMap.FromWire(refusal.Map));
+                        client.Owners.TryUpdate(Placement.PlacementMap.FromWire(refusal.Map));
                         yield break;
                     }
 
@@ -291,20 +293,20 @@ internal sealed class RemotePartitions(OwnerClient home)
         }
     }
 
-    private static CommitResult Unknown(string? why) =>
+    private static CommitResult Unknown(string? reason) =>
         new(
             CommitStatus.Unknown,
             default,
-            Reason: why ?? "The connection was lost before the partition's owner responded."
+            Reason: reason ?? "The connection was lost before the partition's owner responded."
         );
 
-    private static T ReplyOrThrow<T>(in OwnerResponse<T> answer)
+    private static T ReplyOrThrow<T>(in OwnerResponse<T> response)
         where T : class =>
-        answer.Reply
+        response.Reply
         ?? throw (
-            answer.Failure is { } failure
+            response.Failure is { } failure
                 ? PartitionCodec.Failure(failure)
-                : new StorageException(StorageError.Unavailable, answer.Reason!)
+                : new StorageException(StorageError.Unavailable, response.Reason!)
         );
 }
 

@@ -13,7 +13,7 @@ namespace Waverless.Cluster.Routing;
 /// </summary>
 internal sealed class RoutedEngine(
     IStorageEngine inner,
-    PartitionOwners homes,
+    PartitionOwners owners,
     RemotePartitions remote,
     RoutingGate gate,
     ClusterSecret secret,
@@ -36,7 +36,7 @@ internal sealed class RoutedEngine(
     public int Watches => (inner as IDeferredWork)?.Watches ?? 0;
 
     public DeferredCounts DeferredIn(PartitionId partition) =>
-        inner is IDeferredWork work && homes.IsLocal(partition)
+        inner is IDeferredWork work && owners.IsLocal(partition)
             ? work.DeferredIn(partition)
             : default;
 
@@ -54,7 +54,7 @@ internal sealed class RoutedEngine(
     /// have moved away.
     /// </summary>
     public IReadOnlyCollection<PartitionId> Partitions =>
-        [.. inner.Partitions.Where(homes.IsServed)];
+        [.. inner.Partitions.Where(owners.IsServed)];
 
     public async ValueTask OpenAsync(
         ICommitListener listener,
@@ -74,14 +74,14 @@ internal sealed class RoutedEngine(
         CancellationToken ct
     )
     {
-        var changes = homes.Changes;
-        if (!homes.IsServed(p))
+        var changes = owners.Changes;
+        if (!owners.IsServed(p))
         {
             return GetRemoteAsync(p, key, how, into, ct);
         }
 
         var reading = inner.GetAsync(p, key, how, into, ct);
-        return reading.IsCompletedSuccessfully && homes.Changes == changes
+        return reading.IsCompletedSuccessfully && owners.Changes == changes
             ? reading
             : ConfirmAsync(p, key, how, into, reading, ct);
     }
@@ -91,7 +91,8 @@ internal sealed class RoutedEngine(
         KvRange range,
         ReadOptions how,
         CancellationToken ct
-    ) => homes.IsServed(p) ? ScanLocalAsync(p, range, how, ct) : ScanRemoteAsync(p, range, how, ct);
+    ) =>
+        owners.IsServed(p) ? ScanLocalAsync(p, range, how, ct) : ScanRemoteAsync(p, range, how, ct);
 
     public ValueTask<CommitResult> CommitAsync(PartitionId p, Commit commit, CancellationToken ct)
     {
@@ -100,7 +101,7 @@ internal sealed class RoutedEngine(
             commit.SetCommandId(ids.Next(p));
         }
 
-        if (!homes.IsServed(p) || commit.Ownership is { HasEnded: true })
+        if (!owners.IsServed(p) || commit.Ownership is { HasEnded: true })
         {
             return CommitRemoteAsync(p, commit, ct);
         }
@@ -129,7 +130,7 @@ internal sealed class RoutedEngine(
 
             await gate.EnterAsync(p, ct);
             place.Restart();
-            if (!homes.IsLocal(p))
+            if (!owners.IsLocal(p))
             {
                 continue;
             }
@@ -151,7 +152,7 @@ internal sealed class RoutedEngine(
         PartitionId p,
         ReadOptions how,
         CancellationToken ct
-    ) => homes.IsServed(p) ? inner.SnapshotAsync(p, how, ct) : SnapshotRemoteAsync(p, how, ct);
+    ) => owners.IsServed(p) ? inner.SnapshotAsync(p, how, ct) : SnapshotRemoteAsync(p, how, ct);
 
     public ValueTask<IReadOnlyList<ExpiringKey>> ReadExpiringAsync(
         PartitionId p,
@@ -191,11 +192,11 @@ internal sealed class RoutedEngine(
 
     private void ThrowIfRemote(PartitionId p, string what)
     {
-        if (!homes.IsLocal(p))
+        if (!owners.IsLocal(p))
         {
             throw new StorageException(
                 StorageError.Unavailable,
-                $"{p} is owned by node {homes.HomeOf(p)}, so {what} can be read only on that node."
+                $"{p} is owned by node {owners.OwnerOf(p)}, so {what} can be read only on that node."
             );
         }
     }
@@ -224,7 +225,7 @@ internal sealed class RoutedEngine(
     )
     {
         var read = await reading;
-        if (homes.IsServed(p))
+        if (owners.IsServed(p))
         {
             return read;
         }
@@ -257,7 +258,7 @@ internal sealed class RoutedEngine(
     )
     {
         var page = await inner.ScanAsync(p, range, how, ct);
-        return homes.IsServed(p) ? page : await ScanRemoteAsync(p, range, how, ct);
+        return owners.IsServed(p) ? page : await ScanRemoteAsync(p, range, how, ct);
     }
 
     private async ValueTask<KvRead> GetRemoteAsync(
@@ -271,7 +272,7 @@ internal sealed class RoutedEngine(
         while (true)
         {
             await gate.EnterAsync(p, ct);
-            if (homes.IsServed(p))
+            if (owners.IsServed(p))
             {
                 return await GetAsync(p, key, how, into, ct);
             }
@@ -293,7 +294,7 @@ internal sealed class RoutedEngine(
         while (true)
         {
             await gate.EnterAsync(p, ct);
-            if (homes.IsServed(p))
+            if (owners.IsServed(p))
             {
                 return await ScanLocalAsync(p, range, how, ct);
             }
@@ -359,7 +360,7 @@ internal sealed class RoutedEngine(
 
             // A commit that completes events is not forwarded after its partition has moved. The new
             // owner runs those events again, so forwarding would apply their writes twice.
-            if (commit.Ownership is { } ownership && (ownership.HasEnded || !homes.IsLocal(p)))
+            if (commit.Ownership is { } ownership && (ownership.HasEnded || !owners.IsLocal(p)))
             {
                 return doubt
                     ?? CommitResult.Rejected(
@@ -369,7 +370,7 @@ internal sealed class RoutedEngine(
             }
 
             CommitResult? result;
-            if (homes.IsServed(p))
+            if (owners.IsServed(p))
             {
                 result = await inner.CommitAsync(p, commit, ct);
                 if (result is { Rejection: CommitRejection.Unavailable } && tries < RefusalsMax)
@@ -386,7 +387,7 @@ internal sealed class RoutedEngine(
                 return doubt
                     ?? CommitResult.Rejected(
                         CommitRejection.Unavailable,
-                        $"Node {homes.HomeOf(p)} owns {p}, and the function's database transaction can "
+                        $"Node {owners.OwnerOf(p)} owns {p}, and the function's database transaction can "
                             + "be committed only there. Nothing was written; try again."
                     );
             }
@@ -395,24 +396,24 @@ internal sealed class RoutedEngine(
                 result = await remote.CommitAsync(p, commit, version, commit.IsRoot, ct);
             }
 
-            if (result is not { } answer)
+            if (result is not { } response)
             {
                 // This node owns the partition now.
                 continue;
             }
 
-            if (answer.Status != CommitStatus.Unknown)
+            if (response.Status != CommitStatus.Unknown)
             {
-                return RemotePartitions.IsOwnerFailure(answer) ? doubt ?? answer : answer;
+                return RemotePartitions.IsOwnerFailure(response) ? doubt ?? response : response;
             }
 
-            doubt = answer;
+            doubt = response;
             if (
-                !MustRepeat(commit, answer)
+                !MustRepeat(commit, response)
                 || gate.Time.GetElapsedTime(began) > OwnerRequestLimits.TakeoverTimeout
             )
             {
-                return answer;
+                return response;
             }
 
             await Task.Delay(

@@ -7,7 +7,7 @@ namespace Waverless.Cluster.Routing;
 /// <summary>
 /// Makes reads and writes wait while their partition is being moved to or from this node.
 /// </summary>
-internal sealed class RoutingGate(PartitionOwners homes, TimeProvider time)
+internal sealed class RoutingGate(PartitionOwners owners, TimeProvider time)
 {
     public TimeProvider Time => time;
 
@@ -31,10 +31,10 @@ internal sealed class RoutingGate(PartitionOwners homes, TimeProvider time)
     public async ValueTask<bool> TryEnterAsync(PartitionId p, CancellationToken ct)
     {
         var since = time.GetTimestamp();
-        while (homes.IsLocal(p) && !homes.IsServed(p))
+        while (owners.IsLocal(p) && !owners.IsServed(p))
         {
             if (
-                homes.SuspendReason is not null
+                owners.SuspendReason is not null
                 || time.GetElapsedTime(since) > MoveLimits.GateTimeout
             )
             {
@@ -50,7 +50,7 @@ internal sealed class RoutingGate(PartitionOwners homes, TimeProvider time)
 
     /// <summary>Returns the reason why a partition is not served.</summary>
     public string GetClosedReason(PartitionId p) =>
-        homes.SuspendReason
+        owners.SuspendReason
         ?? $"{p} has been unavailable for {MoveLimits.GateTimeout.TotalSeconds} s, because it is moving "
             + "or being loaded. Try again later.";
 }

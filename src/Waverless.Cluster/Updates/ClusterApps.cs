@@ -39,7 +39,7 @@ internal sealed class ClusterApps(PartitionOwners owners)
         _isJoining
         || (
             _plan?.OwnerOf(PartitionOwners.ShardOf(partition)) is { } next
-            && next != owners.HomeOf(partition)
+            && next != owners.OwnerOf(partition)
             && _roster?.Find(next)?.Host?.Has(function) == true
         );
 
@@ -57,7 +57,7 @@ internal sealed class ClusterApps(PartitionOwners owners)
     public bool DeclaresTimersOf(string app) =>
         _roster is { } roster
         && roster.Self.Find(app) is { } own
-        && roster.Find(owners.HomeOf(new PartitionId(app, 0))) is { Host: not null } owner
+        && roster.Find(owners.OwnerOf(new PartitionId(app, 0))) is { Host: not null } owner
         && owner.Find(app) is null
         && !roster.IsUploaded(app)
         && own.Version == roster.NewestOf(app, roster.Nodes.Where(node => node.IsLive));
@@ -78,7 +78,7 @@ internal sealed class ClusterApps(PartitionOwners owners)
             return false;
         }
 
-        var owner = roster.Find(owners.HomeOf(new PartitionId(app, 0)));
+        var owner = roster.Find(owners.OwnerOf(new PartitionId(app, 0)));
         return owner?.Host is null
             || (owner.Find(app) is { } other && other.Version != own.Version);
     }

@@ -81,7 +81,7 @@ internal sealed class NodeViews
 
         var reading = nodes.Select(async node => (node, await read(node))).ToList();
         var told = new List<(NodeId, T)>();
-        var silent = new List<(NodeId Node, string Why)>();
+        var silent = new List<(NodeId Node, string Reason)>();
         foreach (var (node, value) in nodes.Zip(reading))
         {
             try
@@ -95,7 +95,7 @@ internal sealed class NodeViews
         }
 
         return told.Count == 0
-            ? ViewResponse.Error(ViewResponse.NodeUnresponsive, silent[0].Why)
+            ? ViewResponse.Error(ViewResponse.NodeUnresponsive, silent[0].Reason)
             : merge(told, IdsOf(silent.Select(item => item.Node).Concat(SkippedNodes(wanted))));
     }
 
@@ -111,14 +111,14 @@ internal sealed class NodeViews
             };
         }
 
-        ViewResponse answer;
+        ViewResponse response;
         try
         {
-            answer = await view.ReadAsync(new ViewQuery(request.Arguments), ct);
+            response = await view.ReadAsync(new ViewQuery(request.Arguments), ct);
         }
         catch (StorageException failure) when (failure.Error == StorageError.Unavailable)
         {
-            answer = ViewResponse.Error(
+            response = ViewResponse.Error(
                 ViewResponse.NodeUnresponsive,
                 $"Node {_self} cannot read its data: {failure.Message}"
             );
@@ -126,9 +126,9 @@ internal sealed class NodeViews
 
         return new ViewReply
         {
-            Json = UnsafeByteOperations.UnsafeWrap(answer.Json),
-            Code = answer.Code ?? "",
-            Message = answer.Message ?? "",
+            Json = UnsafeByteOperations.UnsafeWrap(response.Json),
+            Code = response.Code ?? "",
+            Message = response.Message ?? "",
         };
     }
 
@@ -181,7 +181,7 @@ internal sealed class NodeViews
             request.Arguments.Add(name, value);
         }
 
-        var answer = await _cluster.Peers.RequestAsync(
+        var response = await _cluster.Peers.RequestAsync(
             node,
             ClusterMessages.View,
             request,
@@ -189,17 +189,17 @@ internal sealed class NodeViews
             ResponseTimeout,
             ct
         );
-        if (answer.Reply is { } reply)
+        if (response.Reply is { } reply)
         {
             return reply.Code.Length == 0
                 ? new ViewResponse(reply.Json.Memory)
                 : ViewResponse.Error(reply.Code, reply.Message);
         }
 
-        var why = answer.Refusal?.Message ?? answer.Error?.Message ?? "the request failed";
+        var reason = response.Refusal?.Message ?? response.Error?.Message ?? "the request failed";
         return ViewResponse.Error(
             ViewResponse.NodeUnresponsive,
-            $"Node {node} did not respond: {why}"
+            $"Node {node} did not respond: {reason}"
         );
     }
 
@@ -211,15 +211,15 @@ internal sealed class NodeViews
     )
     {
         var reading = nodes.Select(node => ReadOneAsync(view, node, query, ct).AsTask()).ToList();
-        var answers = new List<ViewResponse>(nodes.Length);
-        foreach (var answer in reading)
+        var responses = new List<ViewResponse>(nodes.Length);
+        foreach (var response in reading)
         {
-            answers.Add(await answer);
+            responses.Add(await response);
         }
 
         // All nodes reject an invalid query with the same error, so only the first error is returned.
-        var refused = answers.FirstOrDefault(answer =>
-            answer.Code
+        var refused = responses.FirstOrDefault(response =>
+            response.Code
                 is not null
                     and not ViewResponse.NodeUnresponsive
                     and not ViewResponse.NotFound
@@ -229,14 +229,14 @@ internal sealed class NodeViews
             return refused;
         }
 
-        var told = nodes.Zip(answers).Where(pair => pair.Second.Code is null).ToList();
+        var told = nodes.Zip(responses).Where(pair => pair.Second.Code is null).ToList();
         if (told.Count == 0)
         {
-            return answers.First(answer => answer.Code is not null);
+            return responses.First(response => response.Code is not null);
         }
 
         var silent = nodes
-            .Zip(answers)
+            .Zip(responses)
             .Where(pair => pair.Second.Code == ViewResponse.NodeUnresponsive)
             .Select(pair => pair.First)
             .Concat(view.ReportsDownNodes ? [] : SkippedNodes(query[NodeArgument]));

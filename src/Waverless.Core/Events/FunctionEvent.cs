@@ -8,17 +8,12 @@ namespace Waverless.Runtime;
 public sealed class FunctionEvent
 {
     private readonly EventRecord _record;
-    private readonly EventWindow? _window;
+    private readonly EventBatch? _batch;
 
-    internal FunctionEvent(
-        EventRecord record,
-        EventId id,
-        EventWindow? window = null,
-        int index = 0
-    )
+    internal FunctionEvent(EventRecord record, EventId id, EventBatch? batch = null, int index = 0)
     {
         _record = record;
-        _window = window;
+        _batch = batch;
         Index = index;
         Id = id;
     }
@@ -64,7 +59,7 @@ public sealed class FunctionEvent
     public ReadOnlyMemory<byte> Payload => Kind.IsKeyChange() ? default : _record.Body;
 
     /// <summary>Reason passed to <see cref="Fail"/>. Null if the event has not failed.</summary>
-    public string? Failure => _window?.FailureOf(this);
+    public string? Failure => _batch?.FailureOf(this);
 
     /// <summary>Marks this event as failed. The function must declare <c>batch</c>.</summary>
     /// <remarks>
@@ -81,7 +76,7 @@ public sealed class FunctionEvent
     public void Fail(string reason)
     {
         ArgumentNullException.ThrowIfNull(reason);
-        if (_window is null)
+        if (_batch is null)
         {
             throw new InvalidOperationException(
                 "The function does not use 'batch'. Throw an exception to report that the event "
@@ -89,12 +84,12 @@ public sealed class FunctionEvent
             );
         }
 
-        _window.Fail(this, InvocationResult.Fail(InvocationStatus.Failed, reason));
+        _batch.Fail(this, InvocationResult.Fail(InvocationStatus.Failed, reason));
     }
 
     internal EventRecord Record => _record;
 
-    internal EventWindow? Window => _window;
+    internal EventBatch? Batch => _batch;
 
     /// <summary>Index of the event in its batch.</summary>
     internal int Index { get; }

@@ -48,7 +48,7 @@ internal sealed class HistoryRecorder(
     public void Ended(in InvocationEnd end)
     {
         var function = end.Function;
-        var failure = end.Call.Window?.FirstFailure;
+        var failure = end.Call.Batch?.FirstFailure;
         if (
             function.Manifest.History == HistoryMode.Off
             || end.Call.Replay?.Preview is not null

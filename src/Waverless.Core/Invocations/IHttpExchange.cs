@@ -11,7 +11,7 @@ internal interface IHttpExchange
     /// <param name="call">
     /// Id of the invocation. The app includes this id when it calls the platform.
     /// </param>
-    /// <param name="answering">Called when the headers of the response have arrived.</param>
+    /// <param name="responding">Called when the headers of the response have arrived.</param>
     /// <param name="ct">Aborts the request and the response.</param>
     /// <returns>
     /// A result with the status <c>Completed</c> if the whole response was forwarded, regardless of
@@ -20,7 +20,7 @@ internal interface IHttpExchange
     ValueTask<InvocationResult> ForwardAsync(
         AppServer server,
         ulong call,
-        Action answering,
+        Action responding,
         CancellationToken ct
     );
 }

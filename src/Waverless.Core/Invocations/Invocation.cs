@@ -61,12 +61,12 @@ public sealed class Invocation
     /// Batch of events that the invocation processes. Null unless the function has the <c>batch</c>
     /// setting.
     /// </summary>
-    internal EventWindow? Window { get; init; }
+    internal EventBatch? Batch { get; init; }
 
     /// <summary>
     /// Whether an event or a batch of events started the function. If so, a failed attempt is retried.
     /// </summary>
-    internal bool IsEventTriggered => Event is not null || Window is not null;
+    internal bool IsEventTriggered => Event is not null || Batch is not null;
 
     /// <summary>
     /// Current attempt of the job that this invocation runs. Null if the invocation does not run a

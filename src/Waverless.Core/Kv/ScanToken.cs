@@ -113,8 +113,8 @@ internal sealed class ScanToken(
         }
     }
 
-    private static StorageException Invalid(string why) =>
-        new(StorageError.TokenInvalid, $"scan: the continuation token cannot be used: {why}");
+    private static StorageException Invalid(string reason) =>
+        new(StorageError.TokenInvalid, $"scan: the continuation token cannot be used: {reason}");
 
     private uint IncarnationOf(byte version) => version == LocalVersion ? incarnation : 0;
 

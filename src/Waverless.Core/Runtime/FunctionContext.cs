@@ -85,7 +85,7 @@ public sealed class FunctionContext
     /// event.
     /// </summary>
     public IReadOnlyList<FunctionEvent> Events =>
-        Call.Window?.Events
+        Call.Batch?.Events
         ?? (Call.Event is { } single ? [new FunctionEvent(single, Call.EventId)] : []);
 
     /// <summary>

@@ -22,7 +22,7 @@ public static class FunctionContextEventExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(item);
-        context.Call.Window?.Begin(item);
+        context.Call.Batch?.Begin(item);
     }
 
     /// <summary>
@@ -40,21 +40,21 @@ public static class FunctionContextEventExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(handler);
-        var window = context.Call.Window;
+        var batch = context.Call.Batch;
         foreach (var (index, item) in context.Events.Index())
         {
-            if (window is null)
+            if (batch is null)
             {
                 await handler(item);
                 continue;
             }
 
-            if (!window.Succeeded(index))
+            if (!batch.Succeeded(index))
             {
                 continue;
             }
 
-            window.Begin(item);
+            batch.Begin(item);
             try
             {
                 await handler(item);
@@ -62,7 +62,7 @@ public static class FunctionContextEventExtensions
             catch (Exception failure)
                 when (failure is not (OutOfMemoryException or OperationCanceledException))
             {
-                window.Fail(
+                batch.Fail(
                     item,
                     InvocationResult.Fail(InvocationStatus.Failed, failure.Message) with
                     {

@@ -19,7 +19,7 @@ internal sealed class AdaptiveScheduler(
 ) : IScheduler
 {
     private readonly SentWork _sent = new();
-    private readonly SentWork _sentHome = new();
+    private readonly SentWork _sentToOwner = new();
     private readonly RecentStarts _starts = new();
     private readonly LayoutCache _layouts = new();
     private readonly OrderCache _orders = new();
@@ -38,10 +38,10 @@ internal sealed class AdaptiveScheduler(
         var nowMs = time.GetTimestamp() * _msPerTick;
         var layout = _layouts.Of(cluster);
         var estimate = new PlacementEstimate(request, settings, layout, nodes.Length);
-        var home = request.Leader is { } leader && !estimate.IsStateless ? leader : request.Caller;
+        var owner = request.Leader is { } leader && !estimate.IsStateless ? leader : request.Caller;
         var best = estimate.IsStateless
-            ? SelectByOrder(estimate, cluster, layout, nowMs, cluster.IndexOf(home))
-            : SelectNearHome(estimate, nodes, nowMs, cluster.IndexOf(home));
+            ? SelectByOrder(estimate, cluster, layout, nowMs, cluster.IndexOf(owner))
+            : SelectNearOwner(estimate, nodes, nowMs, cluster.IndexOf(owner));
         ref readonly var chosen = ref nodes[best];
         Buckets(estimate, chosen)
             .Add(chosen.Id, nowMs, estimate.DrainOf(chosen), estimate.RunMsOn(best));
@@ -96,21 +96,21 @@ internal sealed class AdaptiveScheduler(
     /// Selects the node with the lowest cost. The candidates are the node that owns the invocation's
     /// home partition and a subset of the other nodes.
     /// </summary>
-    private int SelectNearHome(
+    private int SelectNearOwner(
         in PlacementEstimate estimate,
         ReadOnlySpan<NodeView> nodes,
         double nowMs,
-        int home
+        int owner
     )
     {
         var key = random.Next();
         var count = Math.Min(nodes.Length, AdaptiveSettings.NodesMax);
         var first = nodes.Length > count ? (int)(estimate.App % (ulong)nodes.Length) : 0;
-        var best = home;
+        var best = owner;
         var least =
-            home < 0
+            owner < 0
                 ? double.PositiveInfinity
-                : Cost(estimate, nodes[home], home, nowMs, double.PositiveInfinity);
+                : Cost(estimate, nodes[owner], owner, nowMs, double.PositiveInfinity);
         for (var i = 0; i < count; i++)
         {
             var index = first + i < nodes.Length ? first + i : first + i - nodes.Length;
@@ -167,7 +167,7 @@ internal sealed class AdaptiveScheduler(
         (FrozenHash.Mix(key ^ node.Value) >> 11) * (1.0 / (1UL << 53));
 
     private SentWork Buckets(in PlacementEstimate estimate, in NodeView node) =>
-        estimate.IsOwnHome(node) ? _sentHome : _sent;
+        estimate.IsOwner(node) ? _sentToOwner : _sent;
 }
 
 /// <summary>

@@ -40,7 +40,7 @@ internal sealed record AdaptiveSettings
     /// Fraction of a node's capacity that the scheduler assumes is available for events from the
     /// node's own partitions, from 0 to 1.
     /// </summary>
-    public float HomeUtilization { get; init; } = 0.8f;
+    public float OwnerUtilization { get; init; } = 0.8f;
 
     /// <summary>
     /// Multiplier for this node's queue time when this node owns the invocation's partition.

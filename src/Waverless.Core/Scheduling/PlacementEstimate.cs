@@ -6,7 +6,7 @@ namespace Waverless.Scheduling;
 internal readonly ref struct PlacementEstimate
 {
     private readonly ClusterLayout _layout;
-    private readonly NodeId _home;
+    private readonly NodeId _owner;
     private readonly NodeId _caller;
     private readonly float _ownShare;
     private readonly float _share;
@@ -32,10 +32,10 @@ internal readonly ref struct PlacementEstimate
         ColdMs = IsStateless ? settings.ColdFactor * coldMs : coldMs;
         _runMs = character.RunMs > 0 ? character.RunMs : settings.DefaultRunMs;
         _caller = request.Caller;
-        _home = IsStateless ? default : request.Leader ?? request.Caller;
-        var isSpill = _home == _caller;
+        _owner = IsStateless ? default : request.Leader ?? request.Caller;
+        var isSpill = _owner == _caller;
         _share = (isSpill ? settings.SpillUtilization : settings.Utilization) / nodes;
-        _ownShare = isSpill ? settings.HomeUtilization : _share;
+        _ownShare = isSpill ? settings.OwnerUtilization : _share;
         _callerWaitMs = (request.CallerWaitMs ?? 0) * (isSpill ? settings.OwnWaitFactor : 1);
         _payloadMs = settings.RoundTripMs + (request.PayloadBytes / settings.BytesPerMs);
         _remoteDataMs =
@@ -64,13 +64,13 @@ internal readonly ref struct PlacementEstimate
     /// Returns whether a node owns the invocation's partition and is also the node that schedules
     /// the invocation. Such a node schedules all events of the partition.
     /// </summary>
-    public bool IsOwnHome(in NodeView node) => node.Id == _home && _home == _caller;
+    public bool IsOwner(in NodeView node) => node.Id == _owner && _owner == _caller;
 
     /// <summary>
     /// Returns this scheduler's share of a node's throughput, in milliseconds of work per
     /// millisecond. The other schedulers use the rest.
     /// </summary>
-    public float DrainOf(in NodeView node) => node.Slots * (IsOwnHome(node) ? _ownShare : _share);
+    public float DrainOf(in NodeView node) => node.Slots * (IsOwner(node) ? _ownShare : _share);
 
     /// <summary>Returns how many milliseconds the invocation occupies a slot of a node.</summary>
     public float RunMsOn(int node) => _runMs * _layout.RunFactor(node);
@@ -82,7 +82,7 @@ internal readonly ref struct PlacementEstimate
     {
         var ms = RunMsOn(index);
         ms += node.Id == _caller ? 0 : _payloadMs;
-        return ms + (IsStateless || node.Id == _home ? 0 : _remoteDataMs);
+        return ms + (IsStateless || node.Id == _owner ? 0 : _remoteDataMs);
     }
 
     /// <summary>Returns the expected waiting time on a node in milliseconds.</summary>

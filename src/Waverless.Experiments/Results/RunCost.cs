@@ -11,13 +11,13 @@ namespace Waverless.Experiments.Results;
 internal sealed record RunCost(double CpuSeconds, double GigabyteSeconds, double PerThousand)
 {
     /// <summary>Returns the cost. Null if the usage is unknown or no call succeeded.</summary>
-    public static RunCost? Of(UsageSum? usage, long answers) =>
-        usage is null || answers == 0
+    public static RunCost? Of(UsageSum? usage, long responses) =>
+        usage is null || responses == 0
             ? null
             : new RunCost(
                 Math.Round(usage.CpuSeconds, 4),
                 Math.Round(usage.GigabyteSeconds, 4),
-                (usage.CpuSeconds + usage.GigabyteSeconds) / answers * 1_000
+                (usage.CpuSeconds + usage.GigabyteSeconds) / responses * 1_000
             );
 
     /// <summary>

@@ -13,8 +13,8 @@ internal static class RunSummary
     {
         var (settings, recorded) = (outcome.Settings, outcome.Recorded);
         var latency = LatencySummary.Of(recorded.Latencies);
-        var answers = recorded.Latencies.TotalCount;
-        var cost = RunCost.Of(outcome.Usage, answers);
+        var responses = recorded.Latencies.TotalCount;
+        var cost = RunCost.Of(outcome.Usage, responses);
         return new BenchRun
         {
             Name = name,
@@ -23,9 +23,9 @@ internal static class RunSummary
             Loop = settings.PerSecond is null ? BenchRun.ClosedLoop : BenchRun.OpenLoop,
             DurationMs = settings.Duration.TotalMilliseconds,
             RatePerSecond = settings.PerSecond,
-            AchievedPerSecond = Math.Round(answers / settings.Duration.TotalSeconds, 3),
+            AchievedPerSecond = Math.Round(responses / settings.Duration.TotalSeconds, 3),
             Requests = recorded.Calls,
-            Errors = recorded.Calls - answers,
+            Errors = recorded.Calls - responses,
             Failures = recorded.Failures.Count == 0 ? null : recorded.Failures,
             Latency = latency,
             Histogram = HistogramBucket.Of(recorded.Latencies),

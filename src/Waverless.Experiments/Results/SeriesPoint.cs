@@ -18,13 +18,13 @@ internal sealed record SeriesPoint(
 {
     public static SeriesPoint Of(RecordedPoint point, double atMs)
     {
-        var isAnswered = point.Latencies.TotalCount > 0;
+        var hasResponse = point.Latencies.TotalCount > 0;
         return new SeriesPoint(
             atMs,
             point.Calls,
             point.Errors,
-            isAnswered ? LatencySummary.At(point.Latencies, 50) : null,
-            isAnswered ? LatencySummary.At(point.Latencies, 99) : null
+            hasResponse ? LatencySummary.At(point.Latencies, 50) : null,
+            hasResponse ? LatencySummary.At(point.Latencies, 99) : null
         );
     }
 }

@@ -23,9 +23,9 @@ internal sealed class ClassReader
 
     private ClassReadResult Read()
     {
-        if (ValidateClass() is { } why)
+        if (ValidateClass() is { } reason)
         {
-            Report(Rules.BadClass, _type.Name, why);
+            Report(Rules.BadClass, _type.Name, reason);
             return CreateResult(null, []);
         }
 

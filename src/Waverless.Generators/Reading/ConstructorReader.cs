@@ -25,12 +25,12 @@ internal static class ConstructorReader
         var chosen = marked.Count > 0 ? marked : visible;
         if (chosen.Count != 1)
         {
-            var why =
+            var reason =
                 chosen.Count == 0
                     ? "it has no public or internal constructor"
                     : "it has several constructors; expected only one, or one marked with "
                         + "[ActivatorUtilitiesConstructor]";
-            Report(findings, type, type.Locations.FirstOrDefault(), why);
+            Report(findings, type, type.Locations.FirstOrDefault(), reason);
             return null;
         }
 
@@ -53,10 +53,10 @@ internal static class ConstructorReader
                 || ParameterShape.Validate(Parameter.Of(parameter)) is not null
             )
             {
-                var why =
+                var reason =
                     $"its parameter '{parameter.Name}' is not a service; declare it as a parameter "
                     + "of the methods instead";
-                Report(findings, type, parameter.Locations.FirstOrDefault(), why);
+                Report(findings, type, parameter.Locations.FirstOrDefault(), reason);
                 continue;
             }
 
@@ -82,8 +82,8 @@ internal static class ConstructorReader
         List<Finding> findings,
         INamedTypeSymbol type,
         Location? place,
-        string why
-    ) => findings.Add(Finding.At(Rules.BadConstructor, place, type.Name, why));
+        string reason
+    ) => findings.Add(Finding.At(Rules.BadConstructor, place, type.Name, reason));
 }
 
 /// <summary>The constructor call that creates an instance for an invocation.</summary>

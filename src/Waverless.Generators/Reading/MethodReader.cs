@@ -28,9 +28,9 @@ internal sealed class MethodReader(
             return null;
         }
 
-        if (ValidateMethod() is { } why)
+        if (ValidateMethod() is { } reason)
         {
-            Report(Rules.BadMethod, method.Name, why);
+            Report(Rules.BadMethod, method.Name, reason);
             return null;
         }
 
@@ -58,7 +58,7 @@ internal sealed class MethodReader(
         placeholders.ReportUnbound(method, findings);
         var reader = new ParametersReader(method, json, placeholders, findings);
         var parameters = reader.Read();
-        var answer = new ReturnValueReader(method, json).Read(findings);
+        var response = new ReturnValueReader(method, json).Read(findings);
         var declared = SettingsReader.Read(method, findings);
         if (findings.Skip(before).Any(found => found.Descriptor != Rules.UnboundPlaceholder))
         {
@@ -76,7 +76,7 @@ internal sealed class MethodReader(
             method.Name,
             method.IsStatic,
             new EquatableArray<Argument>([.. parameters.Arguments]),
-            answer!,
+            response!,
             new EquatableArray<string>([.. settings])
         );
     }

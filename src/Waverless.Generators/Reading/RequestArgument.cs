@@ -27,9 +27,11 @@ internal sealed class RequestArgument
             return new RequestArgument(null);
         }
 
-        if (RouteSyntax.Read(route, out var names) is { } why)
+        if (RouteSyntax.Read(route, out var names) is { } reason)
         {
-            findings.Add(Finding.At(Rules.BadRoute, Names.LocationOf(trigger, method), route, why));
+            findings.Add(
+                Finding.At(Rules.BadRoute, Names.LocationOf(trigger, method), route, reason)
+            );
         }
 
         return new RequestArgument(names);

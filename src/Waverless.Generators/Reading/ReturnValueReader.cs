@@ -45,7 +45,7 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
 
         var item = ArgumentOf(type, Sequence);
         type = ArgumentOf(item, Event) ?? item ?? type;
-        var why = IsUnserializable(type)
+        var reason = IsUnserializable(type)
             ? Expected
             : $"for JSON, add [JsonSerializable(typeof({Names.Short(type)}))] to {json.Name}";
         findings.Add(
@@ -54,7 +54,7 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
                 method.Locations.FirstOrDefault(),
                 method.Name,
                 Names.Short(returned),
-                why
+                reason
             )
         );
         return null;

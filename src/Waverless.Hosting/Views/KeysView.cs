@@ -17,7 +17,7 @@ internal sealed class KeysView(Node node, IStoreMaintenance maintenance)
     {
         var statistics = await maintenance.GetStatisticsAsync(ct);
         var kept = statistics
-            .Partitions.Where(one => node.Cluster?.Homes.IsServed(one.Id) != false)
+            .Partitions.Where(one => node.Cluster?.Owners.IsServed(one.Id) != false)
             .ToLookup(one => one.Id.App, one => one.Keys);
         var all = node.Catalog.Current.Apps.Values.Select(app => new KvAppInfo(
             app.Manifest.Name,

@@ -153,6 +153,6 @@ internal sealed class CallRun(
             : Fail(running.Requests.FindRejection(result.Status) ?? InvocationStatus.Failed, error);
     }
 
-    private InvocationResult Fail(InvocationStatus status, string why) =>
-        InvocationResult.Fail(status, $"'{call.Address}' failed: {why}");
+    private InvocationResult Fail(InvocationStatus status, string reason) =>
+        InvocationResult.Fail(status, $"'{call.Address}' failed: {reason}");
 }

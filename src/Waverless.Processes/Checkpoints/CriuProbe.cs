@@ -59,14 +59,14 @@ internal static class CriuProbe
             await first.Exited;
         }
 
-        var answer = "";
+        var response = "";
         var restoring = checkpointer.GetRestorePlan(plan, image);
-        using var second = GuardedProcess.Start(restoring, null, (line, _) => answer += line);
+        using var second = GuardedProcess.Start(restoring, null, (line, _) => response += line);
         await File.WriteAllTextAsync(Path.Combine(folder, "go"), "");
         await second.Exited.WaitAsync(_timeout);
-        return answer == "restored"
+        return response == "restored"
             ? null
             : "a test process could not be restored: "
-                + (CriuLog.ReadFirstError(image, "restore.log") ?? answer);
+                + (CriuLog.ReadFirstError(image, "restore.log") ?? response);
     }
 }

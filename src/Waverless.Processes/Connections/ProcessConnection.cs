@@ -180,23 +180,23 @@ internal sealed class ProcessConnection : IDisposable
     /// <summary>
     /// Completes a request from the process, and sends the response if it is not null.
     /// </summary>
-    public void Respond(Frame request, Frame? answer)
+    public void Respond(Frame request, Frame? response)
     {
         var isLog = request.BodyCase == Frame.BodyOneofCase.Log;
         Interlocked.Decrement(ref isLog ? ref _logs : ref _requests);
-        if (answer is null || request.Id == 0)
+        if (response is null || request.Id == 0)
         {
             return;
         }
 
-        answer.Id = request.Id;
-        if (!_channel.Write(answer))
+        response.Id = request.Id;
+        if (!_channel.Write(response))
         {
-            var why =
-                $"The response is {answer.CalculateSize()} bytes long; expected at most "
+            var reason =
+                $"The response is {response.CalculateSize()} bytes long; expected at most "
                 + $"{_limits.FrameBytesMax}, the maximum frame length. Request less data at a "
                 + "time.";
-            var refusal = new Refusal { Status = Status.TooLarge, Error = why };
+            var refusal = new Refusal { Status = Status.TooLarge, Error = reason };
             _channel.Write(new Frame { Id = request.Id, Refusal = refusal });
         }
     }

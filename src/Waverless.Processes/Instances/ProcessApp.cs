@@ -137,8 +137,8 @@ internal sealed class ProcessApp(
             host.InstanceReady();
             var run = new CallRun(call, body.Payload, host, overdue, time, ct);
             var connection = process.Connection;
-            return call.Window is { } window
-                ? await WindowRun.RunAsync(window, run, connection, ending)
+            return call.Batch is { } batch
+                ? await BatchRun.RunAsync(batch, run, connection, ending)
                 : await run.CallAsync(connection, null, ending);
         }
         catch (StartFailedException e)
@@ -217,8 +217,8 @@ internal sealed class ProcessApp(
         }
     }
 
-    private static InvocationResult NoProcess(Invocation call, StartFailedException why) =>
-        Fail(InvocationStatus.Unavailable, call, $"has no running process. {why.Message}");
+    private static InvocationResult NoProcess(Invocation call, StartFailedException reason) =>
+        Fail(InvocationStatus.Unavailable, call, $"has no running process. {reason.Message}");
 
     private static InvocationResult Fail(InvocationStatus status, Invocation call, string what) =>
         InvocationResult.Fail(status, $"'{call.Address}' {what}");

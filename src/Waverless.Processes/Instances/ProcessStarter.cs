@@ -164,13 +164,13 @@ internal sealed class ProcessStarter(
             process.Dispose();
             ct.ThrowIfCancellationRequested();
             var code = await process.Exited;
-            var why =
+            var reason =
                 e is ProtocolException ? e.Message
                 : hasExited ? $"The process ended with exit code {code} before it was ready."
                 : $"The process did not become ready within {longest}.";
-            throw new StartFailedException(why + process.ExitDetails, e)
+            throw new StartFailedException(reason + process.ExitDetails, e)
             {
-                Report = string.Join('\n', process.OutputTail.Prepend(why + process.LimitsHit)),
+                Report = string.Join('\n', process.OutputTail.Prepend(reason + process.LimitsHit)),
             };
         }
     }

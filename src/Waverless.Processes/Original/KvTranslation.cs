@@ -54,11 +54,11 @@ internal sealed class KvTranslation
     /// Translates a protocol reply to a reply for the original Waverless library. Returns null if
     /// another protocol reply is still needed.
     /// </summary>
-    public static KvResponse? ToResponse(PendingKvRequest asked, Frame answer)
+    public static KvResponse? ToResponse(PendingKvRequest asked, Frame response)
     {
-        if (answer.BodyCase == Frame.BodyOneofCase.Got)
+        if (response.BodyCase == Frame.BodyOneofCase.Got)
         {
-            var values = answer.Got.Found ? ValueList.Split(answer.Got.Value) : [];
+            var values = response.Got.Found ? ValueList.Split(response.Got.Value) : [];
             if (asked.Request.OpCase == KvRequest.OpOneofCase.Get)
             {
                 return new KvResponse { Get = Choose(values, asked.Request.Get.Idxs) };

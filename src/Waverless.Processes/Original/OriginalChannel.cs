@@ -96,8 +96,8 @@ internal sealed class OriginalChannel(
                 hello.Protocol = ProcessHandshake.Protocol;
                 _translated.Enqueue(new Frame { Hello = hello });
                 break;
-            case FuncCallResp answer:
-                var body = ByteString.CopyFromUtf8(answer.RetStr);
+            case FuncCallResp response:
+                var body = ByteString.CopyFromUtf8(response.RetStr);
                 var result = new Result { Body = body, ContentType = "application/json" };
                 _translated.Enqueue(new Frame { Id = CallOf((uint)frame.Task), Result = result });
                 break;
@@ -150,8 +150,8 @@ internal sealed class OriginalChannel(
     {
         if (
             _kv.Find(frame.Id) is { } asked
-            && KvTranslation.ToResponse(asked, frame) is { } answer
-            && !Write(FrameKind.KvResponse, asked.Task, answer)
+            && KvTranslation.ToResponse(asked, frame) is { } response
+            && !Write(FrameKind.KvResponse, asked.Task, response)
         )
         {
             return false;

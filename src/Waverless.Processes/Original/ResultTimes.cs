@@ -13,29 +13,29 @@ internal static class ResultTimes
     /// Returns a response with timestamp properties added. A response that is not a JSON object is
     /// returned unchanged.
     /// </summary>
-    /// <param name="answer">Response of the function.</param>
+    /// <param name="response">Response of the function.</param>
     /// <param name="moment">Time of the call in Unix milliseconds.</param>
-    public static ReadOnlyMemory<byte> Add(ReadOnlyMemory<byte> answer, long moment)
+    public static ReadOnlyMemory<byte> Add(ReadOnlyMemory<byte> response, long moment)
     {
         try
         {
-            using var document = JsonDocument.Parse(answer);
+            using var document = JsonDocument.Parse(response);
             return document.RootElement.ValueKind == JsonValueKind.Object
                 ? Add(document.RootElement, moment)
-                : answer;
+                : response;
         }
         catch (JsonException)
         {
-            return answer;
+            return response;
         }
     }
 
-    private static ReadOnlyMemory<byte> Add(JsonElement answer, long moment)
+    private static ReadOnlyMemory<byte> Add(JsonElement response, long moment)
     {
         var buffer = new ArrayBufferWriter<byte>();
         using var json = new Utf8JsonWriter(buffer);
         json.WriteStartObject();
-        foreach (var property in answer.EnumerateObject())
+        foreach (var property in response.EnumerateObject())
         {
             if (property.Name is not (ArrivalTimeKey or StartTimeKey))
             {

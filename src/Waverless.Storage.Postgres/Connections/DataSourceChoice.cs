@@ -71,7 +71,7 @@ internal static class DataSourceChoice
             }
 
             reason = ConnectionString.AreEquivalent(settings, new(source.ConnectionString))
-                ? DataSources.WhyNotShared(source)
+                ? DataSources.NotSharedReason(source)
                 : "its connection string differs from the one that UsePostgres has";
             if (reason is null)
             {

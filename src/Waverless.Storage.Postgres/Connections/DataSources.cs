@@ -65,12 +65,12 @@ internal sealed class DataSources : IAsyncDisposable
     /// <summary>Uses the application's data source, which the node does not dispose.</summary>
     /// <exception cref="ClusterSetupException">The node cannot share the data source.</exception>
     public static DataSources Share(NpgsqlDataSource source) =>
-        WhyNotShared(source) is { } reason
+        NotSharedReason(source) is { } reason
             ? throw new ClusterSetupException($"The NpgsqlDataSource cannot be used: {reason}.")
             : new(source, source, isShared: true);
 
     /// <summary>Returns why the node cannot share a data source. Null if it can.</summary>
-    public static string? WhyNotShared(NpgsqlDataSource source) =>
+    public static string? NotSharedReason(NpgsqlDataSource source) =>
         new NpgsqlConnectionStringBuilder(source.ConnectionString) switch
         {
             { Multiplexing: true } => "it has 'Multiplexing=true'. Remove the setting",

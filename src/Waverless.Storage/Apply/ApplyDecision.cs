@@ -9,7 +9,7 @@ internal enum ApplyOutcome
     Applied,
 
     /// <summary>The commit changes nothing. The result contains the reason.</summary>
-    Answered,
+    Decided,
 
     /// <summary>
     /// The commit depends on earlier commits in its group that are not written yet. The caller must
@@ -27,7 +27,7 @@ internal readonly record struct ApplyDecision(ApplyOutcome Outcome, CommitResult
 {
     /// <summary>Creates a decision that returns a result and changes nothing.</summary>
     public static ApplyDecision FromResult(CommitResult result) =>
-        new(ApplyOutcome.Answered, result);
+        new(ApplyOutcome.Decided, result);
 
     /// <summary>Creates a decision that rejects the commit.</summary>
     public static ApplyDecision Reject(CommitRejection rejection, string reason) =>

@@ -64,9 +64,9 @@ internal sealed class CommitApplier
         skipped.Clear();
         _once.Clear();
         _group.StartCommit();
-        if (commit.CommandId.IsPresent && CheckDuplicate(state, commit.CommandId) is { } answer)
+        if (commit.CommandId.IsPresent && CheckDuplicate(state, commit.CommandId) is { } response)
         {
-            return ApplyDecision.FromResult(answer);
+            return ApplyDecision.FromResult(response);
         }
 
         _old.HeaderCache = state.HeaderCache;

@@ -146,17 +146,17 @@ internal sealed class LokiSender : IDisposable
         using var request = _target.CreateRequest(body);
         try
         {
-            using var answer = await _client.SendAsync(request, _ending.Token);
-            if (answer.IsSuccessStatusCode)
+            using var response = await _client.SendAsync(request, _ending.Token);
+            if (response.IsSuccessStatusCode)
             {
                 return true;
             }
 
-            var said = (await answer.Content.ReadAsStringAsync(_ending.Token)).Trim();
+            var said = (await response.Content.ReadAsStringAsync(_ending.Token)).Trim();
             said = said.Length > ReasonCharsMax ? said[..ReasonCharsMax] : said;
-            _failure = $"{(int)answer.StatusCode}: {said}";
+            _failure = $"{(int)response.StatusCode}: {said}";
             return
-                answer.StatusCode
+                response.StatusCode
                     is HttpStatusCode.TooManyRequests
                         or >= HttpStatusCode.InternalServerError
                 ? null

@@ -64,15 +64,15 @@ internal sealed class NodeRecorder : IInvocationObserver
         }
 
         var now = Now();
-        if (end.Call.Window is not { } window)
+        if (end.Call.Batch is not { } batch)
         {
             Add(Describe(end.Call, end.Result, now));
             return;
         }
 
-        for (var index = 0; index < window.Pending.Count; index++)
+        for (var index = 0; index < batch.Pending.Count; index++)
         {
-            Add(Describe(end.Call, end.Result, now, window, index));
+            Add(Describe(end.Call, end.Result, now, batch, index));
         }
     }
 
@@ -126,15 +126,15 @@ internal sealed class NodeRecorder : IInvocationObserver
         Invocation call,
         InvocationResult result,
         DateTimeOffset now,
-        EventWindow window,
+        EventBatch batch,
         int index
     )
     {
-        var record = window.Pending[index].Record;
+        var record = batch.Pending[index].Record;
         var payload = record.Kind.IsKeyChange() ? record.Key : record.Body;
-        var hasFailed = result.IsCompleted && !window.Succeeded(index);
+        var hasFailed = result.IsCompleted && !batch.Succeeded(index);
         var failure =
-            window.FailureAt(index)
+            batch.FailureAt(index)
             ?? InvocationResult.Fail(
                 InvocationStatus.Failed,
                 "An earlier event with the same key failed."

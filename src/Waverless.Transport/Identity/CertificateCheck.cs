@@ -11,43 +11,43 @@ internal static class CertificateCheck
 
     /// <summary>
     /// Returns the node that a certificate names. Null if the certificate is not trusted;
-    /// <paramref name="why"/> then contains the reason.
+    /// <paramref name="reason"/> then contains the reason.
     /// </summary>
     public static NodeUri? Validate(
         X509Certificate? certificate,
         NodeIdentity identity,
         bool isServer,
         DateTimeOffset now,
-        out string why
+        out string reason
     )
     {
         if (certificate is null)
         {
-            why = "the node sent no certificate";
+            reason = "the node sent no certificate";
             return null;
         }
 
         if (certificate is not X509Certificate2 full)
         {
-            why = "the node's certificate cannot be read";
+            reason = "the node's certificate cannot be read";
             return null;
         }
 
         if (CertificateNames.NodeOf(full) is not { } name)
         {
-            why = $"the certificate '{full.Subject}' does not belong to a node";
+            reason = $"the certificate '{full.Subject}' does not belong to a node";
             return null;
         }
 
         if (name.Cluster != identity.Cluster)
         {
-            why = $"the node belongs to cluster '{name.Cluster}', expected '{identity.Cluster}'";
+            reason = $"the node belongs to cluster '{name.Cluster}', expected '{identity.Cluster}'";
             return null;
         }
 
         // A registry is asked later, in the handshake of each channel, because TLS cannot wait for it.
-        why = identity.Registry is null ? ValidateChain(full, identity, isServer, now) : "";
-        return why.Length == 0 ? name : null;
+        reason = identity.Registry is null ? ValidateChain(full, identity, isServer, now) : "";
+        return reason.Length == 0 ? name : null;
     }
 
     /// <summary>Returns why the authority does not vouch for a certificate. Empty if it does.</summary>

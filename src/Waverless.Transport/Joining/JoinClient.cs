@@ -71,9 +71,9 @@ public static class JoinClient
                 Proof = ByteString.CopyFrom(JoinMessages.ComputeProof(token.Key, server, signing)),
             };
             await JoinMessages.WriteAsync(tls, sent, ct);
-            var answer = await JoinMessages.ReadAsync(tls, JoinAnswer.Parser, ct);
-            var identity = Check(answer, token, key, server, time ?? TimeProvider.System);
-            return new JoinedCluster(identity, JoinedNode.FromWire(answer.Nodes));
+            var response = await JoinMessages.ReadAsync(tls, JoinResponse.Parser, ct);
+            var identity = Check(response, token, key, server, time ?? TimeProvider.System);
+            return new JoinedCluster(identity, JoinedNode.FromWire(response.Nodes));
         }
         catch (Exception e)
             when (e
@@ -101,16 +101,16 @@ public static class JoinClient
     }
 
     private static NodeIdentity Check(
-        JoinAnswer answer,
+        JoinResponse response,
         JoinToken token,
         ECDsa key,
         byte[] server,
         TimeProvider time
     )
     {
-        if (answer.Refusal != JoinRefusal.None)
+        if (response.Refusal != JoinRefusal.None)
         {
-            var isUsed = answer.Refusal == JoinRefusal.Used;
+            var isUsed = response.Refusal == JoinRefusal.Used;
             throw new JoinException(
                 isUsed ? JoinError.UsedToken : JoinError.ExpiredToken,
                 $"The token for node {token.Node} "
@@ -119,7 +119,7 @@ public static class JoinClient
             );
         }
 
-        var authority = answer.Authority.ToByteArray();
+        var authority = response.Authority.ToByteArray();
         if (!SHA256.HashData(authority).AsSpan().SequenceEqual(token.AuthorityFingerprint.Span))
         {
             throw new JoinException(
@@ -128,7 +128,9 @@ public static class JoinClient
             );
         }
 
-        using var signed = X509CertificateLoader.LoadCertificate(answer.Certificate.ToByteArray());
+        using var signed = X509CertificateLoader.LoadCertificate(
+            response.Certificate.ToByteArray()
+        );
         using var pair = signed.CopyWithPrivateKey(key);
         var identity = new NodeIdentity(
             X509CertificateLoader.LoadPkcs12(
@@ -140,12 +142,18 @@ public static class JoinClient
         );
         using var peer = X509CertificateLoader.LoadCertificate(server);
         var now = time.GetUtcNow();
-        var isTrusted = CertificateCheck.Validate(peer, identity, isServer: true, now, out var why);
+        var isTrusted = CertificateCheck.Validate(
+            peer,
+            identity,
+            isServer: true,
+            now,
+            out var reason
+        );
         if (isTrusted is null)
         {
             throw new JoinException(
                 JoinError.NotTrusted,
-                $"The response did not come from a node of the cluster: {why}."
+                $"The response did not come from a node of the cluster: {reason}."
             );
         }
 

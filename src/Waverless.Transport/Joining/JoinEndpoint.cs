@@ -144,8 +144,8 @@ public sealed class JoinEndpoint : IAsyncDisposable
                 };
                 await tls.AuthenticateAsServerAsync(options, patience.Token);
                 var request = await JoinMessages.ReadAsync(tls, JoinRequest.Parser, patience.Token);
-                var answer = await HandleRequestAsync(request, identity, patience.Token);
-                await JoinMessages.WriteAsync(tls, answer, patience.Token);
+                var response = await HandleRequestAsync(request, identity, patience.Token);
+                await JoinMessages.WriteAsync(tls, response, patience.Token);
                 await tls.ShutdownAsync();
             }
         }
@@ -171,7 +171,7 @@ public sealed class JoinEndpoint : IAsyncDisposable
     /// <exception cref="JoinException">
     /// The client has no valid token and must get no response.
     /// </exception>
-    private async Task<JoinAnswer> HandleRequestAsync(
+    private async Task<JoinResponse> HandleRequestAsync(
         JoinRequest request,
         NodeIdentity identity,
         CancellationToken ct
@@ -208,18 +208,18 @@ public sealed class JoinEndpoint : IAsyncDisposable
 
         using var certificate = _authority.Sign(identity.Cluster, token.Node, key);
         Log.Joined(_logger, token.Node, token.Id);
-        var answer = new JoinAnswer
+        var response = new JoinResponse
         {
             Certificate = ByteString.CopyFrom(certificate.RawData),
             Authority = ByteString.CopyFrom(_authority.Certificate.RawData),
         };
-        answer.Nodes.AddRange(_nodes().Take(JoinedNode.CountMax).Select(node => node.ToWire()));
-        return answer;
+        response.Nodes.AddRange(_nodes().Take(JoinedNode.CountMax).Select(node => node.ToWire()));
+        return response;
     }
 
-    private JoinAnswer Reject(JoinTokenRecord token, JoinRefusal why)
+    private JoinResponse Reject(JoinTokenRecord token, JoinRefusal reason)
     {
-        Log.JoinRefused(_logger, $"the token {token.Id} for node {token.Node} is {why}");
-        return new JoinAnswer { Refusal = why };
+        Log.JoinRefused(_logger, $"the token {token.Id} for node {token.Node} is {reason}");
+        return new JoinResponse { Refusal = reason };
     }
 }

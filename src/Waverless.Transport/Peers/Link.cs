@@ -105,10 +105,10 @@ internal sealed class Link
         if (!Requests.TryEnter())
         {
             Node.Metrics.SendRejected(TransportErrorCode.Overloaded);
-            var why =
+            var reason =
                 $"too many requests are waiting ({Requests.Count} to this node, limit {Requests.Max})";
             return ValueTask.FromResult(
-                new TransportReply(Error(TransportErrorCode.Overloaded, why))
+                new TransportReply(Error(TransportErrorCode.Overloaded, reason))
             );
         }
 
@@ -160,8 +160,8 @@ internal sealed class Link
         if (!OpenStreams.TryEnter())
         {
             Node.Metrics.SendRejected(TransportErrorCode.Overloaded);
-            var why = $"the limit of {OpenStreams.Max} open streams has been reached";
-            throw new TransportStreamException(Error(TransportErrorCode.Overloaded, why));
+            var reason = $"the limit of {OpenStreams.Max} open streams has been reached";
+            throw new TransportStreamException(Error(TransportErrorCode.Overloaded, reason));
         }
 
         try
@@ -294,11 +294,11 @@ internal sealed class Link
         _wire.Abort();
     }
 
-    public TransportError Error(TransportErrorCode code, string why) =>
-        new(code, Node.Id, $"{To}: {why}.");
+    public TransportError Error(TransportErrorCode code, string reason) =>
+        new(code, Node.Id, $"{To}: {reason}.");
 
-    public TransportError ErrorAt(TransportErrorCode code, uint at, string why) =>
-        new(code, new(at), $"{To}: {why}");
+    public TransportError ErrorAt(TransportErrorCode code, uint at, string reason) =>
+        new(code, new(at), $"{To}: {reason}");
 
     /// <summary>Reason why the link ended. Empty if it is open.</summary>
     public string Reason => _error?.Message ?? "";

@@ -83,13 +83,13 @@ internal sealed class Acceptor(TransportNode node, ITransportHandler handler)
 
     private static async Task RejectAsync(
         WireChannel channel,
-        WireException why,
+        WireException reason,
         CancellationToken ct
     )
     {
         try
         {
-            await Handshake.RejectAsync(channel, why.Code, why.Message, ct);
+            await Handshake.RejectAsync(channel, reason.Code, reason.Message, ct);
             await channel.EndWritesAsync();
             // Wait until the other node closes the connection, so that it can read the rejection
             // first.
@@ -102,7 +102,7 @@ internal sealed class Acceptor(TransportNode node, ITransportHandler handler)
             // rejection.
         }
 
-        channel.Abort(why.Code);
+        channel.Abort(reason.Code);
     }
 
     /// <summary>

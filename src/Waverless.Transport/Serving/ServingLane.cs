@@ -129,11 +129,11 @@ internal sealed class ServingLane : IFrameSink
     {
         if (!_session.Requests.TryEnter())
         {
-            var why =
+            var reason =
                 $"node {_session.Node.Id} is processing {_session.Requests.Count} requests from this node, "
                 + "and its limit is reached";
             _session.Node.Metrics.ReceiveRejected(TransportErrorCode.Overloaded);
-            SendError(header.Id, TransportErrorCode.Overloaded, why);
+            SendError(header.Id, TransportErrorCode.Overloaded, reason);
             return;
         }
 
@@ -236,11 +236,11 @@ internal sealed class ServingLane : IFrameSink
         );
     }
 
-    private void SendError(ulong id, TransportErrorCode code, string why, uint at = 0)
+    private void SendError(ulong id, TransportErrorCode code, string reason, uint at = 0)
     {
         Span<byte> header = stackalloc byte[FramePrefix.HeaderBytesMax];
         at = at == 0 ? _session.Node.Id.Value : at;
-        var length = new ReplyHeader(id, (uint)code, at, why).Write(header);
+        var length = new ReplyHeader(id, (uint)code, at, reason).Write(header);
         _writer.Append(FrameType.Reply, header[..length], default);
     }
 

@@ -31,11 +31,11 @@ internal sealed class CertificateResult
             identity,
             isServer,
             time.GetUtcNow(),
-            out var why
+            out var reason
         );
         if (found is { } name && expected is { } id && name.Node != id)
         {
-            (found, why) = (null, $"node {name.Node} answered, expected {id}");
+            (found, reason) = (null, $"node {name.Node} answered, expected {id}");
         }
 
         // A copy, because TLS disposes the certificate.
@@ -44,7 +44,7 @@ internal sealed class CertificateResult
                 ? X509CertificateLoader.LoadCertificate(certificate!.GetRawCertData())
                 : null;
         Peer = found?.Node;
-        RejectionReason = found is null ? why : null;
+        RejectionReason = found is null ? reason : null;
         return found is not null;
     }
 }

@@ -72,9 +72,9 @@ internal sealed class QuicWire(TransportOptions options) : IWire
             );
             return new QuicLink(connection, to.Id, verdict.Certificate);
         }
-        catch (Exception e) when (verdict.RejectionReason is { } why)
+        catch (Exception e) when (verdict.RejectionReason is { } reason)
         {
-            throw new WireException(TransportErrorCode.NotTrusted, why, e);
+            throw new WireException(TransportErrorCode.NotTrusted, reason, e);
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
         {

@@ -69,9 +69,9 @@ internal sealed class TcpWire(TransportOptions options) : IWire
             socket.Dispose();
             throw e switch
             {
-                _ when verdict.RejectionReason is { } why => new WireException(
+                _ when verdict.RejectionReason is { } reason => new WireException(
                     TransportErrorCode.NotTrusted,
-                    why,
+                    reason,
                     e
                 ),
                 AuthenticationException => new WireException(
@@ -150,7 +150,7 @@ internal sealed class TcpWire(TransportOptions options) : IWire
                         or InvalidOperationException
             )
         {
-            var why = verdict.RejectionReason ?? e.Message;
+            var reason = verdict.RejectionReason ?? e.Message;
 
             // Handshakes are interrupted when either node stops, and by port probes.
             var isInterrupted =
@@ -160,7 +160,7 @@ internal sealed class TcpWire(TransportOptions options) : IWire
                     ? LogLevel.Debug
                     : LogLevel.Warning;
             var remote = Remote(socket);
-            Log.Refused(options.Logger, level, remote, why);
+            Log.Refused(options.Logger, level, remote, reason);
             socket.Dispose();
         }
         finally

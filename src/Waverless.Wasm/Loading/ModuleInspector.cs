@@ -265,14 +265,14 @@ internal sealed class ModuleInspector
         }
     }
 
-    private void Expect(string name, FunctionSignature expected, string why)
+    private void Expect(string name, FunctionSignature expected, string reason)
     {
         var found = _shape.FindFunction(name)?.Signature;
         if (found is null)
         {
             Reject(
                 AppRejectionCode.ExportMissing,
-                $"It does not export the function '{name}' {expected}; {why}."
+                $"It does not export the function '{name}' {expected}; {reason}."
             );
         }
         else if (!found.Equals(expected))

@@ -92,8 +92,8 @@ internal static class WasiFunctions
             signature,
             (guest, values) =>
             {
-                var answer = (int)call(guest, values);
-                values[0].I32 = answer;
+                var response = (int)call(guest, values);
+                values[0].I32 = response;
             }
         );
 

@@ -22,9 +22,9 @@ public sealed class PageAddressTests
         );
         using var client = new HttpClient(new HttpClientHandler { AllowAutoRedirect = false });
 
-        using var answer = await client.GetAsync(new Uri(node.Address, path));
+        using var response = await client.GetAsync(new Uri(node.Address, path));
 
-        var next = new Uri(new Uri(asked), answer.Headers.Location!);
+        var next = new Uri(new Uri(asked), response.Headers.Location!);
         Assert.Equal(expected, next.AbsolutePath);
     }
 
@@ -36,9 +36,9 @@ public sealed class PageAddressTests
             host: host => host.UsePathBase("/base").UseRouting()
         );
 
-        using var answer = await node.Client.GetAsync("/base/app/g%C3%A4ste%20%22liste%22");
+        using var response = await node.Client.GetAsync("/base/app/g%C3%A4ste%20%22liste%22");
 
-        var problem = await answer.ProblemAsync(404, "not_found");
+        var problem = await response.ProblemAsync(404, "not_found");
         Assert.Equal(
             "/base/app/g%C3%A4ste%20%22liste%22",
             problem.GetProperty("instance").GetString()

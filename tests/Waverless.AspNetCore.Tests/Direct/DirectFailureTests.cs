@@ -19,7 +19,7 @@ public sealed class DirectFailureTests
         using var before = await node.Client.PostAsync("/tested/die", null);
         await before.ProblemAsync(500, "trapped");
 
-        using var half = await UntilAnsweredAsync(node, "/tested/die?after=5");
+        using var half = await UntilRespondingAsync(node, "/tested/die?after=5");
         await using var body = await half.Content.ReadAsStreamAsync();
         await body.ReadExactlyAsync(new byte[5]);
 
@@ -27,7 +27,7 @@ public sealed class DirectFailureTests
         (await node.Client.PostAsync("/tested/next", null)).Dispose();
         await Assert.ThrowsAnyAsync<IOException>(() => body.CopyToAsync(Stream.Null));
 
-        using var after = await UntilAnsweredAsync(node, "/tested/version");
+        using var after = await UntilRespondingAsync(node, "/tested/version");
         Assert.Equal("1", await after.Content.ReadAsStringAsync());
     }
 
@@ -38,9 +38,9 @@ public sealed class DirectFailureTests
         var package = DirectNode.Package("http://127.0.0.1:1");
         await DirectNode.DeployAsync(node.Client, "tested", package);
 
-        using var answer = await node.Client.GetAsync("/tested/version");
+        using var response = await node.Client.GetAsync("/tested/version");
 
-        var problem = await answer.ProblemAsync(503, "unavailable");
+        var problem = await response.ProblemAsync(503, "unavailable");
         Assert.Contains("does not accept connections", problem.Detail(), StringComparison.Ordinal);
     }
 
@@ -55,9 +55,9 @@ public sealed class DirectFailureTests
         await using var node = await DirectNode.StartAsync();
         using var form = Zip.Form(("tested", DirectNode.Package(http)));
 
-        using var answer = await node.Client.PostAsync("/appmgmt/upload_app", form);
+        using var response = await node.Client.PostAsync("/appmgmt/upload_app", form);
 
-        var detail = (await answer.ProblemAsync(422, "start_failed")).Detail();
+        var detail = (await response.ProblemAsync(422, "start_failed")).Detail();
         Assert.Contains(
             $"The endpoint of the process is '{http}'",
             detail,
@@ -72,8 +72,8 @@ public sealed class DirectFailureTests
         var time = new FakeTimeProvider();
         await using var node = await DirectNode.StartAsync(time);
         await DirectNode.DeployAsync(node.Client, "tested", DirectNode.Package("unix"));
-        using var answer = await DirectNode.OpenAsync(node, "/tested/events");
-        using var events = new StreamReader(await answer.Content.ReadAsStreamAsync());
+        using var response = await DirectNode.OpenAsync(node, "/tested/events");
+        using var events = new StreamReader(await response.Content.ReadAsStreamAsync());
 
         var late = node.Client.GetAsync("/tested/late");
         while (!late.IsCompleted)
@@ -118,14 +118,14 @@ public sealed class DirectFailureTests
         );
         var package = DirectNode.Package(manifest: Manifest);
         await DirectNode.DeployAsync(node.Client, "tested", package);
-        HttpResponseMessage answer;
-        while (!(answer = await UntilAnsweredAsync(node, "/tested/events")).IsSuccessStatusCode)
+        HttpResponseMessage response;
+        while (!(response = await UntilRespondingAsync(node, "/tested/events")).IsSuccessStatusCode)
         {
             // The process was not ready in time.
-            answer.Dispose();
+            response.Dispose();
         }
 
-        using var cut = answer;
+        using var cut = response;
         await using var events = await cut.Content.ReadAsStreamAsync();
 
         await Assert.ThrowsAnyAsync<IOException>(() => events.CopyToAsync(Stream.Null));
@@ -142,14 +142,17 @@ public sealed class DirectFailureTests
         await using var node = await DirectNode.StartAsync();
         using var form = Zip.Form(("tested", DirectNode.Package(manifest: Manifest)));
 
-        using var answer = await node.Client.PostAsync("/appmgmt/upload_app", form);
+        using var response = await node.Client.PostAsync("/appmgmt/upload_app", form);
 
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, answer.StatusCode);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
         Assert.Contains("Use 'commit: immediate'", text, StringComparison.Ordinal);
     }
 
-    private static async Task<HttpResponseMessage> UntilAnsweredAsync(WebNode node, string path) =>
+    private static async Task<HttpResponseMessage> UntilRespondingAsync(
+        WebNode node,
+        string path
+    ) =>
         await Eventually.FindAsync(async () =>
         {
             var response = await node.Client.GetAsync(

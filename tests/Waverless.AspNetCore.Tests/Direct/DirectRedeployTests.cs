@@ -32,8 +32,8 @@ public sealed class DirectRedeployTests
         var time = new FakeTimeProvider();
         await using var node = await DirectNode.StartAsync(time);
         await DirectNode.DeployAsync(node, "tested");
-        using var answer = await DirectNode.OpenAsync(node, "/tested/events");
-        await using var events = await answer.Content.ReadAsStreamAsync();
+        using var response = await DirectNode.OpenAsync(node, "/tested/events");
+        await using var events = await response.Content.ReadAsStreamAsync();
         time.Advance(TimeSpan.FromHours(1));
         var reading = events.ReadAsync(new byte[1]).AsTask();
 

@@ -94,37 +94,37 @@ public sealed class DirectRequestTests(DirectNode direct) : IClassFixture<Direct
         );
         var id = call.Split(' ')[1];
 
-        var answer = await Client.GetStringAsync($"/tested/store?get=item_a&as={id}");
+        var response = await Client.GetStringAsync($"/tested/store?get=item_a&as={id}");
 
-        Assert.Equal("Cancelled", answer);
+        Assert.Equal("Cancelled", response);
     }
 
     [Fact]
     public async Task An_error_response_of_the_app_is_forwarded_unchanged()
     {
-        using var answer = await Client.GetAsync("/tested/teapot");
+        using var response = await Client.GetAsync("/tested/teapot");
 
-        Assert.Equal((HttpStatusCode)418, answer.StatusCode);
-        Assert.Equal("short and stout", answer.Headers.GetValues("X-Kind").Single());
-        Assert.Equal("no coffee", await answer.Content.ReadAsStringAsync());
+        Assert.Equal((HttpStatusCode)418, response.StatusCode);
+        Assert.Equal("short and stout", response.Headers.GetValues("X-Kind").Single());
+        Assert.Equal("no coffee", await response.Content.ReadAsStringAsync());
     }
 
     [Fact]
     public async Task An_indirect_function_of_the_same_app_is_served_without_subpaths()
     {
-        using var answer = await Client.PostAsync("/tested/echo", new StringContent("said"));
+        using var response = await Client.PostAsync("/tested/echo", new StringContent("said"));
         using var deeper = await Client.PostAsync("/tested/echo/more", new StringContent("said"));
 
-        Assert.Equal("said", await answer.Content.ReadAsStringAsync());
+        Assert.Equal("said", await response.Content.ReadAsStringAsync());
         Assert.Equal(HttpStatusCode.NotFound, deeper.StatusCode);
     }
 
     [Fact]
     public async Task A_method_that_is_not_declared_is_refused()
     {
-        using var answer = await Client.DeleteAsync("/tested/shown/more");
+        using var response = await Client.DeleteAsync("/tested/shown/more");
 
-        await answer.ProblemAsync(405, "method_not_allowed");
+        await response.ProblemAsync(405, "method_not_allowed");
     }
 
     [Theory]
@@ -137,9 +137,9 @@ public sealed class DirectRequestTests(DirectNode direct) : IClassFixture<Direct
         request.Content = content;
         request.Headers.TransferEncodingChunked = !saysSo;
 
-        using var answer = await Client.SendAsync(request);
+        using var response = await Client.SendAsync(request);
 
-        await answer.ProblemAsync(413, "payload_too_large");
+        await response.ProblemAsync(413, "payload_too_large");
     }
 
     private async Task<string[]> ShowAsync(
@@ -158,8 +158,8 @@ public sealed class DirectRequestTests(DirectNode direct) : IClassFixture<Direct
             request.Headers.TryAddWithoutValidation(name, value);
         }
 
-        using var answer = await Client.SendAsync(request);
-        answer.EnsureSuccessStatusCode();
-        return (await answer.Content.ReadAsStringAsync()).Split('\n');
+        using var response = await Client.SendAsync(request);
+        response.EnsureSuccessStatusCode();
+        return (await response.Content.ReadAsStringAsync()).Split('\n');
     }
 }

@@ -18,8 +18,8 @@ public sealed class DirectStreamTests(DirectNode direct) : IClassFixture<DirectN
     [Fact]
     public async Task Server_sent_events_are_forwarded_without_buffering()
     {
-        using var answer = await DirectNode.OpenAsync(direct.Node, "/tested/events");
-        using var events = new StreamReader(await answer.Content.ReadAsStreamAsync());
+        using var response = await DirectNode.OpenAsync(direct.Node, "/tested/events");
+        using var events = new StreamReader(await response.Content.ReadAsStreamAsync());
 
         // The app sends each event only after the previous one was received here.
         for (var number = 1; number <= 3; number++)
@@ -35,7 +35,7 @@ public sealed class DirectStreamTests(DirectNode direct) : IClassFixture<DirectN
     {
         using var first = new SemaphoreSlim(0);
         using var content = new SlowContent(1 << 20, first.WaitAsync);
-        var answering = Client.PostAsync("/tested/upload", content);
+        var responding = Client.PostAsync("/tested/upload", content);
 
         // The proxy's connection may keep up to one buffer of data until more follows.
         await Eventually.HoldsAsync(async () =>
@@ -45,13 +45,13 @@ public sealed class DirectStreamTests(DirectNode direct) : IClassFixture<DirectN
                 return true;
             }
 
-            Assert.False(answering.IsCompleted);
+            Assert.False(responding.IsCompleted);
             return false;
         });
 
         first.Release();
-        using var answer = await answering;
-        Assert.Equal($"{2 << 20}", await answer.Content.ReadAsStringAsync());
+        using var response = await responding;
+        Assert.Equal($"{2 << 20}", await response.Content.ReadAsStringAsync());
     }
 
     [Fact]
@@ -111,8 +111,8 @@ public sealed class DirectStreamTests(DirectNode direct) : IClassFixture<DirectN
     private async Task NextAsync() =>
         (await Client.PostAsync("/tested/next", null)).EnsureSuccessStatusCode();
 
-    private static Task<string> TextOf(HttpResponseMessage answer) =>
-        answer.Content.ReadAsStringAsync();
+    private static Task<string> TextOf(HttpResponseMessage response) =>
+        response.Content.ReadAsStringAsync();
 
     /// <summary>Content that waits for a task between its two halves.</summary>
     private sealed class SlowContent(int half, Func<Task> between) : HttpContent

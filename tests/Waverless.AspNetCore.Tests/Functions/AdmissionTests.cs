@@ -51,9 +51,9 @@ public sealed class AdmissionTests
             )
         );
 
-        var answer = await node.Client.GetAsync("/app/slow");
+        var response = await node.Client.GetAsync("/app/slow");
 
-        await answer.ProblemAsync(504, "timed_out");
+        await response.ProblemAsync(504, "timed_out");
     }
 
     [Theory]
@@ -130,8 +130,8 @@ public sealed class AdmissionTests
         }
 
         Assert.True(await ended.Task);
-        var answer = await node.Client.PostAsync("/app/wait", new StringContent("no"));
-        Assert.True(answer.IsSuccessStatusCode);
+        var response = await node.Client.PostAsync("/app/wait", new StringContent("no"));
+        Assert.True(response.IsSuccessStatusCode);
     }
 
     [Fact]
@@ -153,7 +153,7 @@ public sealed class AdmissionTests
             await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(part));
         }
 
-        var answer = await node.Client.PostAsync("/app/count", new StringContent("abc"));
-        Assert.Equal("3 1", await answer.Content.ReadAsStringAsync());
+        var response = await node.Client.PostAsync("/app/count", new StringContent("abc"));
+        Assert.Equal("3 1", await response.Content.ReadAsStringAsync());
     }
 }

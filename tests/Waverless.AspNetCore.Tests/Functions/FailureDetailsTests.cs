@@ -31,9 +31,9 @@ public sealed class FailureDetailsTests
             request.Headers.Add(header, value);
         }
 
-        using var answer = await node.Client.SendAsync(request);
+        using var response = await node.Client.SendAsync(request);
 
-        var problem = await answer.ProblemAsync(500, "failed");
+        var problem = await response.ProblemAsync(500, "failed");
         Assert.Equal(isSeen, problem.TryGetProperty("detail", out _));
         Assert.Equal(isSeen, Text(problem).Contains(Secret, StringComparison.Ordinal));
     }
@@ -44,9 +44,9 @@ public sealed class FailureDetailsTests
     {
         await using var node = await FailingAsync("Development");
 
-        using var answer = await node.Client.PostAsync("/shop/order", null);
+        using var response = await node.Client.PostAsync("/shop/order", null);
 
-        var problem = await answer.ProblemAsync(500, "failed");
+        var problem = await response.ProblemAsync(500, "failed");
         Assert.Contains(Secret, problem.Detail(), StringComparison.Ordinal);
     }
 
@@ -65,9 +65,9 @@ public sealed class FailureDetailsTests
 
         using var request = new HttpRequestMessage(HttpMethod.Get, "/_waverless/api/v1/session");
         request.Headers.Add("X-Api-Key", "right");
-        using var answer = await node.Client.SendAsync(request);
+        using var response = await node.Client.SendAsync(request);
 
-        Assert.Equal("key", (await answer.JsonAsync()).GetProperty("name").GetString());
+        Assert.Equal("key", (await response.JsonAsync()).GetProperty("name").GetString());
     }
 
     [Fact]
@@ -78,12 +78,12 @@ public sealed class FailureDetailsTests
             http => http.DetailedErrors = false
         );
 
-        using var answer = await node.Client.PostAsync(
+        using var response = await node.Client.PostAsync(
             "/shop/count",
             new StringContent("""{"tea":"many"}""")
         );
 
-        var problem = await answer.ProblemAsync(400, "bad_payload");
+        var problem = await response.ProblemAsync(400, "bad_payload");
         Assert.Contains("$.tea", problem.Detail(), StringComparison.Ordinal);
         Assert.DoesNotContain("System.", problem.Detail(), StringComparison.Ordinal);
     }

@@ -27,9 +27,9 @@ public sealed class ForwardedBodyTests
             Headers = { ExpectContinue = true },
         };
 
-        using var answer = await cluster.Clients[0].SendAsync(request);
+        using var response = await cluster.Clients[0].SendAsync(request);
 
-        Assert.Equal($"{length}", await answer.Content.ReadAsStringAsync());
+        Assert.Equal($"{length}", await response.Content.ReadAsStringAsync());
         Assert.Equal(streams, _streams.Count(kind => kind == ClusterMessages.LargeCall));
     }
 
@@ -39,13 +39,13 @@ public sealed class ForwardedBodyTests
         await using var cluster = await WebCluster.StartAsync(2, Add);
         var url = cluster.Clients[0].BaseAddress!;
         using var client = new TcpClient(url.Host, url.Port);
-        using var answer = new StreamReader(client.GetStream());
+        using var response = new StreamReader(client.GetStream());
 
         await client.Client.SendAsync(
             "POST /text/hasty HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\nab"u8.ToArray()
         );
 
-        Assert.Equal("HTTP/1.1 504 Gateway Timeout", await answer.ReadLineAsync());
+        Assert.Equal("HTTP/1.1 504 Gateway Timeout", await response.ReadLineAsync());
     }
 
     private void Add(IWaverlessBuilder waverless)

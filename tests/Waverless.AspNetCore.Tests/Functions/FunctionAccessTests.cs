@@ -60,9 +60,9 @@ public sealed class FunctionAccessTests
         await using var node = await StartAsync(Add, http => http.FunctionPolicy = "admins");
         using var request = Request(path, user);
 
-        using var answer = await node.Client.SendAsync(request);
+        using var response = await node.Client.SendAsync(request);
 
-        await answer.ProblemAsync(status, code);
+        await response.ProblemAsync(status, code);
     }
 
     [Fact]
@@ -78,10 +78,10 @@ public sealed class FunctionAccessTests
         );
         using var request = Request("/hr/mine", null);
 
-        using var answer = await node.Client.SendAsync(request);
+        using var response = await node.Client.SendAsync(request);
 
-        Assert.Equal(HttpStatusCode.Unauthorized, answer.StatusCode);
-        Assert.Empty(await answer.Content.ReadAsStringAsync());
+        Assert.Equal(HttpStatusCode.Unauthorized, response.StatusCode);
+        Assert.Empty(await response.Content.ReadAsStringAsync());
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class FunctionAccessTests
     [InlineData(null, "AddAuthorization()")]
     public async Task An_unknown_policy_or_missing_authorization_services_fail_the_host_start(
         string? policy,
-        string why
+        string reason
     )
     {
         Action<IWaverlessBuilder> add = w =>
@@ -110,7 +110,7 @@ public sealed class FunctionAccessTests
             policy is null ? WebNode.StartAsync(add) : StartAsync(add)
         );
 
-        Assert.Contains(why, error.Message, StringComparison.Ordinal);
+        Assert.Contains(reason, error.Message, StringComparison.Ordinal);
     }
 
     private static void Add(IWaverlessBuilder waverless) =>
@@ -147,8 +147,8 @@ public sealed class FunctionAccessTests
     private static async Task<int> StatusAsync(WebNode node, string path, string? user)
     {
         using var request = Request(path, user);
-        using var answer = await node.Client.SendAsync(request);
-        return (int)answer.StatusCode;
+        using var response = await node.Client.SendAsync(request);
+        return (int)response.StatusCode;
     }
 
     private static HttpRequestMessage Request(string path, string? user)

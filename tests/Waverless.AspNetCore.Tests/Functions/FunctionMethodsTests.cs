@@ -18,10 +18,10 @@ public sealed class FunctionMethodsTests
             w.AddFunction("app/both", () => "x", f => f.Get().Post())
         );
 
-        var answer = await node.Client.SendAsync(new(new HttpMethod(method), "/app/both"));
+        var response = await node.Client.SendAsync(new(new HttpMethod(method), "/app/both"));
 
-        await answer.ProblemAsync(405, "method_not_allowed");
-        Assert.Equal(["GET", "HEAD", "POST", "OPTIONS"], answer.Content.Headers.Allow);
+        await response.ProblemAsync(405, "method_not_allowed");
+        Assert.Equal(["GET", "HEAD", "POST", "OPTIONS"], response.Content.Headers.Allow);
     }
 
     [Fact]
@@ -31,10 +31,10 @@ public sealed class FunctionMethodsTests
             w.AddFunction("app/post", () => "x", f => f.Post())
         );
 
-        var answer = await node.Client.GetAsync("/app/post");
+        var response = await node.Client.GetAsync("/app/post");
 
-        await answer.ProblemAsync(405, "method_not_allowed");
-        Assert.Equal(["POST", "OPTIONS"], answer.Content.Headers.Allow);
+        await response.ProblemAsync(405, "method_not_allowed");
+        Assert.Equal(["POST", "OPTIONS"], response.Content.Headers.Allow);
     }
 
     [Fact]
@@ -44,10 +44,10 @@ public sealed class FunctionMethodsTests
             w.AddFunction("app/put", () => "x", f => f.Http(HttpVerb.Put))
         );
 
-        var answer = await node.Client.SendAsync(new(HttpMethod.Options, "/app/put"));
+        var response = await node.Client.SendAsync(new(HttpMethod.Options, "/app/put"));
 
-        Assert.Equal(HttpStatusCode.NoContent, answer.StatusCode);
-        Assert.Equal(["PUT", "OPTIONS"], answer.Content.Headers.Allow);
+        Assert.Equal(HttpStatusCode.NoContent, response.StatusCode);
+        Assert.Equal(["PUT", "OPTIONS"], response.Content.Headers.Allow);
     }
 
     [Fact]
@@ -57,12 +57,12 @@ public sealed class FunctionMethodsTests
             w.AddFunction("app/get", (string q) => "answer " + q, f => f.Get())
         );
 
-        var answer = await node.Client.SendAsync(new(HttpMethod.Head, "/app/get?q"));
+        var response = await node.Client.SendAsync(new(HttpMethod.Head, "/app/get?q"));
 
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        Assert.Equal(8, answer.Content.Headers.ContentLength);
-        Assert.Equal("text/plain; charset=utf-8", answer.Content.Headers.ContentType!.ToString());
-        Assert.Empty(await answer.Content.ReadAsByteArrayAsync());
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        Assert.Equal(8, response.Content.Headers.ContentLength);
+        Assert.Equal("text/plain; charset=utf-8", response.Content.Headers.ContentType!.ToString());
+        Assert.Empty(await response.Content.ReadAsByteArrayAsync());
     }
 
     [Fact]
@@ -72,9 +72,9 @@ public sealed class FunctionMethodsTests
             w.AddFunction("app/post", () => "x", f => f.Post())
         );
 
-        var answer = await node.Client.SendAsync(new(HttpMethod.Head, "/app/post"));
+        var response = await node.Client.SendAsync(new(HttpMethod.Head, "/app/post"));
 
-        Assert.Equal(HttpStatusCode.MethodNotAllowed, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.MethodNotAllowed, response.StatusCode);
     }
 
     [Theory]
@@ -88,11 +88,11 @@ public sealed class FunctionMethodsTests
         );
         var method = new HttpMethod(verb.ToString().ToUpperInvariant());
 
-        var answer = await node.Client.SendAsync(
+        var response = await node.Client.SendAsync(
             new(method, "/app/it") { Content = new StringContent("this") }
         );
 
-        Assert.Equal("got this", await answer.Content.ReadAsStringAsync());
+        Assert.Equal("got this", await response.Content.ReadAsStringAsync());
     }
 
     [Fact]

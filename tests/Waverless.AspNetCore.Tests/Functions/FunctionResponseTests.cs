@@ -41,11 +41,14 @@ public sealed class FunctionResponseTests
 
         for (var i = 0; i < 2; i++)
         {
-            using var answer = await node.Client.PostAsJsonAsync("/hr/add", new { text = "taxi" });
+            using var response = await node.Client.PostAsJsonAsync(
+                "/hr/add",
+                new { text = "taxi" }
+            );
 
-            Assert.Equal(HttpStatusCode.Created, answer.StatusCode);
-            Assert.Equal("/hr/claims/1", answer.Headers.Location?.ToString());
-            Assert.Equal("""{"text":"taxi"}""", await answer.Content.ReadAsStringAsync());
+            Assert.Equal(HttpStatusCode.Created, response.StatusCode);
+            Assert.Equal("/hr/claims/1", response.Headers.Location?.ToString());
+            Assert.Equal("""{"text":"taxi"}""", await response.Content.ReadAsStringAsync());
         }
     }
 
@@ -77,10 +80,10 @@ public sealed class FunctionResponseTests
                 )
         );
 
-        using var answer = await node.Client.PostAsJsonAsync(path, new { text = "taxi" });
+        using var response = await node.Client.PostAsJsonAsync(path, new { text = "taxi" });
 
-        Assert.Equal(status, answer.StatusCode);
-        Assert.Contains(body, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Equal(status, response.StatusCode);
+        Assert.Contains(body, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -110,10 +113,10 @@ public sealed class FunctionResponseTests
                 )
         );
 
-        using var answer = await node.Client.GetAsync("/own");
+        using var response = await node.Client.GetAsync("/own");
 
-        Assert.Equal(HttpStatusCode.InternalServerError, answer.StatusCode);
-        var text = await answer.Content.ReadAsStringAsync();
+        Assert.Equal(HttpStatusCode.InternalServerError, response.StatusCode);
+        var text = await response.Content.ReadAsStringAsync();
         Assert.Equal(seen, text.Contains("secret", StringComparison.Ordinal));
     }
 
@@ -127,9 +130,9 @@ public sealed class FunctionResponseTests
             items = new[] { new { amount = 5 }, new { amount = 500 } },
         };
 
-        using var answer = await node.Client.PostAsJsonAsync("/hr/claims/0", body);
+        using var response = await node.Client.PostAsJsonAsync("/hr/claims/0", body);
 
-        var problem = await answer.ProblemAsync(400, "bad_payload");
+        var problem = await response.ProblemAsync(400, "bad_payload");
         Assert.Equal(
             ["id", "items[1].amount", "text"],
             problem.GetProperty("errors").EnumerateObject().Select(field => field.Name).Order()
@@ -143,9 +146,9 @@ public sealed class FunctionResponseTests
         await using var node = await WebNode.StartAsync(Add);
         var body = new { text = "taxi", items = new[] { new { amount = 5 } } };
 
-        using var answer = await node.Client.PostAsJsonAsync("/hr/claims/7", body);
+        using var response = await node.Client.PostAsJsonAsync("/hr/claims/7", body);
 
-        Assert.Equal("7 taxi 1", await answer.Content.ReadAsStringAsync());
+        Assert.Equal("7 taxi 1", await response.Content.ReadAsStringAsync());
     }
 
     [Fact]
@@ -153,9 +156,9 @@ public sealed class FunctionResponseTests
     {
         await using var node = await WebNode.StartAsync(Add);
 
-        using var answer = await node.Client.GetAsync("/hr/caller");
+        using var response = await node.Client.GetAsync("/hr/caller");
 
-        Assert.Equal("404 Failed", await answer.Content.ReadAsStringAsync());
+        Assert.Equal("404 Failed", await response.Content.ReadAsStringAsync());
     }
 
     [Theory]

@@ -13,12 +13,12 @@ public sealed class FunctionRoutesTests
     {
         await using var node = await GreeterAsync();
 
-        var answer = await node.Client.PostAsync("/hello/greet", new StringContent("you"));
+        var response = await node.Client.PostAsync("/hello/greet", new StringContent("you"));
 
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        Assert.Equal("hello you", await answer.Content.ReadAsStringAsync());
-        Assert.Equal("text/plain; charset=utf-8", answer.Content.Headers.ContentType!.ToString());
-        Assert.Equal(9, answer.Content.Headers.ContentLength);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        Assert.Equal("hello you", await response.Content.ReadAsStringAsync());
+        Assert.Equal("text/plain; charset=utf-8", response.Content.Headers.ContentType!.ToString());
+        Assert.Equal(9, response.Content.Headers.ContentLength);
     }
 
     [Fact]
@@ -34,9 +34,9 @@ public sealed class FunctionRoutesTests
     {
         await using var node = await GreeterAsync();
 
-        var answer = await node.Client.GetAsync("/hello/leave");
+        var response = await node.Client.GetAsync("/hello/leave");
 
-        var problem = await answer.ProblemAsync(404, "not_found");
+        var problem = await response.ProblemAsync(404, "not_found");
         Assert.Contains("'leave'", problem.Detail(), StringComparison.Ordinal);
         Assert.Contains("greet", problem.Detail(), StringComparison.Ordinal);
         Assert.Equal("/hello/leave", problem.GetProperty("instance").GetString());
@@ -80,9 +80,9 @@ public sealed class FunctionRoutesTests
             w.AddFunction("hello/inner", () => "in", f => f.Rpc())
         );
 
-        var answer = await node.Client.GetAsync("/hello/inner");
+        var response = await node.Client.GetAsync("/hello/inner");
 
-        var problem = await answer.ProblemAsync(404, "not_found");
+        var problem = await response.ProblemAsync(404, "not_found");
         Assert.Contains("no http trigger", problem.Detail(), StringComparison.Ordinal);
     }
 

@@ -36,9 +36,9 @@ public sealed class HostJsonTests
         };
         request.Headers.Add("Prefer", "respond-async");
 
-        using var answer = await node.Client.SendAsync(request);
+        using var response = await node.Client.SendAsync(request);
 
-        Assert.Equal(202, (int)answer.StatusCode);
+        Assert.Equal(202, (int)response.StatusCode);
         Assert.Equal(new Cup(Size.Large, 2), await made.Task);
     }
 

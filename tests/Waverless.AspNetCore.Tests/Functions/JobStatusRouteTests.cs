@@ -116,9 +116,9 @@ public sealed class JobStatusRouteTests
         request.Content = new StringContent(body);
         request.Headers.Add("Prefer", "respond-async");
         request.Headers.Add("Idempotency-Key", "k");
-        var answer = await node.Client.SendAsync(request);
-        Assert.Equal(HttpStatusCode.Accepted, answer.StatusCode);
-        return answer;
+        var response = await node.Client.SendAsync(request);
+        Assert.Equal(HttpStatusCode.Accepted, response.StatusCode);
+        return response;
     }
 
     private static async Task<JsonElement> ReadAsync(HttpClient client, string location)

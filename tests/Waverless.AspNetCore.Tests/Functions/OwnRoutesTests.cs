@@ -34,9 +34,9 @@ public sealed class OwnRoutesTests
     {
         await using var node = await WebNode.StartAsync(Add);
 
-        using var answer = await node.Client.SendAsync(Request(method, path, body));
+        using var response = await node.Client.SendAsync(Request(method, path, body));
 
-        Assert.Equal(expected, await answer.Content.ReadAsStringAsync());
+        Assert.Equal(expected, await response.Content.ReadAsStringAsync());
     }
 
     [Fact]
@@ -47,10 +47,10 @@ public sealed class OwnRoutesTests
         request.Headers.Add("X-Tenant", "acme");
         request.Headers.Add("X-User", "ada");
 
-        using var answer = await node.Client.SendAsync(request);
+        using var response = await node.Client.SendAsync(request);
         using var unknown = await node.Client.SendAsync(Request("GET", "/hr/whoami"));
 
-        Assert.Equal("ada of acme", await answer.Content.ReadAsStringAsync());
+        Assert.Equal("ada of acme", await response.Content.ReadAsStringAsync());
         var problem = await unknown.ProblemAsync(400, "bad_payload");
         Assert.Contains("needs the header 'X-Tenant'", problem.Detail(), StringComparison.Ordinal);
     }
@@ -62,9 +62,9 @@ public sealed class OwnRoutesTests
         using var request = Request("POST", "/hr/everything/7?page=3", "text");
         request.Headers.Add("X-Tenant", "acme");
 
-        using var answer = await cluster.Clients[0].SendAsync(request);
+        using var response = await cluster.Clients[0].SendAsync(request);
 
-        Assert.Equal("7 3 acme text anonymous", await answer.Content.ReadAsStringAsync());
+        Assert.Equal("7 3 acme text anonymous", await response.Content.ReadAsStringAsync());
     }
 
     [Fact]
@@ -85,9 +85,9 @@ public sealed class OwnRoutesTests
         request.Headers.Add("X-User", "ada");
         request.Headers.Add("Prefer", "respond-async");
 
-        using var answer = await node.Client.SendAsync(request);
+        using var response = await node.Client.SendAsync(request);
 
-        Assert.Equal(HttpStatusCode.Accepted, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.Accepted, response.StatusCode);
         Assert.Equal("7 2 ada text", await seen.Task.WaitAsync(TimeSpan.FromMinutes(1)));
     }
 
@@ -106,9 +106,9 @@ public sealed class OwnRoutesTests
     {
         await using var node = await WebNode.StartAsync(Add, http => http.OwnsRoot = true);
 
-        using var answer = await node.Client.SendAsync(Request(method, path));
+        using var response = await node.Client.SendAsync(Request(method, path));
 
-        var problem = await answer.ProblemAsync(status, code);
+        var problem = await response.ProblemAsync(status, code);
         Assert.Contains(detail, problem.Detail(), StringComparison.Ordinal);
     }
 
@@ -125,9 +125,9 @@ public sealed class OwnRoutesTests
     {
         await using var node = await WebNode.StartAsync(AddCollection);
 
-        using var answer = await node.Client.SendAsync(Request(method, path, body));
+        using var response = await node.Client.SendAsync(Request(method, path, body));
 
-        Assert.Equal(expected, await answer.Content.ReadAsStringAsync());
+        Assert.Equal(expected, await response.Content.ReadAsStringAsync());
     }
 
     [Theory]
@@ -145,9 +145,9 @@ public sealed class OwnRoutesTests
     {
         await using var node = await WebNode.StartAsync(AddCollection);
 
-        using var answer = await node.Client.SendAsync(Request(method, path));
+        using var response = await node.Client.SendAsync(Request(method, path));
 
-        var problem = await answer.ProblemAsync(status, code);
+        var problem = await response.ProblemAsync(status, code);
         Assert.Contains(detail, problem.Detail(), StringComparison.Ordinal);
     }
 
@@ -159,9 +159,9 @@ public sealed class OwnRoutesTests
             host: app => app.MapPut("/people/{name}/{state}", (string name) => "host " + name)
         );
 
-        using var answer = await node.Client.SendAsync(Request("PUT", "/people/ada/active"));
+        using var response = await node.Client.SendAsync(Request("PUT", "/people/ada/active"));
 
-        Assert.Equal("host ada", await answer.Content.ReadAsStringAsync());
+        Assert.Equal("host ada", await response.Content.ReadAsStringAsync());
     }
 
     [Fact]
@@ -222,7 +222,7 @@ public sealed class OwnRoutesTests
         static void Refused(
             Delegate function,
             Action<Runtime.Managed.FunctionBuilder> f,
-            string why
+            string reason
         )
         {
             var starting = Record.Exception(() =>
@@ -235,7 +235,7 @@ public sealed class OwnRoutesTests
                     .GetAwaiter()
                     .GetResult()
             );
-            Assert.Contains(why, starting?.ToString() ?? "", StringComparison.Ordinal);
+            Assert.Contains(reason, starting?.ToString() ?? "", StringComparison.Ordinal);
         }
     }
 
@@ -246,7 +246,7 @@ public sealed class OwnRoutesTests
     [InlineData("/", "is empty")]
     [InlineData("orders/{id:nothing}", "nothing")]
     [InlineData("same", "have the same route: GET /hr/same")]
-    public async Task A_wrong_route_stops_the_host(string route, string why)
+    public async Task A_wrong_route_stops_the_host(string route, string reason)
     {
         var error = await Assert.ThrowsAnyAsync<Exception>(() =>
             WebNode.StartAsync(w =>
@@ -255,7 +255,7 @@ public sealed class OwnRoutesTests
             )
         );
 
-        Assert.Contains(why, error.Message, StringComparison.Ordinal);
+        Assert.Contains(reason, error.Message, StringComparison.Ordinal);
     }
 
     private static void AddCollection(IWaverlessBuilder waverless) =>

@@ -27,9 +27,9 @@ public sealed class PartitionValueTests
     {
         await using var node = await NodeAsync("{header: X-Customer}");
 
-        var answer = await node.Client.GetAsync("/app/home");
+        var response = await node.Client.GetAsync("/app/home");
 
-        var problem = await answer.ProblemAsync(400, "bad_request");
+        var problem = await response.ProblemAsync(400, "bad_request");
         Assert.Contains("X-Customer", problem.Detail(), StringComparison.Ordinal);
     }
 
@@ -71,11 +71,11 @@ public sealed class PartitionValueTests
                 http.get: {call: indirect}
                 partition: {{home}}
             """;
-        var answer = await node.Client.PostAsync(
+        var response = await node.Client.PostAsync(
             "/appmgmt/upload_app",
             Zip.Form(("app", Zip.App("x", manifest)))
         );
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
         return node;
     }
 

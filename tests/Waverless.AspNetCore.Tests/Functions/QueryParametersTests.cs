@@ -100,9 +100,9 @@ public sealed class QueryParametersTests
     {
         await using var node = await ShopAsync();
 
-        using var answer = await node.Client.GetAsync(path);
+        using var response = await node.Client.GetAsync(path);
 
-        var problem = await answer.ProblemAsync(400, "bad_payload");
+        var problem = await response.ProblemAsync(400, "bad_payload");
         Assert.Contains(expected, problem.Detail(), StringComparison.Ordinal);
     }
 
@@ -131,9 +131,9 @@ public sealed class QueryParametersTests
             Content = body is null ? null : new StringContent(body, null, "application/json"),
         };
 
-        using var answer = await node.Client.SendAsync(request);
+        using var response = await node.Client.SendAsync(request);
 
-        Assert.Equal(expected, await answer.Content.ReadAsStringAsync());
+        Assert.Equal(expected, await response.Content.ReadAsStringAsync());
     }
 
     [Theory]
@@ -156,9 +156,9 @@ public sealed class QueryParametersTests
         };
         request.Headers.Add("Prefer", "respond-async");
 
-        using var answer = await node.Client.SendAsync(request);
+        using var response = await node.Client.SendAsync(request);
 
-        Assert.Equal(202, (int)answer.StatusCode);
+        Assert.Equal(202, (int)response.StatusCode);
         Assert.Equal(expected, await seen.Task);
     }
 
@@ -182,7 +182,7 @@ public sealed class QueryParametersTests
         };
         request.Headers.Add("Prefer", "respond-async");
 
-        using var answer = await node.Client.SendAsync(request);
+        using var response = await node.Client.SendAsync(request);
 
         Assert.Equal("7 tea", await seen.Task);
     }
@@ -215,9 +215,9 @@ public sealed class QueryParametersTests
             Content = body is null ? null : new StringContent(body),
         };
 
-        using var answer = await node.Client.SendAsync(request);
+        using var response = await node.Client.SendAsync(request);
 
-        Assert.Equal(expected, await answer.Content.ReadAsStringAsync());
+        Assert.Equal(expected, await response.Content.ReadAsStringAsync());
     }
 
     [Fact]
@@ -237,9 +237,9 @@ public sealed class QueryParametersTests
             Content = JsonContent.Create(new Order("tea")),
         };
         request.Headers.Add("Idempotency-Key", "one");
-        using var answer = await node.Client.SendAsync(request);
-        Assert.Equal(expected, (int)answer.StatusCode);
-        return await answer.Content.ReadAsStringAsync();
+        using var response = await node.Client.SendAsync(request);
+        Assert.Equal(expected, (int)response.StatusCode);
+        return await response.Content.ReadAsStringAsync();
     }
 
     private static Task<WebNode> ShopAsync(Action<string>? seen = null)

@@ -24,7 +24,7 @@ public sealed class RepeatedRequestTests
                 f => f.Post().OnMessage()
             )
         );
-        var answers = new List<string>();
+        var responses = new List<string>();
         foreach (
             var body in (string[])
                 [
@@ -34,12 +34,12 @@ public sealed class RepeatedRequestTests
                 ]
         )
         {
-            using var answer = await PostAsync(node, body, preference);
-            answers.Add(await answer.Content.ReadAsStringAsync());
-            Assert.True(answer.IsSuccessStatusCode, answers[^1]);
+            using var response = await PostAsync(node, body, preference);
+            responses.Add(await response.Content.ReadAsStringAsync());
+            Assert.True(response.IsSuccessStatusCode, responses[^1]);
         }
 
-        Assert.Single(answers.Distinct());
+        Assert.Single(responses.Distinct());
         using var other = await PostAsync(node, """{"card":"1","amount":6}""", preference);
         await other.ProblemAsync(422, "idempotency_key_reused");
     }

@@ -33,9 +33,9 @@ public sealed class RequestBodyTests
     {
         await using var node = await WebNode.StartAsync(Describe());
 
-        var answer = await node.Client.GetStringAsync(path);
+        var response = await node.Client.GetStringAsync(path);
 
-        Assert.Contains(expected, answer, StringComparison.Ordinal);
+        Assert.Contains(expected, response, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -43,9 +43,9 @@ public sealed class RequestBodyTests
     {
         await using var node = await WebNode.StartAsync(Describe());
 
-        var answer = await node.Client.PostAsync("/app/describe?abc", new StringContent("four"));
+        var response = await node.Client.PostAsync("/app/describe?abc", new StringContent("four"));
 
-        Assert.Equal("4 bytes", await answer.Content.ReadAsStringAsync());
+        Assert.Equal("4 bytes", await response.Content.ReadAsStringAsync());
     }
 
     [Fact]
@@ -65,9 +65,9 @@ public sealed class RequestBodyTests
         var body = new ByteArrayContent([1]);
         body.Headers.ContentType = new MediaTypeHeaderValue("image/png");
 
-        var answer = await node.Client.PostAsync("/app/type", body);
+        var response = await node.Client.PostAsync("/app/type", body);
 
-        Assert.Equal("image/png", await answer.Content.ReadAsStringAsync());
+        Assert.Equal("image/png", await response.Content.ReadAsStringAsync());
     }
 
     [Theory]
@@ -83,10 +83,10 @@ public sealed class RequestBodyTests
         );
         var sent = Bytes(length);
 
-        var answer = await node.Client.PostAsync("/app/echo", new ByteArrayContent(sent));
+        var response = await node.Client.PostAsync("/app/echo", new ByteArrayContent(sent));
 
-        Assert.Equal(sent, await answer.Content.ReadAsByteArrayAsync());
-        Assert.Equal(length, answer.Content.Headers.ContentLength);
+        Assert.Equal(sent, await response.Content.ReadAsByteArrayAsync());
+        Assert.Equal(length, response.Content.Headers.ContentLength);
     }
 
     [Fact]
@@ -108,8 +108,8 @@ public sealed class RequestBodyTests
         for (var i = 0; i < 100; i++)
         {
             var sent = Bytes(i + 1);
-            var answer = await node.Client.PostAsync("/app/echo", new ByteArrayContent(sent));
-            Assert.Equal(sent, await answer.Content.ReadAsByteArrayAsync());
+            var response = await node.Client.PostAsync("/app/echo", new ByteArrayContent(sent));
+            Assert.Equal(sent, await response.Content.ReadAsByteArrayAsync());
         }
     }
 
@@ -132,9 +132,9 @@ public sealed class RequestBodyTests
         await Task.Delay(20);
         await SendAsync(stream, "ghi");
 
-        var answer = await new StreamReader(stream).ReadToEndAsync();
+        var response = await new StreamReader(stream).ReadToEndAsync();
 
-        Assert.EndsWith("\r\n\r\nabcdefghi", answer, StringComparison.Ordinal);
+        Assert.EndsWith("\r\n\r\nabcdefghi", response, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -147,12 +147,12 @@ public sealed class RequestBodyTests
     {
         await using var node = await WebNode.StartAsync(Describe(bodyMax: 100));
 
-        var answer = await node.Client.PostAsync(
+        var response = await node.Client.PostAsync(
             "/app/describe",
             new ByteArrayContent(new byte[length])
         );
 
-        Assert.Equal(expected, answer.StatusCode);
+        Assert.Equal(expected, response.StatusCode);
     }
 
     [Fact]
@@ -184,13 +184,13 @@ public sealed class RequestBodyTests
     {
         await using var node = await WebNode.StartAsync(Describe(bodyMax: 100));
 
-        var answer = await PostChunkedAsync(node, "/app/describe", length);
+        var response = await PostChunkedAsync(node, "/app/describe", length);
         var next = await node.Client.PostAsync("/app/describe", new StringContent("four"));
 
-        Assert.Equal(expected, answer.StatusCode);
+        Assert.Equal(expected, response.StatusCode);
         if (expected != HttpStatusCode.OK)
         {
-            await answer.ProblemAsync(413, "payload_too_large");
+            await response.ProblemAsync(413, "payload_too_large");
         }
 
         Assert.Equal("4 bytes", await next.Content.ReadAsStringAsync());
@@ -204,11 +204,11 @@ public sealed class RequestBodyTests
         const int Length = 64 << 20;
         await using var node = await WebNode.StartAsync(Describe(bodyMax: Length));
 
-        var answer = chunked
+        var response = chunked
             ? await PostChunkedAsync(node, "/app/describe", Length)
             : await node.Client.PostAsync("/app/describe", new ByteArrayContent(new byte[Length]));
 
-        Assert.Equal($"{Length} bytes", await answer.Content.ReadAsStringAsync());
+        Assert.Equal($"{Length} bytes", await response.Content.ReadAsStringAsync());
     }
 
     [Fact]

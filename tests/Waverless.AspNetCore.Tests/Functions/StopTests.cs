@@ -28,9 +28,9 @@ public sealed class StopTests
 
         node.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
 
-        using var answer = await call;
-        await answer.ProblemAsync(503, "unavailable");
-        Assert.NotNull(answer.Headers.RetryAfter);
+        using var response = await call;
+        await response.ProblemAsync(503, "unavailable");
+        Assert.NotNull(response.Headers.RetryAfter);
     }
 
     [Fact]

@@ -127,9 +127,9 @@ public sealed class TextPayloadTests
     {
         await using var node = await EchoAsync();
 
-        using var answer = await PostAsync(node, path, Latin1Order(), type);
+        using var response = await PostAsync(node, path, Latin1Order(), type);
 
-        var problem = await answer.ProblemAsync(400, "bad_payload");
+        var problem = await response.ProblemAsync(400, "bad_payload");
         Assert.Contains($"'{named}'", problem.Detail(), StringComparison.Ordinal);
     }
 
@@ -139,9 +139,9 @@ public sealed class TextPayloadTests
         await using var node = await EchoAsync();
         const string Type = "application/json; charset=iso-8859-1";
 
-        using var answer = await PostAsync(node, "/text/order", Latin1Order(), Type);
+        using var response = await PostAsync(node, "/text/order", Latin1Order(), Type);
 
-        Assert.Equal("Größe", await answer.Content.ReadAsStringAsync());
+        Assert.Equal("Größe", await response.Content.ReadAsStringAsync());
     }
 
     [Theory]
@@ -155,9 +155,9 @@ public sealed class TextPayloadTests
         await using var node = await EchoAsync();
         var packed = Pack(encoding, "green tea"u8);
 
-        using var answer = await PostAsync(node, "/text/echo", packed, "text/plain", encoding);
+        using var response = await PostAsync(node, "/text/echo", packed, "text/plain", encoding);
 
-        Assert.Equal("green tea", await answer.Content.ReadAsStringAsync());
+        Assert.Equal("green tea", await response.Content.ReadAsStringAsync());
     }
 
     [Fact]
@@ -166,9 +166,9 @@ public sealed class TextPayloadTests
         await using var node = await EchoAsync();
         var packed = Pack("gzip", new byte[1_000_000]);
 
-        using var answer = await PostAsync(node, "/text/short", packed, "text/plain", "gzip");
+        using var response = await PostAsync(node, "/text/short", packed, "text/plain", "gzip");
 
-        await answer.ProblemAsync(413, "payload_too_large");
+        await response.ProblemAsync(413, "payload_too_large");
     }
 
     [Fact]
@@ -179,9 +179,9 @@ public sealed class TextPayloadTests
         new Random(1).NextBytes(body);
         var packed = Pack("gzip", body);
 
-        using var answer = await PostAsync(node, "/text/length", packed, null, "gzip");
+        using var response = await PostAsync(node, "/text/length", packed, null, "gzip");
 
-        Assert.Equal("31000000", await answer.Content.ReadAsStringAsync());
+        Assert.Equal("31000000", await response.Content.ReadAsStringAsync());
     }
 
     [Fact]
@@ -189,11 +189,11 @@ public sealed class TextPayloadTests
     {
         await using var node = await EchoAsync();
 
-        using var answer = await PostAsync(node, "/text/echo", [1], "text/plain", "zstd");
+        using var response = await PostAsync(node, "/text/echo", [1], "text/plain", "zstd");
 
-        var problem = await answer.ProblemAsync(415, "encoding_unknown");
+        var problem = await response.ProblemAsync(415, "encoding_unknown");
         Assert.Contains("'zstd'", problem.Detail(), StringComparison.Ordinal);
-        Assert.Equal("gzip, br, deflate", answer.Headers.GetValues("Accept-Encoding").Single());
+        Assert.Equal("gzip, br, deflate", response.Headers.GetValues("Accept-Encoding").Single());
     }
 
     [Fact]
@@ -201,9 +201,9 @@ public sealed class TextPayloadTests
     {
         await using var node = await EchoAsync();
 
-        using var answer = await PostAsync(node, "/text/echo", "tea"u8.ToArray(), null, "gzip");
+        using var response = await PostAsync(node, "/text/echo", "tea"u8.ToArray(), null, "gzip");
 
-        var problem = await answer.ProblemAsync(400, "bad_payload");
+        var problem = await response.ProblemAsync(400, "bad_payload");
         Assert.Contains("'gzip'", problem.Detail(), StringComparison.Ordinal);
     }
 
@@ -218,7 +218,7 @@ public sealed class TextPayloadTests
 
         for (var length = 1; length < packed.Length; length++)
         {
-            using var answer = await PostAsync(
+            using var response = await PostAsync(
                 node,
                 "/text/echo",
                 packed[..length],
@@ -226,7 +226,7 @@ public sealed class TextPayloadTests
                 encoding
             );
 
-            var problem = await answer.ProblemAsync(400, "bad_payload");
+            var problem = await response.ProblemAsync(400, "bad_payload");
             Assert.Contains($"'{encoding}'", problem.Detail(), StringComparison.Ordinal);
         }
     }
@@ -257,9 +257,9 @@ public sealed class TextPayloadTests
 
     private static async Task<string> TextAsync(WebNode node, byte[] body, string? type)
     {
-        using var answer = await PostAsync(node, "/text/echo", body, type);
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True(answer.IsSuccessStatusCode, text);
+        using var response = await PostAsync(node, "/text/echo", body, type);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, text);
         return text;
     }
 

@@ -44,10 +44,10 @@ public sealed class TraceHeadersTests
         using var request = new HttpRequestMessage(HttpMethod.Get, "/app/trace");
         request.Headers.Add("traceparent", Parent);
 
-        var answer = await node.Client.SendAsync(request);
+        var response = await node.Client.SendAsync(request);
 
-        Assert.Equal(TraceId, await answer.Content.ReadAsStringAsync());
-        Assert.Equal(logs, answer.Headers.TryGetValues("traceresponse", out var value));
+        Assert.Equal(TraceId, await response.Content.ReadAsStringAsync());
+        Assert.Equal(logs, response.Headers.TryGetValues("traceresponse", out var value));
         if (logs)
         {
             Assert.StartsWith($"00-{TraceId}-", value!.Single(), StringComparison.Ordinal);

@@ -86,9 +86,9 @@ public sealed class DirectNode : IAsyncLifetime
     /// </summary>
     internal static async Task<HttpResponseMessage> OpenAsync(WebNode node, string path)
     {
-        var answer = await node.Client.GetAsync(path, HttpCompletionOption.ResponseHeadersRead);
-        Assert.True(answer.IsSuccessStatusCode, answer.ToString());
-        return answer;
+        var response = await node.Client.GetAsync(path, HttpCompletionOption.ResponseHeadersRead);
+        Assert.True(response.IsSuccessStatusCode, response.ToString());
+        return response;
     }
 
     internal static Task DeployAsync(WebNode node, string app) =>
@@ -97,10 +97,10 @@ public sealed class DirectNode : IAsyncLifetime
     internal static async Task DeployAsync(HttpClient client, string app, byte[] package)
     {
         using var form = Zip.Form((app, package));
-        using var answer = await client.PostAsync("/appmgmt/upload_app", form);
+        using var response = await client.PostAsync("/appmgmt/upload_app", form);
         Assert.True(
-            answer.StatusCode == HttpStatusCode.OK,
-            await answer.Content.ReadAsStringAsync()
+            response.StatusCode == HttpStatusCode.OK,
+            await response.Content.ReadAsStringAsync()
         );
     }
 }

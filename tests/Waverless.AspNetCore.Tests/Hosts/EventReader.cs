@@ -5,18 +5,18 @@ namespace Waverless.AspNetCore.Hosts;
 /// <summary>Reads server-sent events.</summary>
 internal sealed class EventReader : IDisposable
 {
-    private readonly HttpResponseMessage _answer;
+    private readonly HttpResponseMessage _response;
     private readonly StreamReader _lines;
 
-    private EventReader(HttpResponseMessage answer, Stream body) =>
-        (_answer, _lines) = (answer, new StreamReader(body));
+    private EventReader(HttpResponseMessage response, Stream body) =>
+        (_response, _lines) = (response, new StreamReader(body));
 
     /// <summary>Connects, and returns when the node has registered the client.</summary>
     public static async Task<EventReader> OpenAsync(HttpClient client, string path)
     {
-        var answer = await client.GetAsync(path, HttpCompletionOption.ResponseHeadersRead);
-        Assert.Equal("text/event-stream", answer.Content.Headers.ContentType?.ToString());
-        var reader = new EventReader(answer, await answer.Content.ReadAsStreamAsync());
+        var response = await client.GetAsync(path, HttpCompletionOption.ResponseHeadersRead);
+        Assert.Equal("text/event-stream", response.Content.Headers.ContentType?.ToString());
+        var reader = new EventReader(response, await response.Content.ReadAsStreamAsync());
         Assert.Equal(": hello", await reader._lines.ReadLineAsync());
         return reader;
     }
@@ -56,6 +56,6 @@ internal sealed class EventReader : IDisposable
     public void Dispose()
     {
         _lines.Dispose();
-        _answer.Dispose();
+        _response.Dispose();
     }
 }

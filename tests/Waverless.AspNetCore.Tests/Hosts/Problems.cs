@@ -7,14 +7,14 @@ namespace Waverless.AspNetCore.Hosts;
 internal static class Problems
 {
     public static async Task<JsonElement> ProblemAsync(
-        this HttpResponseMessage answer,
+        this HttpResponseMessage response,
         int status,
         string code
     )
     {
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.Equal((HttpStatusCode)status, answer.StatusCode);
-        Assert.Equal("application/problem+json", answer.Content.Headers.ContentType?.ToString());
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.Equal((HttpStatusCode)status, response.StatusCode);
+        Assert.Equal("application/problem+json", response.Content.Headers.ContentType?.ToString());
         var problem = JsonDocument.Parse(text).RootElement;
         Assert.Equal(code, problem.GetProperty("code").GetString());
         Assert.Equal(status, problem.GetProperty("status").GetInt32());
@@ -28,9 +28,9 @@ internal static class Problems
     public static string Detail(this JsonElement problem) =>
         problem.GetProperty("detail").GetString()!;
 
-    public static async Task<JsonElement> JsonAsync(this HttpResponseMessage answer)
+    public static async Task<JsonElement> JsonAsync(this HttpResponseMessage response)
     {
-        Assert.Equal("application/json", answer.Content.Headers.ContentType?.ToString());
-        return JsonDocument.Parse(await answer.Content.ReadAsStringAsync()).RootElement;
+        Assert.Equal("application/json", response.Content.Headers.ContentType?.ToString());
+        return JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement;
     }
 }

@@ -40,7 +40,7 @@ public sealed class AuditTests
 
     private static async Task<List<JsonElement>> EntriesAsync(WebNode node, string path)
     {
-        using var answer = await node.Client.GetAsync(Api + path);
-        return [.. (await answer.JsonAsync()).GetProperty("entries").EnumerateArray()];
+        using var response = await node.Client.GetAsync(Api + path);
+        return [.. (await response.JsonAsync()).GetProperty("entries").EnumerateArray()];
     }
 }

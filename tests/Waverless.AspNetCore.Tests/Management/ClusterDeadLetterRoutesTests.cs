@@ -101,7 +101,7 @@ public sealed class ClusterDeadLetterRoutesTests
     )
     {
         var other = cluster.ServicesOf(node.Value == 1 ? 2 : 1).GetRequiredService<Node>();
-        var answer = await other.Cluster!.Peers.RequestAsync(
+        var response = await other.Cluster!.Peers.RequestAsync(
             node,
             ClusterMessages.View,
             new ViewRequest { Name = view, Arguments = { [argument] = value } },
@@ -109,8 +109,8 @@ public sealed class ClusterDeadLetterRoutesTests
             TimeSpan.FromSeconds(30),
             TestContext.Current.CancellationToken
         );
-        Assert.Equal("", answer.Reply?.Message);
-        return JsonDocument.Parse(answer.Reply!.Json.Memory).RootElement;
+        Assert.Equal("", response.Reply?.Message);
+        return JsonDocument.Parse(response.Reply!.Json.Memory).RootElement;
     }
 
     /// <summary>Starts a cluster with dead letters for the keys bad_1 and bad_2.</summary>
@@ -146,7 +146,7 @@ public sealed class ClusterDeadLetterRoutesTests
 
     private static async Task<List<JsonElement>> ListAsync(HttpClient client, string query)
     {
-        using var answer = await client.GetAsync(Letters + query);
-        return [.. (await answer.JsonAsync()).GetProperty("deadLetters").EnumerateArray()];
+        using var response = await client.GetAsync(Letters + query);
+        return [.. (await response.JsonAsync()).GetProperty("deadLetters").EnumerateArray()];
     }
 }

@@ -22,17 +22,17 @@ public sealed class ClusterHistoryTests
         foreach (var client in cluster.Clients)
         {
             using var body = new StringContent("hello");
-            using var answer = await client.PostAsync("/app/echo", body);
-            Assert.Equal("hello", await answer.Content.ReadAsStringAsync());
+            using var response = await client.PostAsync("/app/echo", body);
+            Assert.Equal("hello", await response.Content.ReadAsStringAsync());
         }
 
         var lists = new List<List<string>>();
         foreach (var client in cluster.Clients)
         {
-            using var answer = await client.GetAsync(
+            using var response = await client.GetAsync(
                 Invocations + "?function=app/echo&trigger=http"
             );
-            var entries = (await answer.JsonAsync()).GetProperty("invocations").EnumerateArray();
+            var entries = (await response.JsonAsync()).GetProperty("invocations").EnumerateArray();
             lists.Add([.. entries.Select(PathAndId)]);
         }
 

@@ -17,10 +17,10 @@ public sealed class ClusterRoutesTests
             ("Waverless:Nodes:2:Tags:0", "ssd"),
             ("Waverless:Nodes:2:Weight", "2.5")
         );
-        var answer = await SeeAllAsync(cluster.Clients[0], 2);
-        Assert.Equal(1, answer.GetProperty("self").GetInt32());
-        Assert.True(answer.GetProperty("epoch").GetInt64() > 0);
-        var members = answer.GetProperty("members").EnumerateArray().ToList();
+        var response = await SeeAllAsync(cluster.Clients[0], 2);
+        Assert.Equal(1, response.GetProperty("self").GetInt32());
+        Assert.True(response.GetProperty("epoch").GetInt64() > 0);
+        var members = response.GetProperty("members").EnumerateArray().ToList();
         var (one, two) = (members[0], members[1]);
         Assert.Equal("alive", one.GetProperty("state").GetString());
         Assert.Equal(["meta", "master"], Words(one, "roles"));
@@ -52,16 +52,16 @@ public sealed class ClusterRoutesTests
         var views = new List<string>();
         foreach (var client in cluster.Clients)
         {
-            var answer = await GetAsync(client, "/cluster/placement");
-            var nodes = answer.GetProperty("nodes").EnumerateArray().ToList();
+            var response = await GetAsync(client, "/cluster/placement");
+            var nodes = response.GetProperty("nodes").EnumerateArray().ToList();
             Assert.Equal([2, 3], nodes.Select(node => node.GetProperty("node").GetInt32()));
             Assert.Equal(256, nodes.Sum(node => node.GetProperty("shards").GetInt32()));
-            Assert.Equal(1, answer.GetProperty("metadata").GetInt32());
+            Assert.Equal(1, response.GetProperty("metadata").GetInt32());
             var apps = nodes
                 .SelectMany(node => node.GetProperty("partitions").EnumerateArray())
                 .Select(partition => partition.GetProperty("app").GetString());
             Assert.Equal(["one", "three", "two"], apps.Order(StringComparer.Ordinal));
-            views.Add(answer.GetRawText());
+            views.Add(response.GetRawText());
         }
 
         Assert.Single(views.Distinct(StringComparer.Ordinal));
@@ -76,8 +76,8 @@ public sealed class ClusterRoutesTests
     public async Task Cluster_routes_return_404_on_a_standalone_node(string what)
     {
         await using var node = await WebNode.StartAsync(_ => { });
-        using var answer = await node.Client.GetAsync($"{Api}/cluster/{what}");
-        var problem = await answer.ProblemAsync(404, "not_clustered");
+        using var response = await node.Client.GetAsync($"{Api}/cluster/{what}");
+        var problem = await response.ProblemAsync(404, "not_clustered");
         Assert.Contains("Waverless:Nodes", problem.Detail(), StringComparison.Ordinal);
     }
 
@@ -95,8 +95,8 @@ public sealed class ClusterRoutesTests
         await using var node = await WebNode.StartAsync(_ => { });
         using var request = new HttpRequestMessage(new HttpMethod(method), Api + path);
         request.Headers.Add("Sec-Fetch-Site", "cross-site");
-        using var answer = await node.Client.SendAsync(request);
-        await answer.ProblemAsync(403, "cross_site");
+        using var response = await node.Client.SendAsync(request);
+        await response.ProblemAsync(403, "cross_site");
     }
 
     private static IEnumerable<string?> Words(JsonElement member, string list) =>
@@ -113,8 +113,8 @@ public sealed class ClusterRoutesTests
 
     private static async Task<JsonElement> GetAsync(HttpClient client, string path)
     {
-        using var answer = await client.GetAsync(Api + path);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
-        return await answer.JsonAsync();
+        using var response = await client.GetAsync(Api + path);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        return await response.JsonAsync();
     }
 }

@@ -38,9 +38,9 @@ public sealed class HistoryRoutesTests
 
     private static async Task<JsonElement> ReadAsync(WebNode node, string path)
     {
-        using var answer = await node.Client.GetAsync(Api + path);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
-        return await answer.JsonAsync();
+        using var response = await node.Client.GetAsync(Api + path);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        return await response.JsonAsync();
     }
 
     private static async Task<List<JsonElement>> ListAsync(WebNode node, string query) =>
@@ -53,8 +53,8 @@ public sealed class HistoryRoutesTests
     private static async Task BuyAsync(WebNode node, string what)
     {
         using var body = new StringContent(what);
-        using var answer = await node.Client.PostAsync("/shop/buy?wait=cascade", body);
-        Assert.True(answer.IsSuccessStatusCode);
+        using var response = await node.Client.PostAsync("/shop/buy?wait=cascade", body);
+        Assert.True(response.IsSuccessStatusCode);
     }
 
     private static string Text(JsonElement item, string name) =>

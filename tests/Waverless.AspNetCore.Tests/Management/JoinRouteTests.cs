@@ -18,14 +18,14 @@ public sealed class JoinRouteTests
         var (address, token) = await InviteAsync(cluster);
         using (var client = await cluster.JoinAsync("three", address, token))
         {
-            await UntilHomesAsync(client, [2, 3]);
-            await UntilHomesAsync(cluster.Clients[0], [2, 3]);
+            await UntilOwnersAsync(client, [2, 3]);
+            await UntilOwnersAsync(cluster.Clients[0], [2, 3]);
             Assert.Equal("x", await client.GetStringAsync("/app/version"));
         }
 
         await cluster.StopJoinedAsync();
         // The node is stopped but has not left the cluster, so its partitions are not moved.
-        await UntilHomesAsync(cluster.Clients[0], [2, 3]);
+        await UntilOwnersAsync(cluster.Clients[0], [2, 3]);
         using var again = await cluster.JoinAsync("three", address, token: null);
         using (var members = await again.GetAsync($"{Api}/members"))
         {
@@ -34,7 +34,7 @@ public sealed class JoinRouteTests
 
         using var left = await again.PostAsync($"{Api}/leave", null);
         Assert.True(left.IsSuccessStatusCode, await left.Content.ReadAsStringAsync());
-        await UntilHomesAsync(cluster.Clients[0], [2]);
+        await UntilOwnersAsync(cluster.Clients[0], [2]);
     }
 
     [Fact]
@@ -117,8 +117,8 @@ public sealed class JoinRouteTests
     public async Task An_invalid_or_out_of_range_token_lifetime_returns_400(string lifetime)
     {
         await using var node = await WebNode.StartAsync(_ => { });
-        using var answer = await node.Client.PostAsync($"{Api}/tokens?lifetime={lifetime}", null);
-        var problem = await answer.ProblemAsync(400, "bad_request");
+        using var response = await node.Client.PostAsync($"{Api}/tokens?lifetime={lifetime}", null);
+        var problem = await response.ProblemAsync(400, "bad_request");
         Assert.Contains("up to 7 days", problem.Detail(), StringComparison.Ordinal);
     }
 
@@ -128,8 +128,8 @@ public sealed class JoinRouteTests
         await using var cluster = await StartAsync(2);
         var (address, token) = await InviteAsync(cluster);
         using var joined = await cluster.JoinAsync("three", address, token);
-        using var answer = await joined.PostAsync($"{Api}/tokens", null);
-        var problem = await answer.ProblemAsync(409, "no_authority");
+        using var response = await joined.PostAsync($"{Api}/tokens", null);
+        var problem = await response.ProblemAsync(409, "no_authority");
         Assert.Contains("authority.pem", problem.Detail(), StringComparison.Ordinal);
     }
 
@@ -137,8 +137,8 @@ public sealed class JoinRouteTests
     public async Task Requesting_a_token_from_a_standalone_node_returns_404()
     {
         await using var node = await WebNode.StartAsync(_ => { });
-        using var answer = await node.Client.PostAsync($"{Api}/tokens", null);
-        await answer.ProblemAsync(404, "not_clustered");
+        using var response = await node.Client.PostAsync($"{Api}/tokens", null);
+        await response.ProblemAsync(404, "not_clustered");
     }
 
     private static Task<WebCluster> StartAsync(
@@ -151,9 +151,9 @@ public sealed class JoinRouteTests
         string query = ""
     )
     {
-        using var answer = await cluster.Clients[0].PostAsync($"{Api}/tokens{query}", null);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
-        var json = await answer.JsonAsync();
+        using var response = await cluster.Clients[0].PostAsync($"{Api}/tokens{query}", null);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        var json = await response.JsonAsync();
         Assert.True(json.GetProperty("node").GetInt32() > 2);
         Assert.True(json.GetProperty("expires").TryGetDateTimeOffset(out _));
         return (json.GetProperty("address").GetString()!, json.GetProperty("token").GetString()!);
@@ -164,7 +164,7 @@ public sealed class JoinRouteTests
         string address,
         string token,
         string named,
-        string why,
+        string reason,
         params (string Key, string? Value)[] settings
     )
     {
@@ -172,21 +172,21 @@ public sealed class JoinRouteTests
             cluster.JoinAsync($"refused-{Guid.NewGuid():N}", address, token, settings)
         );
         Assert.Contains(named, refused.Message, StringComparison.Ordinal);
-        Assert.Contains(why, refused.Message, StringComparison.Ordinal);
+        Assert.Contains(reason, refused.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Waits until exactly the given nodes own partitions, as seen by one node.</summary>
-    private static async Task UntilHomesAsync(HttpClient client, int[] expected)
+    private static async Task UntilOwnersAsync(HttpClient client, int[] expected)
     {
         await Eventually.HoldsAsync(async () =>
         {
-            using var answer = await client.GetAsync($"{Api}/placement");
-            var placement = await answer.JsonAsync();
-            var homes = placement
+            using var response = await client.GetAsync($"{Api}/placement");
+            var placement = await response.JsonAsync();
+            var owners = placement
                 .GetProperty("nodes")
                 .EnumerateArray()
                 .Select(node => node.GetProperty("node").GetInt32());
-            return placement.GetProperty("due").GetInt32() == 0 && homes.SequenceEqual(expected);
+            return placement.GetProperty("due").GetInt32() == 0 && owners.SequenceEqual(expected);
         });
     }
 }

@@ -33,8 +33,8 @@ public sealed class KeyHistoryRoutesTests
         // The triggered function runs after the commit, so its entry may be missing at first.
         do
         {
-            using var answer = await node.Client.GetAsync(Api + "history?key=key_1");
-            changes = [.. (await answer.JsonAsync()).GetProperty("changes").EnumerateArray()];
+            using var response = await node.Client.GetAsync(Api + "history?key=key_1");
+            changes = [.. (await response.JsonAsync()).GetProperty("changes").EnumerateArray()];
         } while (changes.Count(change => change.GetProperty("setOff").GetArrayLength() == 1) < 2);
 
         Assert.Equal(

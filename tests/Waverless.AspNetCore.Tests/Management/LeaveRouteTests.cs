@@ -25,13 +25,13 @@ public sealed class LeaveRouteTests
             Assert.True(upload.IsSuccessStatusCode, await upload.Content.ReadAsStringAsync());
         }
 
-        var answer = await PostAsync(cluster.Clients[asked], $"leave{query}");
-        Assert.Equal(3, answer.GetProperty("node").GetInt32());
-        Assert.Equal("left", answer.GetProperty("state").GetString());
+        var response = await PostAsync(cluster.Clients[asked], $"leave{query}");
+        Assert.Equal(3, response.GetProperty("node").GetInt32());
+        Assert.Equal("left", response.GetProperty("state").GetString());
         foreach (var client in cluster.Clients)
         {
             // The other nodes receive the new placement map a moment later.
-            await Eventually.HoldsAsync(async () => await HomesAsync(client) is [2]);
+            await Eventually.HoldsAsync(async () => await OwnersAsync(client) is [2]);
         }
 
         await StopAsync(cluster, 3);
@@ -53,7 +53,7 @@ public sealed class LeaveRouteTests
         await RefusedAsync(cluster, "leave?node=2", 409, "last_worker", "Node 2");
         await RefusedAsync(cluster, "leave?node=9", 404, "unknown_node", "1, 2");
         await RefusedAsync(cluster, "leave?node=x", 400, "bad_request", "'x'");
-        Assert.Equal<int[]>([2], await HomesAsync(cluster.Clients[0]));
+        Assert.Equal<int[]>([2], await OwnersAsync(cluster.Clients[0]));
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class LeaveRouteTests
         await using var cluster = await WebCluster.StartAsync(3);
         await StopAsync(cluster, 3);
         await RefusedAsync(cluster, "leave?node=3", 409, "node_away", "Node 3 is down");
-        Assert.Equal<int[]>([2, 3], await HomesAsync(cluster.Clients[0]));
+        Assert.Equal<int[]>([2, 3], await OwnersAsync(cluster.Clients[0]));
     }
 
     [Fact]
@@ -88,31 +88,31 @@ public sealed class LeaveRouteTests
         await using var cluster = await WebCluster.StartAsync(3, (WebCluster.KeepsData, "yes"));
         await PostAsync(cluster.Clients[0], "leave?node=3");
         await cluster.RestartAsync(3);
-        await Eventually.HoldsAsync(async () => await HomesAsync(cluster.Clients[0]) is [2, 3]);
+        await Eventually.HoldsAsync(async () => await OwnersAsync(cluster.Clients[0]) is [2, 3]);
     }
 
     [Fact]
     public async Task When_the_last_two_workers_leave_concurrently_only_one_request_succeeds()
     {
         await using var cluster = await WebCluster.StartAsync(3);
-        var answers = await Task.WhenAll(
+        var responses = await Task.WhenAll(
             cluster.Clients[1].PostAsync($"{Api}/leave", null),
             cluster.Clients[2].PostAsync($"{Api}/leave", null)
         );
-        Assert.Equal([200, 409], answers.Select(answer => (int)answer.StatusCode).Order());
-        await answers
-            .Single(answer => !answer.IsSuccessStatusCode)
+        Assert.Equal([200, 409], responses.Select(response => (int)response.StatusCode).Order());
+        await responses
+            .Single(response => !response.IsSuccessStatusCode)
             .ProblemAsync(409, "last_worker");
-        Assert.Single(await HomesAsync(cluster.Clients[0]));
-        Array.ForEach(answers, answer => answer.Dispose());
+        Assert.Single(await OwnersAsync(cluster.Clients[0]));
+        Array.ForEach(responses, response => response.Dispose());
     }
 
     [Fact]
     public async Task A_standalone_node_cannot_leave()
     {
         await using var node = await WebNode.StartAsync(_ => { });
-        using var answer = await node.Client.PostAsync($"{Api}/leave", null);
-        await answer.ProblemAsync(404, "not_clustered");
+        using var response = await node.Client.PostAsync($"{Api}/leave", null);
+        await response.ProblemAsync(404, "not_clustered");
     }
 
     [Fact]
@@ -122,8 +122,8 @@ public sealed class LeaveRouteTests
         await using var node = await WebNode.StartAsync(_ => { });
         using var request = new HttpRequestMessage(HttpMethod.Post, $"{Api}/leave");
         request.Headers.Add("Sec-Fetch-Site", "cross-site");
-        using var answer = await node.Client.SendAsync(request);
-        await answer.ProblemAsync(403, "cross_site");
+        using var response = await node.Client.SendAsync(request);
+        await response.ProblemAsync(403, "cross_site");
     }
 
     private static async Task StopAsync(WebCluster cluster, int node)
@@ -139,8 +139,8 @@ public sealed class LeaveRouteTests
 
     private static async Task<string?> StateOfAsync(HttpClient client, int node)
     {
-        using var answer = await client.GetAsync($"{Api}/members");
-        return (await answer.JsonAsync())
+        using var response = await client.GetAsync($"{Api}/members");
+        return (await response.JsonAsync())
             .GetProperty("members")
             .EnumerateArray()
             .Single(member => member.GetProperty("node").GetInt32() == node)
@@ -160,12 +160,12 @@ public sealed class LeaveRouteTests
         );
 
     /// <summary>Returns the ids of the nodes that own partitions.</summary>
-    private static async Task<int[]> HomesAsync(HttpClient client)
+    private static async Task<int[]> OwnersAsync(HttpClient client)
     {
-        using var answer = await client.GetAsync($"{Api}/placement");
+        using var response = await client.GetAsync($"{Api}/placement");
         return
         [
-            .. (await answer.JsonAsync())
+            .. (await response.JsonAsync())
                 .GetProperty("nodes")
                 .EnumerateArray()
                 .Select(node => node.GetProperty("node").GetInt32()),
@@ -174,9 +174,9 @@ public sealed class LeaveRouteTests
 
     private static async Task<JsonElement> PostAsync(HttpClient client, string path)
     {
-        using var answer = await client.PostAsync($"{Api}/{path}", null);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
-        return await answer.JsonAsync();
+        using var response = await client.PostAsync($"{Api}/{path}", null);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        return await response.JsonAsync();
     }
 
     private static async Task RefusedAsync(
@@ -187,8 +187,8 @@ public sealed class LeaveRouteTests
         string detail
     )
     {
-        using var answer = await cluster.Clients[0].PostAsync($"{Api}/{path}", null);
-        var problem = await answer.ProblemAsync(status, code);
+        using var response = await cluster.Clients[0].PostAsync($"{Api}/{path}", null);
+        var problem = await response.ProblemAsync(status, code);
         Assert.Contains(detail, problem.Detail(), StringComparison.Ordinal);
     }
 }

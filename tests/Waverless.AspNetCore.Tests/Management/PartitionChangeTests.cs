@@ -40,9 +40,9 @@ public sealed class PartitionChangeTests
             $"partition: {partitions}\n{Zip.Manifest}\n"
             + "    kvs: {'cart_{}': {ops: [set], partition: 0}}\n";
         using var form = Zip.Form(("app", Zip.App("one", manifest)));
-        using var answer = await client.PostAsync("/appmgmt/upload_app", form);
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True(answer.StatusCode == expected, text);
+        using var response = await client.PostAsync("/appmgmt/upload_app", form);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.StatusCode == expected, text);
         return text.Replace("\\u0027", "'", StringComparison.Ordinal);
     }
 }

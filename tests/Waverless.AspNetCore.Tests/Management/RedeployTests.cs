@@ -18,17 +18,17 @@ public sealed class RedeployTests
         );
         await DeployAsync(node, 0);
         using var stop = new CancellationTokenSource();
-        var answers = new ConcurrentQueue<int>();
+        var responses = new ConcurrentQueue<int>();
         var callers = Enumerable
             .Range(0, Callers)
-            .Select(_ => Task.Run(() => CallAsync(node, answers, stop.Token)))
+            .Select(_ => Task.Run(() => CallAsync(node, responses, stop.Token)))
             .ToArray();
 
         for (var version = 1; version <= Deploys; version++)
         {
             await DeployAsync(node, version);
-            var seen = answers.Count;
-            while (answers.Count < seen + Callers)
+            var seen = responses.Count;
+            while (responses.Count < seen + Callers)
             {
                 Assert.DoesNotContain(callers, caller => caller.IsFaulted);
                 await Task.Yield();
@@ -38,31 +38,31 @@ public sealed class RedeployTests
         await stop.CancelAsync();
         await Task.WhenAll(callers);
 
-        Assert.Contains(Deploys, answers);
-        Assert.True(answers.Distinct().Count() > Deploys / 2);
+        Assert.Contains(Deploys, responses);
+        Assert.True(responses.Distinct().Count() > Deploys / 2);
     }
 
     private static async Task CallAsync(
         WebNode node,
-        ConcurrentQueue<int> answers,
+        ConcurrentQueue<int> responses,
         CancellationToken stop
     )
     {
         var last = 0;
         while (!stop.IsCancellationRequested)
         {
-            var answer = await node.Client.GetStringAsync("/app/version", CancellationToken.None);
-            var version = int.Parse(answer, CultureInfo.InvariantCulture);
+            var response = await node.Client.GetStringAsync("/app/version", CancellationToken.None);
+            var version = int.Parse(response, CultureInfo.InvariantCulture);
             Assert.True(version >= last, $"Version {version} answered after version {last}.");
             last = version;
-            answers.Enqueue(version);
+            responses.Enqueue(version);
         }
     }
 
     private static async Task DeployAsync(WebNode node, int version)
     {
         var zip = Zip.App(version.ToString(CultureInfo.InvariantCulture));
-        var answer = await node.Client.PostAsync("/appmgmt/upload_app", Zip.Form(("app", zip)));
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        var response = await node.Client.PostAsync("/appmgmt/upload_app", Zip.Form(("app", zip)));
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 }

@@ -79,13 +79,13 @@ public sealed class ReplayRoutesTests
     private static async Task CallAsync(WebNode node, string function, string input)
     {
         using var body = new StringContent(input);
-        using var answer = await node.Client.PostAsync($"/{function}?wait=cascade", body);
+        using var response = await node.Client.PostAsync($"/{function}?wait=cascade", body);
     }
 
     private static async Task<JsonElement> ReadAsync(WebNode node, string query)
     {
-        using var answer = await node.Client.GetAsync(Api + query);
-        return await answer.JsonAsync();
+        using var response = await node.Client.GetAsync(Api + query);
+        return await response.JsonAsync();
     }
 
     private static async Task<int> CountAsync(WebNode node, string function) =>
@@ -102,8 +102,8 @@ public sealed class ReplayRoutesTests
     private static async Task<JsonElement> ReplayAsync(WebNode node, string path, string input = "")
     {
         using var body = new StringContent(input);
-        using var answer = await node.Client.PostAsync(Api + path, body);
-        return await answer.JsonAsync();
+        using var response = await node.Client.PostAsync(Api + path, body);
+        return await response.JsonAsync();
     }
 
     [Fact]
@@ -185,7 +185,7 @@ public sealed class ReplayRoutesTests
     [InlineData("shop/asks", "calls another function")]
     public async Task A_dry_run_fails_for_a_function_that_commits_immediately_or_calls_a_function(
         string function,
-        string why
+        string reason
     )
     {
         await using var node = await StartAsync();
@@ -195,7 +195,7 @@ public sealed class ReplayRoutesTests
         var dry = await ReplayAsync(node, $"/{await IdOfAsync(node, function)}/replay?dryRun=true");
 
         Assert.NotEqual("completed", dry.GetProperty("outcome").GetString());
-        Assert.Contains(why, dry.GetProperty("error").GetString(), StringComparison.Ordinal);
+        Assert.Contains(reason, dry.GetProperty("error").GetString(), StringComparison.Ordinal);
         Assert.Equal(before, _ran);
     }
 
@@ -206,8 +206,8 @@ public sealed class ReplayRoutesTests
         await CallAsync(node, "shop/secret", "swordfish");
         var id = await IdOfAsync(node, "shop/secret");
 
-        using var answer = await node.Client.GetAsync($"{Api}/{id}");
-        var text = await answer.Content.ReadAsStringAsync();
+        using var response = await node.Client.GetAsync($"{Api}/{id}");
+        var text = await response.Content.ReadAsStringAsync();
 
         Assert.DoesNotContain("swordfish", text, StringComparison.Ordinal);
         Assert.Contains("\"redacted\":true", text, StringComparison.Ordinal);
@@ -229,7 +229,7 @@ public sealed class ReplayRoutesTests
             Content = new StringContent("""["tea","milk"]"""),
         };
         request.Headers.Add("Prefer", preference);
-        using var answer = await node.Client.SendAsync(request);
+        using var response = await node.Client.SendAsync(request);
         await Eventually.HoldsAsync(async () => await CountAsync(node, "shop/count") != 0);
 
         var id = await IdOfAsync(node, "shop/count");
@@ -242,19 +242,19 @@ public sealed class ReplayRoutesTests
     public async Task A_replay_fails_if_the_function_reads_a_query_that_was_not_recorded()
     {
         await using var node = await StartAsync();
-        using var answer = await node.Client.PostAsync("/shop/page?from=3&wait=cascade", null);
+        using var response = await node.Client.PostAsync("/shop/page?from=3&wait=cascade", null);
 
         var again = await ReplayAsync(node, $"/{await IdOfAsync(node, "shop/page")}/replay");
 
-        var why = again.GetProperty("error").GetString();
-        Assert.Contains("reads the query string", why, StringComparison.Ordinal);
+        var reason = again.GetProperty("error").GetString();
+        Assert.Contains("reads the query string", reason, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_bulk_replay_without_a_filter_returns_400()
     {
         await using var node = await StartAsync();
-        using var answer = await node.Client.PostAsync(Api + "/replay?limit=5", null);
-        await answer.ProblemAsync(400, "bad_request");
+        using var response = await node.Client.PostAsync(Api + "/replay?limit=5", null);
+        await response.ProblemAsync(400, "bad_request");
     }
 }

@@ -93,9 +93,9 @@ public sealed class SignInTests
         using var request = Request(Session, "operator", null, isRemote: true);
         request.Headers.Add(header, value);
 
-        using var answer = await node.Client.SendAsync(request);
+        using var response = await node.Client.SendAsync(request);
 
-        Assert.Equal(status, (int)answer.StatusCode);
+        Assert.Equal(status, (int)response.StatusCode);
     }
 
     [Fact]
@@ -153,8 +153,8 @@ public sealed class SignInTests
     )
     {
         using var request = Request(path, user, key, isRemote);
-        using var answer = await node.Client.SendAsync(request);
-        return (int)answer.StatusCode;
+        using var response = await node.Client.SendAsync(request);
+        return (int)response.StatusCode;
     }
 
     private static HttpRequestMessage Request(string path, string? user, string? key, bool isRemote)

@@ -75,7 +75,7 @@ public sealed class StoreRoutesTests
     private static async Task<bool> PausedAsync(WebNode node, HttpMethod method, string path)
     {
         using var request = new HttpRequestMessage(method, $"{Api}/triggers{path}");
-        using var answer = await node.Client.SendAsync(request);
-        return (await answer.JsonAsync()).GetProperty("paused").GetBoolean();
+        using var response = await node.Client.SendAsync(request);
+        return (await response.JsonAsync()).GetProperty("paused").GetBoolean();
     }
 }

@@ -115,8 +115,8 @@ public sealed class TriggerRoutesTests
     )
     {
         using var request = new HttpRequestMessage(method, Api + path);
-        using var answer = await client.SendAsync(request);
-        var json = await answer.JsonAsync();
+        using var response = await client.SendAsync(request);
+        var json = await response.JsonAsync();
         var nodes = json.GetProperty("nodes").EnumerateArray().ToList();
         Assert.Equal(json.GetProperty("paused").GetBoolean(), nodes.Exists(IsPaused));
         return nodes.ConvertAll(node =>
@@ -128,10 +128,10 @@ public sealed class TriggerRoutesTests
 
     private static async Task<List<JsonElement>> AttentionAsync(HttpClient client)
     {
-        using var answer = await client.GetAsync(Api + "overview");
+        using var response = await client.GetAsync(Api + "overview");
         return
         [
-            .. (await answer.JsonAsync())
+            .. (await response.JsonAsync())
                 .GetProperty("attention")
                 .EnumerateArray()
                 .Where(one => one.GetProperty("code").GetString() == "triggers_paused"),

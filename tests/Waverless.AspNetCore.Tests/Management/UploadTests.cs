@@ -16,13 +16,13 @@ public sealed class UploadTests
     {
         await using var node = await NodeAsync();
 
-        var answer = await node.Client.PostAsync(
+        var response = await node.Client.PostAsync(
             Path,
             Zip.Form(("one", Zip.App("first")), ("two", Zip.App("second")))
         );
 
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        var apps = (await answer.JsonAsync()).GetProperty("apps").EnumerateArray().ToList();
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        var apps = (await response.JsonAsync()).GetProperty("apps").EnumerateArray().ToList();
         Assert.Equal(["one", "two"], apps.Select(app => app.GetProperty("app").GetString()));
         Assert.All(apps, app => Assert.Equal(64, app.GetProperty("version").GetString()!.Length));
         Assert.Equal("first", await node.Client.GetStringAsync("/one/version"));
@@ -51,8 +51,8 @@ public sealed class UploadTests
 
         for (var length = 0; length < whole.Length; length += 7)
         {
-            var answer = await UploadAsync(node, whole[..length]);
-            var problem = await answer.ProblemAsync(400, "package_invalid");
+            var response = await UploadAsync(node, whole[..length]);
+            var problem = await response.ProblemAsync(400, "package_invalid");
             Assert.Equal("app", problem.GetProperty("app").GetString());
         }
 
@@ -66,9 +66,9 @@ public sealed class UploadTests
         await using var node = await NodeAsync();
         await UploadAsync(node, Zip.App("running"));
 
-        var answer = await UploadAsync(node, Zip.App("bad code"));
+        var response = await UploadAsync(node, Zip.App("bad code"));
 
-        var problem = await answer.ProblemAsync(422, "artifact_invalid");
+        var problem = await response.ProblemAsync(422, "artifact_invalid");
         Assert.Equal(
             ["The jar is bad.", "It is very bad."],
             problem.GetProperty("reasons").EnumerateArray().Select(reason => reason.GetString())
@@ -82,12 +82,12 @@ public sealed class UploadTests
     {
         await using var node = await NodeAsync();
 
-        var answer = await UploadAsync(
+        var response = await UploadAsync(
             node,
             Zip.App("x", "fns:\n  f:\n    http.fly: {}\n    colour: red\n")
         );
 
-        var problem = await answer.ProblemAsync(422, "manifest_invalid");
+        var problem = await response.ProblemAsync(422, "manifest_invalid");
         var reasons = problem.GetProperty("reasons").EnumerateArray().ToList();
         Assert.Equal(2, reasons.Count);
         Assert.Contains("app.yaml", reasons[0].GetString(), StringComparison.Ordinal);
@@ -99,9 +99,9 @@ public sealed class UploadTests
     {
         await using var node = await NodeAsync();
 
-        var answer = await UploadAsync(node, Zip.Of(("app.yaml", Zip.Manifest)));
+        var response = await UploadAsync(node, Zip.Of(("app.yaml", Zip.Manifest)));
 
-        await answer.ProblemAsync(422, "runtime_missing");
+        await response.ProblemAsync(422, "runtime_missing");
     }
 
     [Fact]
@@ -110,9 +110,9 @@ public sealed class UploadTests
     {
         await using var node = await NodeAsync();
 
-        var answer = await node.Client.PostAsync(Path, Zip.Form(("metrics", Zip.App("x"))));
+        var response = await node.Client.PostAsync(Path, Zip.Form(("metrics", Zip.App("x"))));
 
-        await answer.ProblemAsync(400, "package_invalid");
+        await response.ProblemAsync(400, "package_invalid");
     }
 
     [Fact]
@@ -121,12 +121,12 @@ public sealed class UploadTests
     {
         await using var node = await NodeAsync();
 
-        var answer = await node.Client.PostAsync(
+        var response = await node.Client.PostAsync(
             Path,
             Zip.Form(("one", Zip.App("first")), ("two", [1, 2, 3]))
         );
 
-        await answer.ProblemAsync(400, "package_invalid");
+        await response.ProblemAsync(400, "package_invalid");
         Assert.Equal(
             HttpStatusCode.NotFound,
             (await node.Client.GetAsync("/one/version")).StatusCode
@@ -139,12 +139,12 @@ public sealed class UploadTests
     {
         await using var node = await NodeAsync();
 
-        var answer = await node.Client.PostAsync(
+        var response = await node.Client.PostAsync(
             Path,
             Zip.Form(("one", Zip.App("first")), ("two", Zip.App("bad")), ("three", Zip.App("x")))
         );
 
-        var problem = await answer.ProblemAsync(422, "artifact_invalid");
+        var problem = await response.ProblemAsync(422, "artifact_invalid");
         Assert.Equal("one", problem.GetProperty("deployed").EnumerateArray().Single().GetString());
         Assert.Equal("first", await node.Client.GetStringAsync("/one/version"));
         Assert.Equal(
@@ -181,9 +181,9 @@ public sealed class UploadTests
             http.Packages = new() { ArchiveBytesMax = 100 }
         );
 
-        var answer = await UploadAsync(node, Zip.App("first"));
+        var response = await UploadAsync(node, Zip.App("first"));
 
-        await answer.ProblemAsync(413, "package_too_large");
+        await response.ProblemAsync(413, "package_too_large");
     }
 
     [Theory]
@@ -201,9 +201,9 @@ public sealed class UploadTests
     {
         await using var node = await NodeAsync();
 
-        var answer = await PostRawAsync(node, body, "multipart/form-data; boundary=b");
+        var response = await PostRawAsync(node, body, "multipart/form-data; boundary=b");
 
-        await answer.ProblemAsync(400, "upload_invalid");
+        await response.ProblemAsync(400, "upload_invalid");
     }
 
     [Theory]
@@ -220,9 +220,9 @@ public sealed class UploadTests
     {
         await using var node = await NodeAsync();
 
-        var answer = await PostRawAsync(node, "--b--\r\n", type);
+        var response = await PostRawAsync(node, "--b--\r\n", type);
 
-        await answer.ProblemAsync(status, code);
+        await response.ProblemAsync(status, code);
     }
 
     [Fact]
@@ -231,12 +231,12 @@ public sealed class UploadTests
     {
         await using var node = await NodeAsync();
 
-        var answer = await node.Client.PostAsync(
+        var response = await node.Client.PostAsync(
             Path,
             Zip.Form(("app", Zip.App("a")), ("app", Zip.App("b")))
         );
 
-        await answer.ProblemAsync(400, "upload_invalid");
+        await response.ProblemAsync(400, "upload_invalid");
     }
 
     [Fact]
@@ -252,9 +252,9 @@ public sealed class UploadTests
         request.Headers.Add("Sec-Fetch-Site", "cross-site");
         request.Headers.Add("Sec-Fetch-Mode", "no-cors");
 
-        var answer = await node.Client.SendAsync(request);
+        var response = await node.Client.SendAsync(request);
 
-        await answer.ProblemAsync(403, "cross_site");
+        await response.ProblemAsync(403, "cross_site");
         Assert.Equal(
             HttpStatusCode.NotFound,
             (await node.Client.GetAsync("/app/version")).StatusCode
@@ -280,9 +280,9 @@ public sealed class UploadTests
     {
         await using var node = await NodeAsync(http => http.MapManagement = false);
 
-        var answer = await UploadAsync(node, Zip.App("x"));
+        var response = await UploadAsync(node, Zip.App("x"));
 
-        Assert.Equal(HttpStatusCode.NotFound, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.NotFound, response.StatusCode);
     }
 
     [Fact]
@@ -290,9 +290,9 @@ public sealed class UploadTests
     {
         await using var node = await NodeAsync(http => http.UploadsMax = 0);
 
-        var answer = await UploadAsync(node, Zip.App("x"));
+        var response = await UploadAsync(node, Zip.App("x"));
 
-        await answer.ProblemAsync(503, "overloaded");
+        await response.ProblemAsync(503, "overloaded");
     }
 
     private static Task<WebNode> NodeAsync(Action<WaverlessHttpOptions>? http = null) =>
@@ -301,8 +301,8 @@ public sealed class UploadTests
     private static Task<HttpResponseMessage> UploadAsync(WebNode node, byte[] zip) =>
         node.Client.PostAsync(Path, Zip.Form(("app", zip)));
 
-    private static async Task<string> VersionAsync(HttpResponseMessage answer) =>
-        (await answer.JsonAsync()).GetProperty("apps")[0].GetProperty("version").GetString()!;
+    private static async Task<string> VersionAsync(HttpResponseMessage response) =>
+        (await response.JsonAsync()).GetProperty("apps")[0].GetProperty("version").GetString()!;
 
     private static Task<HttpResponseMessage> PostRawAsync(WebNode node, string body, string? type)
     {

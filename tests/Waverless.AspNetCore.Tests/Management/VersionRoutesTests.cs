@@ -23,8 +23,8 @@ public sealed class VersionRoutesTests
 
         using (var back = await two.PostAsync(Apps + "app/rollback", null))
         {
-            var answer = await back.JsonAsync();
-            Assert.Equal(first, answer.GetProperty("version").GetString());
+            var response = await back.JsonAsync();
+            Assert.Equal(first, response.GetProperty("version").GetString());
         }
 
         Assert.Equal("v1", await one.GetStringAsync("/app/version"));
@@ -80,23 +80,23 @@ public sealed class VersionRoutesTests
     {
         await using var node = await WebNode.StartAsync(_ => { });
         using var request = new HttpRequestMessage(new HttpMethod(method), $"{Apps}ghost/{what}");
-        using var answer = await node.Client.SendAsync(request);
-        var problem = await answer.ProblemAsync(404, "not_found");
+        using var response = await node.Client.SendAsync(request);
+        var problem = await response.ProblemAsync(404, "not_found");
         Assert.Contains("ghost", problem.Detail(), StringComparison.Ordinal);
     }
 
     private static async Task<string> UploadAsync(HttpClient client, string code)
     {
         using var form = Zip.Form(("app", Zip.App(code)));
-        using var answer = await client.PostAsync("/appmgmt/upload_app", form);
-        var apps = (await answer.JsonAsync()).GetProperty("apps");
+        using var response = await client.PostAsync("/appmgmt/upload_app", form);
+        var apps = (await response.JsonAsync()).GetProperty("apps");
         return apps[0].GetProperty("version").GetString()!;
     }
 
     private static async Task<(string? Active, List<string?> Kept)> VersionsAsync(HttpClient client)
     {
-        using var answer = await client.GetAsync(Apps + "app/versions");
-        var json = await answer.JsonAsync();
+        using var response = await client.GetAsync(Apps + "app/versions");
+        var json = await response.JsonAsync();
         var versions = json.GetProperty("versions").EnumerateArray().ToList();
         var active = json.GetProperty("active").GetString();
         Assert.Equal([active], versions.Where(IsActive).Select(HashOf));

@@ -175,8 +175,8 @@ public sealed class ViewRoutesTests
     )
     {
         await using var node = await StartAsync();
-        using var answer = await node.Client.GetAsync(Api + path);
-        await answer.ProblemAsync(status, code);
+        using var response = await node.Client.GetAsync(Api + path);
+        await response.ProblemAsync(status, code);
     }
 
     [Fact]
@@ -184,11 +184,11 @@ public sealed class ViewRoutesTests
     public async Task The_invoke_route_returns_the_outcome_of_successful_and_failed_calls()
     {
         await using var node = await StartAsync();
-        var answer = await TryAsync(node, "shop/greet", "you");
-        Assert.Equal("completed", answer.GetProperty("outcome").GetString());
-        Assert.Equal(200, answer.GetProperty("status").GetInt32());
-        Assert.Equal("hello you", answer.GetProperty("body").GetString());
-        Assert.Equal(32, answer.GetProperty("trace").GetString()!.Length);
+        var response = await TryAsync(node, "shop/greet", "you");
+        Assert.Equal("completed", response.GetProperty("outcome").GetString());
+        Assert.Equal(200, response.GetProperty("status").GetInt32());
+        Assert.Equal("hello you", response.GetProperty("body").GetString());
+        Assert.Equal(32, response.GetProperty("trace").GetString()!.Length);
 
         var failed = await TryAsync(node, "shop/fail", "");
         Assert.Equal("Failed", failed.GetProperty("outcome").GetString());
@@ -217,26 +217,26 @@ public sealed class ViewRoutesTests
         for (var i = 0; i < times; i++)
         {
             using var body = new StringContent("you");
-            using var answer = await node.Client.PostAsync("/" + function, body);
-            Assert.NotEqual(HttpStatusCode.NotFound, answer.StatusCode);
+            using var response = await node.Client.PostAsync("/" + function, body);
+            Assert.NotEqual(HttpStatusCode.NotFound, response.StatusCode);
         }
     }
 
     private static async Task<JsonElement> TryAsync(WebNode node, string function, string body)
     {
         using var content = new StringContent(body, Encoding.UTF8, "text/plain");
-        using var answer = await node.Client.PostAsync(
+        using var response = await node.Client.PostAsync(
             $"{Api}functions/{function}/invoke",
             content
         );
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        return await answer.JsonAsync();
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        return await response.JsonAsync();
     }
 
     private static async Task<JsonElement> GetAsync(HttpClient client, string path)
     {
-        using var answer = await client.GetAsync(Api + path);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
-        return await answer.JsonAsync();
+        using var response = await client.GetAsync(Api + path);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        return await response.JsonAsync();
     }
 }

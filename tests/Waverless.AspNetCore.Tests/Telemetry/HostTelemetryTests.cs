@@ -23,13 +23,13 @@ public sealed class HostTelemetryTests
         using (var host = builder.Build())
         {
             await host.StartAsync(TestContext.Current.CancellationToken);
-            var answer = await host
+            var response = await host
                 .Services.GetRequiredService<IFunctionInvoker>()
                 .InvokeAsync(
                     new InvocationRequest("app/say"),
                     TestContext.Current.CancellationToken
                 );
-            Assert.True(answer.IsCompleted, answer.Error);
+            Assert.True(response.IsCompleted, response.Error);
             await host.StopAsync(TestContext.Current.CancellationToken);
         }
 

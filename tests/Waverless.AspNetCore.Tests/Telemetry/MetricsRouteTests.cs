@@ -29,10 +29,10 @@ public sealed class MetricsRouteTests
         await node.Client.GetStringAsync("/hello/greet");
         await node.Client.GetStringAsync("/hello/greet");
 
-        var answer = await node.Client.GetAsync("/metrics");
+        var response = await node.Client.GetAsync("/metrics");
 
-        Assert.Equal("text/plain", answer.Content.Headers.ContentType!.MediaType);
-        var text = await answer.Content.ReadAsStringAsync();
+        Assert.Equal("text/plain", response.Content.Headers.ContentType!.MediaType);
+        var text = await response.Content.ReadAsStringAsync();
         Assert.Equal("2", GreetingsIn(text));
         Assert.Contains("# TYPE waverless_invocation_duration_seconds histogram", text);
         Assert.Contains("waverless_node_memory_usage_bytes{", text);

@@ -24,8 +24,8 @@ public sealed class OtlpExportTests
         await using var receiver = await Receiver.StartAsync();
         await using (var node = await StartAsync(setting, receiver.Address))
         {
-            var answer = await node.Client.PostAsync("/shop/order?wait=cascade", null);
-            answer.EnsureSuccessStatusCode();
+            var response = await node.Client.PostAsync("/shop/order?wait=cascade", null);
+            response.EnsureSuccessStatusCode();
         }
 
         var trace = TraceOf(receiver);

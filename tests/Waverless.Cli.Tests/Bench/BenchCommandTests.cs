@@ -39,9 +39,9 @@ public sealed class BenchCommandTests(ToolNode node) : IClassFixture<ToolNode>
     public async Task Bench_fails_and_reports_the_status_codes_when_every_call_fails()
     {
         string[] line = ["bench", "fn2/fn2", "--header", "Host: ", "--json"];
-        var answer = await node.Tool.RunAsync([.. line, .. Short]);
+        var response = await node.Tool.RunAsync([.. line, .. Short]);
 
-        var run = answer.Ends(ExitCode.Failed).Json.GetProperty("runs")[0];
+        var run = response.Ends(ExitCode.Failed).Json.GetProperty("runs")[0];
         Assert.Equal(30, run.GetProperty("failures").GetProperty("400").GetInt64());
         Assert.False(run.TryGetProperty("latency", out _));
     }
@@ -49,8 +49,8 @@ public sealed class BenchCommandTests(ToolNode node) : IClassFixture<ToolNode>
     [Fact]
     public async Task An_unknown_unreachable_or_invalid_target_fails_before_any_load()
     {
-        var answer = (await node.Tool.RunAsync("bench", "shop/nowhere")).Ends(ExitCode.NotFound);
-        Assert.Contains("shop/nowhere", answer.Error, StringComparison.Ordinal);
+        var response = (await node.Tool.RunAsync("bench", "shop/nowhere")).Ends(ExitCode.NotFound);
+        Assert.Contains("shop/nowhere", response.Error, StringComparison.Ordinal);
         (await node.Tool.RunAsync("bench", "127.0.0.1:1/a/b")).Ends(ExitCode.Unreachable);
         (await node.Tool.RunAsync("bench", "http://")).Ends(ExitCode.Usage);
     }

@@ -15,11 +15,11 @@ public sealed class ProfileTests(ToolNode node) : IClassFixture<ToolNode>
     [Fact]
     public async Task Users_make_calls_according_to_their_shares()
     {
-        var answer = await RunAsync(
+        var response = await RunAsync(
             $$"""{"stages": [{"users": 8, "for": "1s"}], "think": "10ms-30ms", {{Calls}}}"""
         );
 
-        var runs = answer.Ends(ExitCode.Ok).Json.GetProperty("runs");
+        var runs = response.Ends(ExitCode.Ok).Json.GetProperty("runs");
         var requests = runs.EnumerateArray()
             .ToDictionary(
                 run => run.GetProperty("name").GetString()!,
@@ -55,8 +55,12 @@ public sealed class ProfileTests(ToolNode node) : IClassFixture<ToolNode>
     [InlineData("""{"stages": [""")]
     public async Task Invalid_profiles_are_rejected_before_any_load(string profile)
     {
-        var answer = await RunAsync(profile.Replace("CALLS", Calls, StringComparison.Ordinal));
-        Assert.Contains("users.json", answer.Ends(ExitCode.Usage).Error, StringComparison.Ordinal);
+        var response = await RunAsync(profile.Replace("CALLS", Calls, StringComparison.Ordinal));
+        Assert.Contains(
+            "users.json",
+            response.Ends(ExitCode.Usage).Error,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -68,7 +72,7 @@ public sealed class ProfileTests(ToolNode node) : IClassFixture<ToolNode>
         (await node.Tool.RunAsync("bench")).Ends(ExitCode.Usage);
     }
 
-    private async Task<ToolAnswer> RunAsync(string profile)
+    private async Task<ToolResult> RunAsync(string profile)
     {
         await File.WriteAllTextAsync(
             Path.Combine(node.Tool.Folder, "users.json"),

@@ -20,9 +20,9 @@ public sealed class DevCommandTests
         for (var round = 0; round < 5; round++)
         {
             dev.WriteManifest(Both);
-            await UntilGetAnswersAsync(dev, HttpStatusCode.OK);
+            await UntilGetReturnsAsync(dev, HttpStatusCode.OK);
             dev.WriteManifest(Post);
-            await UntilGetAnswersAsync(dev, HttpStatusCode.MethodNotAllowed);
+            await UntilGetReturnsAsync(dev, HttpStatusCode.MethodNotAllowed);
         }
 
         await end.CancelAsync();
@@ -43,7 +43,7 @@ public sealed class DevCommandTests
         Assert.True(await IsGoodAsync(dev));
 
         dev.WriteManifest(Both);
-        await UntilGetAnswersAsync(dev, HttpStatusCode.OK);
+        await UntilGetReturnsAsync(dev, HttpStatusCode.OK);
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class DevCommandTests
         var script = Path.Combine(dev.App, "build.sh");
         await File.WriteAllTextAsync(script, "exit 0\n", TestContext.Current.CancellationToken);
         dev.WriteManifest(Both);
-        await UntilGetAnswersAsync(dev, HttpStatusCode.OK);
+        await UntilGetReturnsAsync(dev, HttpStatusCode.OK);
         await File.WriteAllTextAsync(
             script,
             "echo a semicolon is missing; exit 3\n",
@@ -96,12 +96,12 @@ public sealed class DevCommandTests
     {
         await using var dev = await DevSession.StartAsync();
 
-        using var answer = await dev.Http.GetAsync(
+        using var response = await dev.Http.GetAsync(
             "fn2/fn2",
             TestContext.Current.CancellationToken
         );
 
-        Assert.Equal(HttpStatusCode.MethodNotAllowed, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.MethodNotAllowed, response.StatusCode);
         var text = await dev.Out.UntilAsync("GET 405");
         Assert.Contains("does not support the method GET", text, StringComparison.Ordinal);
     }
@@ -157,11 +157,11 @@ public sealed class DevCommandTests
         var url = $"http://{other.LocalEndpoint}";
         var folder = Repository.PathOf("samples/QuickStart/apps/fn2");
 
-        var answer = await new ToolSession().RunAsync("dev", folder, "--url", url);
+        var response = await new ToolSession().RunAsync("dev", folder, "--url", url);
 
         Assert.Contains(
             "is in use by another process",
-            answer.Ends(ExitCode.Failed).Error,
+            response.Ends(ExitCode.Failed).Error,
             StringComparison.Ordinal
         );
     }
@@ -186,20 +186,20 @@ public sealed class DevCommandTests
 
     private static async Task<bool> IsGoodAsync(DevSession dev)
     {
-        using var answer = await dev.Http.PostAsync("fn2/fn2", null);
-        return answer.IsSuccessStatusCode
-            && await answer.Content.ReadAsStringAsync() == "hello world";
+        using var response = await dev.Http.PostAsync("fn2/fn2", null);
+        return response.IsSuccessStatusCode
+            && await response.Content.ReadAsStringAsync() == "hello world";
     }
 
-    private static async Task UntilGetAnswersAsync(DevSession dev, HttpStatusCode expected)
+    private static async Task UntilGetReturnsAsync(DevSession dev, HttpStatusCode expected)
     {
         await Eventually.HoldsAsync(async () =>
         {
-            using var answer = await dev.Http.GetAsync(
+            using var response = await dev.Http.GetAsync(
                 "fn2/fn2",
                 TestContext.Current.CancellationToken
             );
-            return answer.StatusCode == expected;
+            return response.StatusCode == expected;
         });
     }
 }

@@ -54,10 +54,10 @@ public sealed class ReloadFigures(ITestOutputHelper output)
     {
         while (!end.IsCancellationRequested)
         {
-            using var answer = await dev.Http.GetAsync("shop/hello", CancellationToken.None);
-            if (answer.IsSuccessStatusCode)
+            using var response = await dev.Http.GetAsync("shop/hello", CancellationToken.None);
+            if (response.IsSuccessStatusCode)
             {
-                var text = await answer.Content.ReadAsStringAsync(CancellationToken.None);
+                var text = await response.Content.ReadAsStringAsync(CancellationToken.None);
                 _seen.TryAdd(text, Stopwatch.GetTimestamp());
             }
             else

@@ -32,7 +32,7 @@ public sealed class ClusterExperimentTests : IDisposable
     [FullRunFact]
     public async Task The_table_has_a_row_for_each_scheduler_and_no_call_fails()
     {
-        var answer = await RunAsync("--only notes --only cluster --network relay --out all.json");
+        var response = await RunAsync("--only notes --only cluster --network relay --out all.json");
 
         string[] rows =
         [
@@ -43,9 +43,9 @@ public sealed class ClusterExperimentTests : IDisposable
         ];
         Assert.Equal(
             rows,
-            answer.Ends(ExitCode.Ok).Lines.Skip(1).Select(line => line.Split("  ")[0])
+            response.Ends(ExitCode.Ok).Lines.Skip(1).Select(line => line.Split("  ")[0])
         );
-        Assert.EndsWith("NETWORK B/CALL", answer.Lines[0], StringComparison.Ordinal);
+        Assert.EndsWith("NETWORK B/CALL", response.Lines[0], StringComparison.Ordinal);
         var runs = await ReadAsync("all.json");
         Assert.All(runs, run => Assert.Equal(0, run.Errors));
         Assert.All(runs.Skip(2), run => Assert.Equal(100, run.Requests));
@@ -60,15 +60,15 @@ public sealed class ClusterExperimentTests : IDisposable
     [FullRunFact]
     public async Task Nodes_in_network_namespaces_send_their_calls_through_tc()
     {
-        var answer = await RunAsync(
+        var response = await RunAsync(
             "--only cluster --network tc --delay 0ms --scheduler hash --out tc.json"
         );
         Assert.SkipWhen(
-            answer.Error.Contains("tc cannot be used", StringComparison.Ordinal),
-            answer.Error
+            response.Error.Contains("tc cannot be used", StringComparison.Ordinal),
+            response.Error
         );
 
-        answer.Ends(ExitCode.Ok);
+        response.Ends(ExitCode.Ok);
         var runs = await ReadAsync("tc.json");
         Assert.Equal(["tc", "tc"], runs.Select(run => run.Label("network")));
         AssertHashMovesTheTexts(runs);
@@ -138,7 +138,7 @@ public sealed class ClusterExperimentTests : IDisposable
             2 * NotesWorkload.PreviewBytes
         );
 
-    private Task<ToolAnswer> RunAsync(string options) =>
+    private Task<ToolResult> RunAsync(string options) =>
         _tool.RunAsync(["experiments", "--quick", .. options.Split(' ')]);
 
     /// <summary>Reads a result file, and checks it against its schema.</summary>

@@ -30,10 +30,10 @@ internal sealed record ToolSession
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    public Task<ToolAnswer> RunAsync(params string[] arguments) =>
+    public Task<ToolResult> RunAsync(params string[] arguments) =>
         RunAsync(arguments, TestContext.Current.CancellationToken);
 
-    public async Task<ToolAnswer> RunAsync(string[] arguments, CancellationToken ct)
+    public async Task<ToolResult> RunAsync(string[] arguments, CancellationToken ct)
     {
         using var output = new MemoryStream();
         await using var text = new StreamWriter(output, new UTF8Encoding(false))
@@ -42,13 +42,13 @@ internal sealed record ToolSession
         };
         await using var error = new StringWriter();
         var exit = await Tool.RunAsync(arguments, TerminalOf(output, text, error), ct);
-        return new ToolAnswer((ExitCode)exit, output.ToArray(), error.ToString());
+        return new ToolResult((ExitCode)exit, output.ToArray(), error.ToString());
     }
 
     /// <summary>
     /// Runs a command that does not end, and stops it when it has printed a text.
     /// </summary>
-    public async Task<ToolAnswer> RunUntilAsync(
+    public async Task<ToolResult> RunUntilAsync(
         Func<string, bool> isEnough,
         params string[] arguments
     )
@@ -60,7 +60,7 @@ internal sealed record ToolSession
         await using var text = new WatchedWriter(output, isEnough, stop);
         await using var error = new StringWriter();
         var exit = await Tool.RunAsync(arguments, TerminalOf(output, text, error), stop.Token);
-        return new ToolAnswer((ExitCode)exit, output.ToArray(), error.ToString());
+        return new ToolResult((ExitCode)exit, output.ToArray(), error.ToString());
     }
 
     private Terminal TerminalOf(Stream output, TextWriter text, TextWriter error) =>

@@ -50,7 +50,7 @@ public abstract class LossContract : TransportContract
         }
 
         await StartAsync(2, new TestHandler(), address.Port);
-        Assert.Equal(4, await AskUntilAnsweredAsync(address, 4));
+        Assert.Equal(4, await SendUntilRespondingAsync(address, 4));
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public abstract class LossContract : TransportContract
         (await AskAsync(1)).Dispose();
         await Two.DisposeAsync();
         var again = await StartAsync(2, new TestHandler());
-        Assert.Equal(4, await AskUntilAnsweredAsync(again.Local, 4));
+        Assert.Equal(4, await SendUntilRespondingAsync(again.Local, 4));
     }
 
     [Fact]

@@ -51,8 +51,8 @@ public abstract class StreamContract : TransportContract
         };
         await using var stream = await One.ConnectAsync(Two.Local, 3, default);
         await WriteAllAsync(stream, new byte[123_456]);
-        var answer = await ReadAllAsync(stream.Input);
-        Assert.Equal(123_456, Bytes.Number(new ReadOnlySequence<byte>(answer)));
+        var response = await ReadAllAsync(stream.Input);
+        Assert.Equal(123_456, Bytes.Number(new ReadOnlySequence<byte>(response)));
     }
 
     [Fact]

@@ -87,7 +87,7 @@ public abstract class TransportContract : IAsyncLifetime
     protected static Task<T> Soon<T>(Task<T> task) => task.WaitAsync(Patience);
 
     /// <summary>Repeats a request until it succeeds, for example after a restart.</summary>
-    protected async Task<long> AskUntilAnsweredAsync(NodeAddress to, long number)
+    protected async Task<long> SendUntilRespondingAsync(NodeAddress to, long number)
     {
         using var patience = new CancellationTokenSource(Patience);
         var echoed = await Eventually.ReadAsync(

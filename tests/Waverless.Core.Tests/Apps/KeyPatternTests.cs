@@ -69,11 +69,11 @@ public sealed class KeyPatternTests
     [InlineData("@metrics/x", "is reserved")]
     public void A_bad_pattern_is_rejected_with_its_reason(string text, string reason)
     {
-        Assert.False(KeyPattern.TryParse(text, out var pattern, out var why));
+        Assert.False(KeyPattern.TryParse(text, out var pattern, out var cause));
         Assert.Null(pattern);
-        Assert.Contains(reason, why, StringComparison.Ordinal);
+        Assert.Contains(reason, cause, StringComparison.Ordinal);
         var fault = Assert.Throws<FormatException>(() => KeyPattern.Parse(text));
-        Assert.Contains(why, fault.Message, StringComparison.Ordinal);
+        Assert.Contains(cause, fault.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -149,11 +149,11 @@ public sealed class ManifestKeyTests
         "content_type: text/html, http.get: {call: indirect, answer: cgi}",
         "has no effect"
     )]
-    public void A_media_type_that_cannot_be_sent_is_rejected(string keys, string why)
+    public void A_media_type_that_cannot_be_sent_is_rejected(string keys, string reason)
     {
         var failure = Assert.ThrowsAny<Exception>(() => Read($"fns: {{f: {{{keys}}}}}"));
 
-        Assert.Contains(why, failure.Message, StringComparison.Ordinal);
+        Assert.Contains(reason, failure.Message, StringComparison.Ordinal);
     }
 
     /// <summary>

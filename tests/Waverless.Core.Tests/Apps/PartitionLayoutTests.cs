@@ -177,7 +177,7 @@ public sealed class PartitionLayoutTests
         var sim = new ClusterSim { Depots = true, TriesVersions = true };
         sim.Run(async () =>
         {
-            sim.Crash(sim.HomeOf("shop") is 1 ? 2u : sim.HomeOf("shop"));
+            sim.Crash(sim.OwnerOf("shop") is 1 ? 2u : sim.OwnerOf("shop"));
             await sim.DeployAsync(sim.Nodes[1], Version(16, 0));
             Assert.Equal(16, sim.Nodes[1].Node.Catalog.Current.Apps["shop"].Manifest.Partitions);
         });
@@ -190,7 +190,7 @@ public sealed class PartitionLayoutTests
         sim.Run(async () =>
         {
             await sim.DeployAsync(sim.Nodes[1], Version(16, 0));
-            sim.Crash(sim.HomeOf("shop") is 3 ? 2u : 3u);
+            sim.Crash(sim.OwnerOf("shop") is 3 ? 2u : 3u);
             await sim.DeployAsync(sim.Nodes[1], WithOrders());
             await sim.DeployAsync(sim.Nodes[1], Version(16, 0));
             Assert.Single(sim.Nodes[1].Node.Catalog.Current.Apps["shop"].Manifest.Functions);
@@ -204,7 +204,7 @@ public sealed class PartitionLayoutTests
         sim.Apps.Add(Version(1, 0));
         sim.Run(async () =>
         {
-            var home = sim.HomeOf("shop");
+            var home = sim.OwnerOf("shop");
             var other = sim.Other(home).Id;
             await sim.Nodes[home].Scheduler.Start(() => FillAsync(sim.Nodes[home].Store("shop")));
             await sim.StopAsync(other);

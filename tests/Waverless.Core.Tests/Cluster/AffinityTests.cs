@@ -37,7 +37,7 @@ public sealed class AffinityTests
                     await call.SetAsync("count", (before + 1).ToString());
                 }
             );
-        var away = sim.HomeOf("counter") % 4 + 1;
+        var away = sim.OwnerOf("counter") % 4 + 1;
         sim.Apps[0].On("add", new FunctionAffinity { NodeIds = [(int)away] });
         sim.Run(async () =>
         {
@@ -58,10 +58,10 @@ public sealed class AffinityTests
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
-            var answer = await sim.Nodes[1].CallAsync("echo/say");
-            Assert.Equal(InvocationStatus.Unavailable, answer.Status);
-            Assert.Contains("echo/say", answer.Error);
-            Assert.Contains("gpu", answer.Error);
+            var response = await sim.Nodes[1].CallAsync("echo/say");
+            Assert.Equal(InvocationStatus.Unavailable, response.Status);
+            Assert.Contains("echo/say", response.Error);
+            Assert.Contains("gpu", response.Error);
             Assert.Empty(sim.Attempts);
         });
     }
@@ -159,8 +159,8 @@ public sealed class AffinityTests
     {
         foreach (var node in sim.Nodes.Values.ToList())
         {
-            var answer = await node.CallAsync(function);
-            Assert.True(answer.IsCompleted, answer.Error);
+            var response = await node.CallAsync(function);
+            Assert.True(response.IsCompleted, response.Error);
         }
     }
 }

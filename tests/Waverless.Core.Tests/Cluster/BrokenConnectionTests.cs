@@ -13,7 +13,7 @@ public sealed class BrokenConnectionTests
         sim.App("app").Function("f", f => f.Reads("k").Writes("k"), _ => Task.CompletedTask);
         sim.Run(async () =>
         {
-            var home = sim.HomeOf("app");
+            var home = sim.OwnerOf("app");
             var other = sim.Other(home);
             await other.SetAsync("app", "k", "1");
             sim.Network.Faults = new LinkFaults { MinDelay = TimeSpan.FromMilliseconds(20) };
@@ -50,7 +50,7 @@ public sealed class BrokenConnectionTests
                     return true;
                 });
             hasLeft = true;
-            Assert.Equal(0, sim.Nodes[2].Node.Cluster!.Homes.Map.ShardCountOf(new NodeId(3)));
+            Assert.Equal(0, sim.Nodes[2].Node.Cluster!.Owners.Map.ShardCountOf(new NodeId(3)));
         });
     }
 }

@@ -23,8 +23,8 @@ public sealed class CallFailureTests
             foreach (var node in others)
             {
                 // No other node has detected the failure yet.
-                var answer = await node.CallAsync("echo/say");
-                Assert.True(answer.IsCompleted, answer.Error);
+                var response = await node.CallAsync("echo/say");
+                Assert.True(response.IsCompleted, response.Error);
             }
 
             Assert.Equal(1 + others.Count, sim.Attempts.Count);
@@ -40,9 +40,9 @@ public sealed class CallFailureTests
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
-            var answer = await CallerOf(sim).CallAsync("fragile/run");
-            Assert.Equal(InvocationStatus.NodeLost, answer.Status);
-            Assert.Contains("fragile/run", answer.Error);
+            var response = await CallerOf(sim).CallAsync("fragile/run");
+            Assert.Equal(InvocationStatus.NodeLost, response.Status);
+            Assert.Contains("fragile/run", response.Error);
             Assert.Single(sim.Attempts);
         });
     }
@@ -55,8 +55,8 @@ public sealed class CallFailureTests
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
-            var answer = await CallerOf(sim).CallAsync("fragile/run");
-            Assert.True(answer.IsCompleted, answer.Error);
+            var response = await CallerOf(sim).CallAsync("fragile/run");
+            Assert.True(response.IsCompleted, response.Error);
             Assert.Equal(2, sim.Attempts.Count);
             Assert.NotEqual(sim.Attempts[0].Node, sim.Attempts[1].Node);
         });
@@ -72,8 +72,8 @@ public sealed class CallFailureTests
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
-            var answer = await sim.Nodes[2].CallAsync("fragile/run");
-            Assert.Equal(InvocationStatus.NodeLost, answer.Status);
+            var response = await sim.Nodes[2].CallAsync("fragile/run");
+            Assert.Equal(InvocationStatus.NodeLost, response.Status);
             Assert.Single(sim.Attempts);
         });
     }
@@ -98,14 +98,14 @@ public sealed class CallFailureTests
             sim.Run(async () =>
             {
                 await sim.ConvergedAsync();
-                var home = sim.HomeOf("counter");
+                var home = sim.OwnerOf("counter");
                 var calling = sim.Other(home).CallAsync("counter/add", once: "one");
                 await sim.Loop.DelayAsync(sim.Loop.Random.NextDouble() * 0.008);
                 sim.Crash(home);
                 await sim.Loop.DelayAsync(0.05);
                 await sim.BootAsync(home);
-                var answer = await calling;
-                Assert.True(answer.IsCompleted, answer.Error);
+                var response = await calling;
+                Assert.True(response.IsCompleted, response.Error);
                 Assert.Equal("1", await sim.Nodes[home].GetAsync("counter", "count"));
             });
         }
@@ -119,25 +119,25 @@ public sealed class CallFailureTests
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
-            var home = sim.HomeOf("keeper");
+            var home = sim.OwnerOf("keeper");
             var caller = sim.Other(home);
             sim.Crash(home);
             var began = sim.Loop.Clock.Elapsed;
-            var answers = await Task.WhenAll(
+            var responses = await Task.WhenAll(
                 Enumerable.Range(0, 2_000).Select(_ => caller.CallAsync("keeper/keep"))
             );
             Assert.All(
-                answers,
-                answer => Assert.Equal(InvocationStatus.Unavailable, answer.Status)
+                responses,
+                response => Assert.Equal(InvocationStatus.Unavailable, response.Status)
             );
             var seconds = (sim.Loop.Clock.Elapsed - began).TotalSeconds;
             var most =
                 RetryBudget.SavedMax
-                + (answers.Length / RetryBudget.CallsPerRetry)
+                + (responses.Length / RetryBudget.CallsPerRetry)
                 + (int)Math.Ceiling(seconds * RetryBudget.PerSecond);
             var budget = caller.Node.Cluster!.Router.Budget;
             Assert.InRange(budget.Retries, RetryBudget.SavedMax, most);
-            Assert.True(budget.Refusals > answers.Length / 2);
+            Assert.True(budget.Refusals > responses.Length / 2);
         });
     }
 
@@ -149,15 +149,15 @@ public sealed class CallFailureTests
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
-            var other = sim.Other(sim.HomeOf("keeper"));
+            var other = sim.Other(sim.OwnerOf("keeper"));
             for (var hops = 0; hops <= CallLimits.HopsMax + 1; hops++)
             {
-                var answer = await other.On(async () =>
+                var response = await other.On(async () =>
                     await other.Node.Invoker.InvokeAsync(new("keeper/keep") { Hops = hops })
                 );
-                Assert.True(answer.IsCompleted, answer.Error);
-                var isHome = hops <= CallLimits.HopsMax;
-                Assert.Equal(isHome, sim.Attempts[^1].Node != other.Id);
+                Assert.True(response.IsCompleted, response.Error);
+                var isOwner = hops <= CallLimits.HopsMax;
+                Assert.Equal(isOwner, sim.Attempts[^1].Node != other.Id);
             }
         });
     }
@@ -173,10 +173,10 @@ public sealed class CallFailureTests
         {
             await sim.ConvergedAsync();
             var request = new InvocationRequest("echo/say") { Hops = CallLimits.HopsMax + 1 };
-            var answer = await sim.Nodes[1]
+            var response = await sim.Nodes[1]
                 .On(async () => await sim.Nodes[1].Node.Invoker.InvokeAsync(request));
-            Assert.Equal(InvocationStatus.Unavailable, answer.Status);
-            Assert.Contains("was forwarded", answer.Error);
+            Assert.Equal(InvocationStatus.Unavailable, response.Status);
+            Assert.Contains("was forwarded", response.Error);
             Assert.Empty(sim.Attempts);
         });
     }

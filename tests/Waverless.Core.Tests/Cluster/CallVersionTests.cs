@@ -22,7 +22,7 @@ public sealed class CallVersionTests
         sim.Run(async () =>
         {
             await sim.DeployAsync(sim.Nodes[1], Version(1));
-            var node = sim.Nodes[sim.HomeOf("app")];
+            var node = sim.Nodes[sim.OwnerOf("app")];
             var old = node.Node.Catalog.Current.Apps["app"];
 
             // A running invocation keeps the old version loaded after the deployment.
@@ -65,8 +65,8 @@ public sealed class CallVersionTests
         var body = new ReadOnlySequence<byte>(wire.ToByteArray());
         var message = new TransportMessage(ClusterMessages.Call, body);
         using var reply = await requests.OnRequestAsync(new NodeId(9), message, default);
-        var answer = PeerCodec.Decode(reply.Body, CallReply.Parser);
-        return answer.Reply ?? throw new InvalidOperationException(answer.Refusal?.Message);
+        var response = PeerCodec.Decode(reply.Body, CallReply.Parser);
+        return response.Reply ?? throw new InvalidOperationException(response.Refusal?.Message);
     }
 
     private static TestApp Version(int version) =>

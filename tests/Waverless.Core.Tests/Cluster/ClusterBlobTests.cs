@@ -12,10 +12,13 @@ public sealed class ClusterBlobTests
     public ClusterBlobTests()
     {
         // Not node 1, because it holds the metadata and cannot be stopped.
-        _app = Enumerable.Range(0, 100).Select(i => "app-" + i).First(app => _sim.HomeOf(app) != 1);
+        _app = Enumerable
+            .Range(0, 100)
+            .Select(i => "app-" + i)
+            .First(app => _sim.OwnerOf(app) != 1);
     }
 
-    private ClusterSimNode Home => _sim.Nodes[_sim.HomeOf(_app)];
+    private ClusterSimNode Home => _sim.Nodes[_sim.OwnerOf(_app)];
 
     private ClusterSimNode Away => _sim.Nodes.Values.First(node => node != Home);
 
@@ -99,7 +102,7 @@ public sealed class ClusterBlobTests
     public void Blob_writes_in_progress_complete_after_their_shard_moves() =>
         Run(async () =>
         {
-            var before = _sim.HomeOf(_app);
+            var before = _sim.OwnerOf(_app);
             var home = Home;
             var here = home.On(() => WriteAsync(home, "a", pauses: 1, TimeSpan.FromMinutes(5)));
             var there = Away.On(() => WriteAsync(Away, "b", pauses: 1, TimeSpan.FromMinutes(5)));
@@ -110,7 +113,7 @@ public sealed class ClusterBlobTests
                 await departure.LeaveAsync(new NodeId(before), CancellationToken.None);
                 return true;
             });
-            Assert.NotEqual(before, _sim.HomeOf(_app));
+            Assert.NotEqual(before, _sim.OwnerOf(_app));
             Assert.True(await here);
             Assert.True(await there);
             Assert.Equal(Bytes, await ReadAsync(Other, "a"));

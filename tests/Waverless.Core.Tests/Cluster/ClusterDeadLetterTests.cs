@@ -43,7 +43,7 @@ public sealed class ClusterDeadLetterTests
     public void Every_node_lists_all_dead_letters_of_the_cluster_in_pages() =>
         Run(async () =>
         {
-            Assert.True(Names.Select(app => _sim.HomeOf(app)).Distinct().Count() > 1);
+            Assert.True(Names.Select(app => _sim.OwnerOf(app)).Distinct().Count() > 1);
             foreach (var node in _sim.Nodes.Values)
             {
                 var found = new List<DeadLetter>();

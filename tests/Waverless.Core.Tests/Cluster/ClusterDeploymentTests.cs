@@ -19,9 +19,9 @@ public sealed class ClusterDeploymentTests
                 await sim.DeployAsync(sim.Nodes[(uint)version], Version(version));
                 foreach (var node in sim.Nodes.Values)
                 {
-                    var answer = await node.CallAsync("app/tell");
-                    Assert.True(answer.IsCompleted, answer.Error);
-                    Assert.Equal("v" + version, answer.Text);
+                    var response = await node.CallAsync("app/tell");
+                    Assert.True(response.IsCompleted, response.Error);
+                    Assert.Equal("v" + version, response.Text);
                 }
             }
         });
@@ -173,12 +173,13 @@ public sealed class ClusterDeploymentTests
         sim.Run(async () =>
         {
             await sim.DeployAsync(sim.Nodes[1], Version(1));
-            const string Why = "The folder cannot be written.";
-            sim.Unfit = (node, _) => node == 2 ? throw new UnauthorizedAccessException(Why) : false;
+            const string Reason = "The folder cannot be written.";
+            sim.Unfit = (node, _) =>
+                node == 2 ? throw new UnauthorizedAccessException(Reason) : false;
             var refused = await Assert.ThrowsAsync<DeployException>(() =>
                 sim.DeployAsync(sim.Nodes[1], Version(2))
             );
-            Assert.Contains($"node 2: {Why}", refused.Message, StringComparison.Ordinal);
+            Assert.Contains($"node 2: {Reason}", refused.Message, StringComparison.Ordinal);
             sim.Unfit = null;
             await sim.DeployAsync(sim.Nodes[1], Version(3));
             Assert.All(sim.Nodes.Values, node => Assert.Equal(HashOf(3), OnOf(node)));
@@ -312,9 +313,9 @@ public sealed class ClusterDeploymentTests
                     var last = 0;
                     while (deploying)
                     {
-                        var answer = await node.CallAsync("app/tell");
-                        Assert.True(answer.IsCompleted, answer.Error);
-                        var version = int.Parse(answer.Text[1..]);
+                        var response = await node.CallAsync("app/tell");
+                        Assert.True(response.IsCompleted, response.Error);
+                        var version = int.Parse(response.Text[1..]);
                         Assert.True(version >= last, $"{version} after {last}");
                         last = version;
                         calls++;
@@ -381,9 +382,9 @@ public sealed class ClusterDeploymentTests
                 {
                     while (deploying)
                     {
-                        var answer = await node.CallAsync("app/ask");
-                        Assert.True(answer.IsCompleted, answer.Error);
-                        var seen = answer.Text.Split(' ');
+                        var response = await node.CallAsync("app/ask");
+                        Assert.True(response.IsCompleted, response.Error);
+                        var seen = response.Text.Split(' ');
                         Assert.Single(seen.Distinct());
                         asked += seen.Length - 1;
                         await sim.Loop.DelayAsync(0.002);

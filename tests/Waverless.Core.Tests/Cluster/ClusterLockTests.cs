@@ -18,10 +18,13 @@ public sealed class ClusterLockTests
     public ClusterLockTests()
     {
         // Not node 1, because it holds the metadata and cannot be stopped.
-        _app = Enumerable.Range(0, 100).Select(i => "app-" + i).First(app => _sim.HomeOf(app) != 1);
+        _app = Enumerable
+            .Range(0, 100)
+            .Select(i => "app-" + i)
+            .First(app => _sim.OwnerOf(app) != 1);
     }
 
-    private ClusterSimNode Home => _sim.Nodes[_sim.HomeOf(_app)];
+    private ClusterSimNode Home => _sim.Nodes[_sim.OwnerOf(_app)];
 
     private ClusterSimNode One => _sim.Nodes.Values.First(node => node != Home);
 
@@ -169,7 +172,7 @@ public sealed class ClusterLockTests
                     await departure.LeaveAsync(new NodeId(before), CancellationToken.None);
                     return true;
                 });
-            Assert.NotEqual(before, _sim.HomeOf(_app));
+            Assert.NotEqual(before, _sim.OwnerOf(_app));
             while (waiting.Count > 0)
             {
                 // The order may differ, because the requests were repeated.

@@ -80,7 +80,7 @@ public sealed class ClusterTests
             );
         sim.Run(async () =>
         {
-            var home = sim.HomeOf("shop");
+            var home = sim.OwnerOf("shop");
             foreach (var node in sim.Nodes.Values)
             {
                 await node.SetAsync("shop", "order_" + node.Id, "x");
@@ -119,14 +119,14 @@ public sealed class ClusterTests
             var calls = Enumerable
                 .Range(0, 30)
                 .Select(i => sim.Nodes[(uint)(i % 3) + 1].CallAsync("counter/add"));
-            var answers = await Task.WhenAll(calls);
-            Assert.All(answers, answer => Assert.True(answer.IsCompleted, answer.Error));
+            var responses = await Task.WhenAll(calls);
+            Assert.All(responses, response => Assert.True(response.IsCompleted, response.Error));
             Assert.Equal(
                 Enumerable.Range(1, 30),
-                answers.Select(answer => int.Parse(answer.Text)).Order()
+                responses.Select(response => int.Parse(response.Text)).Order()
             );
-            Assert.All(answers, answer => Assert.Equal("text/plain", answer.ContentType));
-            var home = sim.HomeOf("counter");
+            Assert.All(responses, response => Assert.Equal("text/plain", response.ContentType));
+            var home = sim.OwnerOf("counter");
             Assert.All(sim.Attempts, attempt => Assert.Equal(home, attempt.Node));
         });
     }
@@ -168,10 +168,10 @@ public sealed class ClusterTests
         sim.Run(async () =>
         {
             var payload = new string('a', length - 1) + "z";
-            var node = sim.Other(sim.HomeOf("keeper"));
-            var answer = await node.CallAsync("keeper/keep", payload);
-            Assert.True(answer.IsCompleted, answer.Error);
-            Assert.Equal(payload + "!", answer.Text);
+            var node = sim.Other(sim.OwnerOf("keeper"));
+            var response = await node.CallAsync("keeper/keep", payload);
+            Assert.True(response.IsCompleted, response.Error);
+            Assert.Equal(payload + "!", response.Text);
         });
     }
 
@@ -198,9 +198,9 @@ public sealed class ClusterTests
 
         sim.Run(async () =>
         {
-            var answer = await sim.Nodes[1].CallAsync(Names[0] + "/next", "x");
-            Assert.True(answer.IsCompleted, answer.Error);
-            Assert.Equal("end", answer.Text);
+            var response = await sim.Nodes[1].CallAsync(Names[0] + "/next", "x");
+            Assert.True(response.IsCompleted, response.Error);
+            Assert.Equal("end", response.Text);
             Assert.True(sim.Attempts.Select(attempt => attempt.Node).Distinct().Count() > 1);
             Assert.Equal("x0123456", await sim.Nodes[2].GetAsync(Names[7], "k_1"));
         });
@@ -215,12 +215,12 @@ public sealed class ClusterTests
         {
             foreach (var node in sim.Nodes.Values)
             {
-                var answer = await node.CallAsync("chain/start", "40", cascade: true);
-                Assert.True(answer.IsCompleted, answer.Error);
-                Assert.True(answer.Cascade!.IsFinished);
-                Assert.Equal(42, answer.Cascade.Invocations);
-                Assert.Equal(42, answer.Cascade.LongestChain);
-                Assert.Equal(0, answer.Cascade.Failures);
+                var response = await node.CallAsync("chain/start", "40", cascade: true);
+                Assert.True(response.IsCompleted, response.Error);
+                Assert.True(response.Cascade!.IsFinished);
+                Assert.Equal(42, response.Cascade.Invocations);
+                Assert.Equal(42, response.Cascade.LongestChain);
+                Assert.Equal(0, response.Cascade.Failures);
             }
 
             Assert.Equal(4, sim.Attempts.Select(attempt => attempt.Node).Distinct().Count());
@@ -243,7 +243,7 @@ public sealed class ClusterTests
             for (var i = 0; i < 12; i++)
             {
                 var app = "app-" + i;
-                if (sim.HomeOf(app) != 2)
+                if (sim.OwnerOf(app) != 2)
                 {
                     Assert.Equal("v", await sim.Nodes[1].GetAsync(app, "key"));
                     continue;
@@ -277,8 +277,8 @@ public sealed class ClusterTests
             Chain(sim);
             sim.Run(async () =>
             {
-                var answer = await sim.Nodes[1].CallAsync("chain/start", "60", partition: "60");
-                Assert.True(answer.IsCompleted, answer.Error);
+                var response = await sim.Nodes[1].CallAsync("chain/start", "60", partition: "60");
+                Assert.True(response.IsCompleted, response.Error);
                 for (var crash = 0; crash < 3; crash++)
                 {
                     await sim.Loop.DelayAsync(sim.Loop.Random.NextDouble() * 0.05);

@@ -20,7 +20,7 @@ internal static class CountedOrders
     )
     {
         Orders(sim, meanwhile, declare);
-        var home = sim.HomeOf("shop");
+        var home = sim.OwnerOf("shop");
         uint[] away = [.. sim.File.Select(node => node.Id.Value).Where(id => id != home)];
         sim.Apps[0].On("count", new() { NodeIds = [.. away.Select(id => (int)id)] });
         return (home, away);
@@ -55,7 +55,7 @@ internal static class CountedOrders
         double gap = 0
     )
     {
-        var node = sim.Nodes[sim.HomeOf("shop")];
+        var node = sim.Nodes[sim.OwnerOf("shop")];
         var batch = new KvBatch();
         for (var i = 0; i < count; i++)
         {

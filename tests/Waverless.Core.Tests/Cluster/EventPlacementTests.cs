@@ -15,7 +15,7 @@ public sealed class EventPlacementTests
     public void An_event_whose_affinity_excludes_the_owner_takes_effect_once_on_another_node()
     {
         var sim = new ClusterSim(nodes: 4);
-        var (home, away) = Shop(sim, _ => Task.CompletedTask);
+        var (owner, away) = Shop(sim, _ => Task.CompletedTask);
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
@@ -23,7 +23,7 @@ public sealed class EventPlacementTests
             await sim.DrainedAsync();
             await CountedAsync(sim, 20);
             Assert.All(sim.Attempts, attempt => Assert.Contains(attempt.Node, away));
-            Assert.DoesNotContain(home, away);
+            Assert.DoesNotContain(owner, away);
         });
     }
 
@@ -32,8 +32,8 @@ public sealed class EventPlacementTests
     {
         var sim = new ClusterSim(nodes: 4);
         var app = sim.App("shop");
-        var home = sim.HomeOf("shop");
-        FunctionAffinity affinity = new() { NodeIds = [(int)(home % 4) + 1] };
+        var owner = sim.OwnerOf("shop");
+        FunctionAffinity affinity = new() { NodeIds = [(int)(owner % 4) + 1] };
         app.Function("told", f => f.OnMessage().Writes("told_{}"), Note("told_1"))
             .Function("tick", f => f.Timer("1s").Writes("tick"), Note("tick"))
             .On("told", affinity)
@@ -41,14 +41,14 @@ public sealed class EventPlacementTests
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
-            await sim.Nodes[home]
+            await sim.Nodes[owner]
                 .On(async () =>
-                    await sim.Nodes[home]
+                    await sim.Nodes[owner]
                         .Store("shop")
                         .CommitAsync(new KvBatch().Enqueue("shop/told", "1"u8.ToArray()))
                 );
             await sim.UntilAsync(() => sim.Attempts.Count >= 3);
-            Assert.All(sim.Attempts, attempt => Assert.Equal((home % 4) + 1, attempt.Node));
+            Assert.All(sim.Attempts, attempt => Assert.Equal((owner % 4) + 1, attempt.Node));
             Assert.Contains(sim.Attempts, attempt => attempt.Function == "shop/told");
             await sim.Loop.DelayAsync(0.5);
             Assert.Equal("1", await sim.Nodes[1].GetAsync("shop", "told_1"));
@@ -221,7 +221,7 @@ public sealed class EventPlacementTests
     public void An_overdue_function_is_waited_for_while_its_node_cannot_be_reached()
     {
         var sim = new ClusterSim(nodes: 4);
-        var (home, _) = Shop(
+        var (owner, _) = Shop(
             sim,
             _ => sim.Loop.DelayAsync(100),
             f => f.Timeout(TimeSpan.FromSeconds(1))
@@ -232,7 +232,7 @@ public sealed class EventPlacementTests
             await OrderAsync(sim, 1);
             await sim.Loop.DelayAsync(20);
             var runner = new NodeId(Assert.Single(sim.Attempts).Node);
-            sim.Network.Cut([runner], [new NodeId(home)]);
+            sim.Network.Cut([runner], [new NodeId(owner)]);
             await sim.Loop.DelayAsync(20);
             sim.Network.Heal();
             await sim.DrainedAsync();
@@ -272,7 +272,7 @@ public sealed class EventPlacementTests
         for (var seed = 1; seed <= 25; seed++)
         {
             var sim = new ClusterSim(seed, nodes: 3);
-            var (home, _) = Shop(sim, _ => sim.Loop.DelayAsync(0.1));
+            var (owner, _) = Shop(sim, _ => sim.Loop.DelayAsync(0.1));
             sim.Run(async () =>
             {
                 await sim.ConvergedAsync();
@@ -280,8 +280,8 @@ public sealed class EventPlacementTests
                 for (var crash = 0; crash < 3; crash++)
                 {
                     await sim.Loop.DelayAsync(sim.Loop.Random.NextDouble() * 0.15);
-                    sim.Crash(home);
-                    await sim.BootAsync(home);
+                    sim.Crash(owner);
+                    await sim.BootAsync(owner);
                 }
 
                 await CountedAsync(sim, 4);
@@ -296,7 +296,7 @@ public sealed class EventPlacementTests
         for (var seed = 1; seed <= 10; seed++)
         {
             var sim = new ClusterSim(seed, nodes: 4);
-            var (home, _) = Shop(
+            var (owner, _) = Shop(
                 sim,
                 async _ =>
                 {
@@ -317,7 +317,7 @@ public sealed class EventPlacementTests
                     [.. sim.Nodes.Keys.Select(id => new NodeId(id)).Where(id => id != runner)]
                 );
                 await sim.UntilAsync(() => sim.Attempts.Count == 2);
-                await CountedAsync(sim, 1, sim.Nodes[home]);
+                await CountedAsync(sim, 1, sim.Nodes[owner]);
                 sim.Network.Heal();
                 await sim.Loop.DelayAsync(30);
                 await CountedAsync(sim, 1);
@@ -334,10 +334,10 @@ public sealed class EventPlacementTests
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
-            var home = sim.HomeOf("shop");
+            var owner = sim.OwnerOf("shop");
             await OrderAsync(sim, 1);
             await sim.DrainedAsync();
-            Assert.All(sim.Attempts, attempt => Assert.Equal(home, attempt.Node));
+            Assert.All(sim.Attempts, attempt => Assert.Equal(owner, attempt.Node));
             await OrderAsync(sim, 60, "more-");
             await sim.DrainedAsync();
             await CountedAsync(sim, 61);
@@ -351,7 +351,7 @@ public sealed class EventPlacementTests
     {
         var sim = new ClusterSim(nodes: 4);
         var attempts = new List<int>();
-        var (home, _) = Shop(
+        var (owner, _) = Shop(
             sim,
             call =>
             {
@@ -366,9 +366,9 @@ public sealed class EventPlacementTests
             await sim.UntilAsync(() => attempts.Count == 5);
             await sim.DrainedAsync();
             Assert.Equal([1, 2, 3, 4, 5], attempts);
-            var dead = await sim.Nodes[home]
+            var dead = await sim.Nodes[owner]
                 .On(async () =>
-                    await sim.Nodes[home].Node.DeadLetters.ListAsync(new() { App = "shop" })
+                    await sim.Nodes[owner].Node.DeadLetters.ListAsync(new() { App = "shop" })
                 );
             Assert.Contains("It is broken.", Assert.Single(dead.Letters).LastError!.Value.Text);
         });
@@ -422,7 +422,7 @@ public sealed class EventPlacementTests
                 return Task.CompletedTask;
             }
         );
-        var only = sim.HomeOf("shop") % 3 + 1;
+        var only = sim.OwnerOf("shop") % 3 + 1;
         sim.Apps[0].On("count", new FunctionAffinity { NodeIds = [(int)only] });
         sim.Run(async () =>
         {

@@ -20,12 +20,12 @@ public sealed class EventValueTests
     public void A_function_on_another_node_reads_its_triggering_key_without_a_request() =>
         Run(
             async call => await call.SetAsync("sum", await SeeAsync(call)),
-            async home =>
+            async owner =>
             {
-                await home.SetAsync("shop", "order_1", "one");
+                await owner.SetAsync("shop", "order_1", "one");
                 await DrainedAsync();
                 Assert.Equal(["one"], _seen);
-                Assert.Equal("one", await home.GetAsync("shop", "sum"));
+                Assert.Equal("one", await owner.GetAsync("shop", "sum"));
                 Assert.Equal(0, Count(ClusterMessages.Get) + Count(ClusterMessages.Snapshot));
                 Assert.Equal(1, Count(ClusterMessages.RunEvent));
                 Assert.Equal(1, Count(ClusterMessages.Commit));
@@ -40,20 +40,20 @@ public sealed class EventValueTests
                 var value = await SeeAsync(call);
                 if (_seen.Count == 1)
                 {
-                    await _sim.Nodes[_sim.HomeOf("shop")].SetAsync("shop", "order_1", "two");
+                    await _sim.Nodes[_sim.OwnerOf("shop")].SetAsync("shop", "order_1", "two");
                 }
 
                 await call.SetAsync("sum", await call.GetAsync("sum") + value);
             },
-            async home =>
+            async owner =>
             {
-                await home.SetAsync("shop", "order_1", "one");
+                await owner.SetAsync("shop", "order_1", "one");
                 await DrainedAsync();
 
                 // The first event ran twice because of a conflict, followed by the event of the
                 // second value.
                 Assert.Equal(["one", "two", "two"], _seen);
-                Assert.Equal("twotwo", await home.GetAsync("shop", "sum"));
+                Assert.Equal("twotwo", await owner.GetAsync("shop", "sum"));
             }
         );
 
@@ -74,13 +74,13 @@ public sealed class EventValueTests
                     torn.Add($"{own} and {other}");
                 }
             },
-            async home =>
+            async owner =>
             {
                 for (var i = 0; i < 200; i++)
                 {
                     var value = Encoding.UTF8.GetBytes($"{i}");
                     var batch = new KvBatch().Set("order_1", value).Set("sum", value);
-                    await home.On(async () => await home.Store("shop").CommitAsync(batch));
+                    await owner.On(async () => await owner.Store("shop").CommitAsync(batch));
                     await _sim.Loop.DelayAsync(_sim.Loop.Random.NextDouble() * 0.004);
                 }
 
@@ -103,7 +103,7 @@ public sealed class EventValueTests
                 var value = await SeeAsync(call);
                 if (_seen.Count == 1)
                 {
-                    await _sim.Nodes[_sim.HomeOf("shop")].SetAsync("shop", "order_1", "5");
+                    await _sim.Nodes[_sim.OwnerOf("shop")].SetAsync("shop", "order_1", "5");
                 }
 
                 if (int.Parse(value) < 10)
@@ -111,11 +111,11 @@ public sealed class EventValueTests
                     await call.SetAsync("order_1", $"{int.Parse(value) + 10}");
                 }
             },
-            async home =>
+            async owner =>
             {
-                await home.SetAsync("shop", "order_1", "1");
+                await owner.SetAsync("shop", "order_1", "1");
                 await DrainedAsync();
-                Assert.Equal("15", await home.GetAsync("shop", "order_1"));
+                Assert.Equal("15", await owner.GetAsync("shop", "order_1"));
             },
             f => f.Isolation(IsolationMode.Snapshot)
         );
@@ -139,7 +139,7 @@ public sealed class EventValueTests
             {
                 if (call.Text == "order_1" && _seen.Count == 0)
                 {
-                    await _sim.Nodes[_sim.HomeOf("shop")].SetAsync("shop", "order_1", "two");
+                    await _sim.Nodes[_sim.OwnerOf("shop")].SetAsync("shop", "order_1", "two");
                     await (
                         what switch
                         {
@@ -154,9 +154,9 @@ public sealed class EventValueTests
 
                 await SeeAsync(call);
             },
-            async home =>
+            async owner =>
             {
-                await home.SetAsync("shop", "order_1", "one");
+                await owner.SetAsync("shop", "order_1", "one");
                 await DrainedAsync();
                 Assert.Equal("two", _seen[0]);
             },
@@ -172,13 +172,13 @@ public sealed class EventValueTests
                 await SeeAsync(call);
                 await _sim.Loop.DelayAsync(0.1);
             },
-            async home =>
+            async owner =>
             {
-                await home.SetAsync("shop", "order_1", "one");
+                await owner.SetAsync("shop", "order_1", "one");
                 await _sim.UntilAsync(() => _seen.Count == 1);
-                await home.SetAsync("shop", "order_1", "two");
+                await owner.SetAsync("shop", "order_1", "two");
                 var delete = new KvBatch().Delete("order_1");
-                await home.On(async () => await home.Store("shop").CommitAsync(delete));
+                await owner.On(async () => await owner.Store("shop").CommitAsync(delete));
                 await DrainedAsync();
                 Assert.Equal(["one", null], _seen);
                 Assert.Equal(0, Count(ClusterMessages.Get));
@@ -194,9 +194,9 @@ public sealed class EventValueTests
     ) =>
         Run(
             SeeAsync,
-            async home =>
+            async owner =>
             {
-                await home.SetAsync("shop", "order_1", new string('x', bytes));
+                await owner.SetAsync("shop", "order_1", new string('x', bytes));
                 await DrainedAsync();
                 Assert.Equal(bytes, Assert.Single(_seen)!.Length);
                 Assert.Equal(questions, Count(ClusterMessages.Get));
@@ -207,10 +207,10 @@ public sealed class EventValueTests
     public void A_value_with_an_expiry_is_requested_from_the_owner() =>
         Run(
             SeeAsync,
-            async home =>
+            async owner =>
             {
                 var batch = new KvBatch().Set("order_1", "one"u8.ToArray(), TimeSpan.FromHours(1));
-                await home.On(async () => await home.Store("shop").CommitAsync(batch));
+                await owner.On(async () => await owner.Store("shop").CommitAsync(batch));
                 await DrainedAsync();
                 Assert.Equal(["one"], _seen);
                 Assert.Equal(1, Count(ClusterMessages.Get));
@@ -221,9 +221,9 @@ public sealed class EventValueTests
     public void A_value_that_the_event_has_already_is_not_sent_twice() =>
         Run(
             _ => Task.CompletedTask,
-            async home =>
+            async owner =>
             {
-                await home.SetAsync("shop", "order_1", new string('x', 10_000));
+                await owner.SetAsync("shop", "order_1", new string('x', 10_000));
                 await DrainedAsync();
                 var bytes = _sent.Single(sent => sent.Kind == ClusterMessages.RunEvent).Bytes;
                 Assert.InRange(bytes, 10_000, 11_000);
@@ -235,13 +235,13 @@ public sealed class EventValueTests
     public void Values_that_the_function_never_reads_are_prefetched_only_occasionally() =>
         Run(
             call => call.SetAsync("sum", "1"),
-            async home =>
+            async owner =>
             {
                 const int Events =
                     ValuePrefetchPolicy.UnreadMax + ValuePrefetchPolicy.ProbeEvery + 10;
                 for (var i = 0; i < Events; i++)
                 {
-                    await home.SetAsync("shop", "order_1", new string('x', 10_000));
+                    await owner.SetAsync("shop", "order_1", new string('x', 10_000));
                 }
 
                 await DrainedAsync();
@@ -263,11 +263,11 @@ public sealed class EventValueTests
                 await SeeAsync(call);
                 await _sim.Loop.DelayAsync(0.1);
             },
-            async home =>
+            async owner =>
             {
-                await home.SetAsync("shop", "order_1", "one");
+                await owner.SetAsync("shop", "order_1", "one");
                 await _sim.UntilAsync(() => _seen.Count == 1);
-                await home.SetAsync("shop", "order_2", "two");
+                await owner.SetAsync("shop", "order_2", "two");
                 await DrainedAsync();
                 Assert.Equal(["one", "two"], _seen);
                 Assert.Equal(1, Count(ClusterMessages.Get));
@@ -285,14 +285,14 @@ public sealed class EventValueTests
                 await SeeAsync(call);
                 if (_seen.Count == 1)
                 {
-                    await _sim.Nodes[_sim.HomeOf("shop")].SetAsync("shop", "order_1", "two");
+                    await _sim.Nodes[_sim.OwnerOf("shop")].SetAsync("shop", "order_1", "two");
                     _sim.Crash(_sim.Attempts[0].Node);
                     await new TaskCompletionSource().Task;
                 }
             },
-            async home =>
+            async owner =>
             {
-                await home.SetAsync("shop", "order_1", "one");
+                await owner.SetAsync("shop", "order_1", "one");
                 await _sim.UntilAsync(() => _seen.Count == 3);
                 await DrainedAsync();
                 Assert.Equal(["one", "two", "two"], _seen);
@@ -322,22 +322,22 @@ public sealed class EventValueTests
                 },
                 script
             );
-        var home = _sim.HomeOf("shop");
-        var away = _sim.File.Select(node => (int)node.Id.Value).Where(id => id != home);
+        var owner = _sim.OwnerOf("shop");
+        var away = _sim.File.Select(node => (int)node.Id.Value).Where(id => id != owner);
         app.On("count", new FunctionAffinity { NodeIds = [.. away.Take(nodes)] });
         _sim.Run(async () =>
         {
             await _sim.ConvergedAsync();
             _sim.Network.Sent = packet =>
             {
-                if (packet.Bytes > 0 && (packet.To.Local.Id.Value == home) != IsRun(packet.Kind))
+                if (packet.Bytes > 0 && (packet.To.Local.Id.Value == owner) != IsRun(packet.Kind))
                 {
                     _sent.Add((packet.Kind, packet.Bytes));
                 }
             };
-            await story(_sim.Nodes[home]);
+            await story(_sim.Nodes[owner]);
         });
-        Assert.All(_sim.Attempts, attempt => Assert.NotEqual(home, attempt.Node));
+        Assert.All(_sim.Attempts, attempt => Assert.NotEqual(owner, attempt.Node));
     }
 
     private static bool IsRun(ushort kind) => kind == ClusterMessages.RunEvent;

@@ -75,8 +75,8 @@ public sealed class FrozenNodeTests
             var usual = _sim.Attempts[^1].Node;
             _sim.SetHung(usual, isHung: true);
             await _sim.Loop.DelayAsync(2.5);
-            var answer = await _sim.Other(usual).CallAsync("echo/say");
-            Assert.True(answer.IsCompleted, answer.Error);
+            var response = await _sim.Other(usual).CallAsync("echo/say");
+            Assert.True(response.IsCompleted, response.Error);
             Assert.NotEqual(usual, _sim.Attempts[^1].Node);
         });
     }
@@ -87,7 +87,7 @@ public sealed class FrozenNodeTests
         _sim.Run(async () =>
         {
             await _sim.ConvergedAsync();
-            var home = _sim.HomeOf("keeper");
+            var home = _sim.OwnerOf("keeper");
             var caller = _sim.Other(home);
             Assert.True((await caller.CallAsync("keeper/keep")).IsCompleted);
             await story(caller, home);

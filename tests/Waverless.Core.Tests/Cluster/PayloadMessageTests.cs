@@ -39,10 +39,10 @@ public sealed class PayloadMessageTests
     {
         var bytes = Convert.FromHexString(recorded);
 
-        var answer = PeerCodec.Decode(new ReadOnlySequence<byte>(bytes), CallReply.Parser);
+        var response = PeerCodec.Decode(new ReadOnlySequence<byte>(bytes), CallReply.Parser);
 
-        Assert.Equal("xyz", answer.Reply!.Body.ToStringUtf8());
-        Assert.Equal("text", answer.Reply.ContentType);
+        Assert.Equal("xyz", response.Reply!.Body.ToStringUtf8());
+        Assert.Equal("text", response.Reply.ContentType);
     }
 
     [Fact]

@@ -97,9 +97,9 @@ public sealed class RealThreadsTests
         go.Set();
 
         Assert.True((await direct).IsCompleted);
-        var answers = await Task.WhenAll(calls);
-        Assert.Single(answers, answer => answer.IsCompleted);
-        Assert.Single(answers, answer => answer.Status == InvocationStatus.Overloaded);
+        var responses = await Task.WhenAll(calls);
+        Assert.Single(responses, response => response.IsCompleted);
+        Assert.Single(responses, response => response.Status == InvocationStatus.Overloaded);
 
         Task<InvocationResult> Call(string function) =>
             node.Node.Invoker.InvokeAsync(new InvocationRequest($"app/{function}")).AsTask();

@@ -27,15 +27,15 @@ public sealed class ReplacedNodeTests
             Assert.Null(later.Node.Cluster!.DataAlert);
 
             var apps = Enumerable.Range(0, 100).Select(i => $"app{i}");
-            foreach (var app in apps.Where(app => sim.HomeOf(app) == id))
+            foreach (var app in apps.Where(app => sim.OwnerOf(app) == id))
             {
-                Assert.False(older.Node.Cluster!.Homes.IsServed(new PartitionId(app, 0)));
-                Assert.True(later.Node.Cluster!.Homes.IsServed(new PartitionId(app, 0)));
+                Assert.False(older.Node.Cluster!.Owners.IsServed(new PartitionId(app, 0)));
+                Assert.True(later.Node.Cluster!.Owners.IsServed(new PartitionId(app, 0)));
             }
 
             var metadata = new PartitionId(PartitionId.MetadataApp, 0);
-            Assert.False(older.Node.Cluster!.Homes.IsServed(metadata));
-            Assert.Equal(id == 1, later.Node.Cluster!.Homes.IsServed(metadata));
+            Assert.False(older.Node.Cluster!.Owners.IsServed(metadata));
+            Assert.Equal(id == 1, later.Node.Cluster!.Owners.IsServed(metadata));
         });
     }
 
@@ -113,7 +113,7 @@ public sealed class ReplacedNodeTests
     }
 
     private static string AppOnNode3(ClusterSim sim) =>
-        Enumerable.Range(0, 100).Select(i => $"app{i}").First(app => sim.HomeOf(app) == 3);
+        Enumerable.Range(0, 100).Select(i => $"app{i}").First(app => sim.OwnerOf(app) == 3);
 
     private static Commit CommitWithEvent()
     {

@@ -116,7 +116,7 @@ public sealed class InvocationSpansTests
 
         sim.Run(async () =>
         {
-            var home = sim.HomeOf("far");
+            var home = sim.OwnerOf("far");
             var other = sim.Nodes.Values.First(node => node.Id != home);
             await other.On(async () =>
                 await other.Node.Invoker.InvokeAsync(

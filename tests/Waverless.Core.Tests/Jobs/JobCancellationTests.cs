@@ -87,7 +87,7 @@ public sealed class JobCancellationTests
     {
         var sim = new ClusterSim(nodes: 3);
         AddApp(sim.App("app"));
-        var home = sim.HomeOf("app");
+        var home = sim.OwnerOf("app");
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
@@ -113,7 +113,7 @@ public sealed class JobCancellationTests
     {
         var sim = new ClusterSim(nodes: 3);
         var app = sim.App("app");
-        var home = sim.HomeOf("app");
+        var home = sim.OwnerOf("app");
         FunctionAffinity elsewhere = new() { NodeIds = [(int)(home % 3) + 1] };
         app.Answers("atomic", f => f.OnMessage(), Answer)
             .Answers("immediate", f => f.OnMessage().Commit(CommitMode.Immediate), Answer)

@@ -28,12 +28,12 @@ public sealed class DeadlockTests
             .Function("b", f => f.Rpc().Writes("stock"), call => call.LockAsync("stock"));
         Tell(async node =>
         {
-            var answer = await SoonAsync(node, "shop/a");
-            Assert.Equal(InvocationStatus.Deadlock, answer.Status);
+            var response = await SoonAsync(node, "shop/a");
+            Assert.Equal(InvocationStatus.Deadlock, response.Status);
             Assert.Contains(
                 "Deadlock: 'shop/b' waits for the lock on 'stock', which 'shop/a' holds; "
                     + "'shop/a' waits for 'shop/b'.",
-                answer.Error,
+                response.Error,
                 StringComparison.Ordinal
             );
         });
@@ -51,12 +51,12 @@ public sealed class DeadlockTests
             );
         Tell(async node =>
         {
-            var answer = await SoonAsync(node, "shop/a");
-            Assert.Equal(InvocationStatus.Deadlock, answer.Status);
+            var response = await SoonAsync(node, "shop/a");
+            Assert.Equal(InvocationStatus.Deadlock, response.Status);
             Assert.Contains(
                 "Deadlock: 'shop/a' waits to call 'shop/b', which has a concurrency of 1; "
                     + "'shop/b' waits for 'shop/a'.",
-                answer.Error,
+                response.Error,
                 StringComparison.Ordinal
             );
             var functions = node.Node.Catalog.Current.Apps["shop"].Functions.Values;
@@ -73,8 +73,8 @@ public sealed class DeadlockTests
         Tell(async node =>
         {
             var other = node.CallAsync("shop/one").AsTask();
-            var answers = new[] { await SoonAsync(node, "shop/other"), await other };
-            var failed = Assert.Single(answers, answer => !answer.IsCompleted);
+            var responses = new[] { await SoonAsync(node, "shop/other"), await other };
+            var failed = Assert.Single(responses, response => !response.IsCompleted);
             Assert.Equal(InvocationStatus.Deadlock, failed.Status);
             Assert.Contains("'shop/one'", failed.Error, StringComparison.Ordinal);
             Assert.Contains("'shop/other'", failed.Error, StringComparison.Ordinal);
@@ -113,8 +113,8 @@ public sealed class DeadlockTests
             await holding;
             Assert.DoesNotContain(circle, call => call.IsCompleted);
             Assert.All(await Task.WhenAll(waiting), one => Assert.True(one.IsCompleted, one.Error));
-            var answers = await Task.WhenAll(circle);
-            var failed = Assert.Single(answers, answer => !answer.IsCompleted);
+            var responses = await Task.WhenAll(circle);
+            var failed = Assert.Single(responses, response => !response.IsCompleted);
             Assert.Equal(InvocationStatus.Deadlock, failed.Status);
         });
     }
@@ -138,8 +138,8 @@ public sealed class DeadlockTests
         {
             string[] functions = ["work", "call", "lock", "call", "lock", "work", "call"];
             var calls = functions.Select(name => node.CallAsync($"shop/{name}").AsTask());
-            var answers = await Task.WhenAll(calls.ToList());
-            Assert.All(answers, answer => Assert.True(answer.IsCompleted, answer.Error));
+            var responses = await Task.WhenAll(calls.ToList());
+            Assert.All(responses, response => Assert.True(response.IsCompleted, response.Error));
         });
     }
 
@@ -147,7 +147,7 @@ public sealed class DeadlockTests
     public void Waiting_for_a_lock_held_by_a_caller_on_another_node_fails_as_a_deadlock()
     {
         var sim = new ClusterSim();
-        var (stock, shop) = TwoHomes(sim);
+        var (stock, shop) = TwoOwners(sim);
         sim.App(stock)
             .Answers(
                 "a",
@@ -168,12 +168,12 @@ public sealed class DeadlockTests
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
-            var answer = await sim.Nodes[sim.HomeOf(stock)].CallAsync($"{stock}/a");
-            Assert.Equal(InvocationStatus.Deadlock, answer.Status);
+            var response = await sim.Nodes[sim.OwnerOf(stock)].CallAsync($"{stock}/a");
+            Assert.Equal(InvocationStatus.Deadlock, response.Status);
             Assert.Contains(
                 $"Deadlock: '{shop}/b' waits for the lock on 'k', which '{stock}/a' holds; "
                     + $"'{stock}/a' waits for '{shop}/b'.",
-                answer.Error,
+                response.Error,
                 StringComparison.Ordinal
             );
             Assert.Equal(2, sim.Attempts.Select(attempt => attempt.Node).Distinct().Count());
@@ -186,7 +186,7 @@ public sealed class DeadlockTests
     public void Two_locks_on_two_nodes_deadlock_only_when_taken_in_opposite_order(bool isOtherOrder)
     {
         var sim = new ClusterSim();
-        var (stock, shop) = TwoHomes(sim);
+        var (stock, shop) = TwoOwners(sim);
         var (first, second) = ($"@{stock}/k", $"@{shop}/k");
         Add(stock, shop, "k", second);
         Add(shop, stock, isOtherOrder ? "k" : first, isOtherOrder ? first : "k");
@@ -194,12 +194,15 @@ public sealed class DeadlockTests
         {
             await sim.ConvergedAsync();
             var calls = new[] { stock, shop }.Select(app =>
-                sim.Nodes[sim.HomeOf(app)].CallAsync($"{app}/f")
+                sim.Nodes[sim.OwnerOf(app)].CallAsync($"{app}/f")
             );
-            var answers = await Task.WhenAll(calls.ToList());
-            var failed = answers.Where(answer => !answer.IsCompleted).ToList();
+            var responses = await Task.WhenAll(calls.ToList());
+            var failed = responses.Where(response => !response.IsCompleted).ToList();
             Assert.Equal(isOtherOrder ? 1 : 0, failed.Count);
-            Assert.All(failed, answer => Assert.Equal(InvocationStatus.Deadlock, answer.Status));
+            Assert.All(
+                failed,
+                response => Assert.Equal(InvocationStatus.Deadlock, response.Status)
+            );
         });
 
         void Add(string app, string other, params string[] keys) =>
@@ -223,17 +226,17 @@ public sealed class DeadlockTests
     public void A_call_cycle_across_nodes_at_the_concurrency_limit_fails_as_a_deadlock()
     {
         var sim = new ClusterSim();
-        var (stock, shop) = TwoHomes(sim);
+        var (stock, shop) = TwoOwners(sim);
         Add(stock, shop, concurrency: 1);
         Add(shop, stock, concurrency: 2);
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
-            var answer = await sim.Nodes[sim.HomeOf(stock)].CallAsync($"{stock}/f");
-            Assert.Equal(InvocationStatus.Deadlock, answer.Status);
+            var response = await sim.Nodes[sim.OwnerOf(stock)].CallAsync($"{stock}/f");
+            Assert.Equal(InvocationStatus.Deadlock, response.Status);
             Assert.Contains(
                 $"Deadlock: '{shop}/f' waits to call '{stock}/f', which has a concurrency of 1.",
-                answer.Error,
+                response.Error,
                 StringComparison.Ordinal
             );
         });
@@ -251,7 +254,7 @@ public sealed class DeadlockTests
     public void The_wait_reason_names_the_called_function_and_its_node()
     {
         var sim = new ClusterSim();
-        var (stock, shop) = TwoHomes(sim);
+        var (stock, shop) = TwoOwners(sim);
         var texts = new List<string>();
         sim.App(stock)
             .Answers(
@@ -259,12 +262,12 @@ public sealed class DeadlockTests
                 f => f.Post(),
                 async call =>
                 {
-                    var answer = call.CallAsync($"{shop}/b");
+                    var response = call.CallAsync($"{shop}/b");
                     await sim.Loop.DelayAsync(1);
                     texts.Add(call.Invocation.WaitReasonText);
-                    await answer;
+                    await response;
                     texts.Add(call.Invocation.WaitReasonText);
-                    return await answer;
+                    return await response;
                 }
             );
         sim.App(shop)
@@ -272,8 +275,8 @@ public sealed class DeadlockTests
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
-            await sim.Nodes[sim.HomeOf(stock)].CallAsync($"{stock}/a");
-            var node = sim.HomeOf(shop);
+            await sim.Nodes[sim.OwnerOf(stock)].CallAsync($"{stock}/a");
+            var node = sim.OwnerOf(shop);
             Assert.Equal(
                 [$" '{stock}/a' waits for '{shop}/b', which runs on node {node}.", ""],
                 texts
@@ -282,11 +285,11 @@ public sealed class DeadlockTests
     }
 
     /// <summary>Returns two apps that are owned by different nodes.</summary>
-    private static (string Stock, string Shop) TwoHomes(ClusterSim sim)
+    private static (string Stock, string Shop) TwoOwners(ClusterSim sim)
     {
-        var home = sim.HomeOf("stock");
+        var home = sim.OwnerOf("stock");
         var shops = Enumerable.Range(0, 100).Select(i => $"shop-{i}");
-        return ("stock", shops.First(shop => sim.HomeOf(shop) != home));
+        return ("stock", shops.First(shop => sim.OwnerOf(shop) != home));
     }
 
     private void AddTwoLocks(string function, string first, string second) =>
@@ -306,10 +309,10 @@ public sealed class DeadlockTests
     private async Task<InvocationResult> SoonAsync(SimNode node, string function)
     {
         var began = _sim.Time.GetTimestamp();
-        var answer = await node.CallAsync(function);
+        var response = await node.CallAsync(function);
         var took = _sim.Time.GetElapsedTime(began);
         Assert.InRange(took, TimeSpan.Zero, 3 * DeadlockDetector.CheckInterval);
-        return answer;
+        return response;
     }
 
     private void Tell(Func<SimNode, Task> story) =>

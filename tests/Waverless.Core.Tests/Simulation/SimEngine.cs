@@ -138,9 +138,9 @@ internal sealed class SimEngine(Sim sim, MemoryDisk disk)
             throw new StorageException(StorageError.Failed, "simulated: the disk failed");
         }
 
-        if (Fault?.Invoke(p, commit) is { } answer)
+        if (Fault?.Invoke(p, commit) is { } response)
         {
-            return answer;
+            return response;
         }
 
         if (CrashBefore?.Invoke(p, commit) == true)

@@ -26,10 +26,10 @@ public sealed class RecordedCallTests
             f => isEvent ? f.OnSet("in") : f.Post(),
             async call =>
             {
-                var answer = await call.CallAsync("app/callee", "x");
+                var response = await call.CallAsync("app/callee", "x");
                 await call.GetAsync("k");
                 await _sim.DelayAsync(100);
-                await call.SetAsync("out", answer.Text);
+                await call.SetAsync("out", response.Text);
             }
         );
 
@@ -66,14 +66,14 @@ public sealed class RecordedCallTests
             f => f.OnSet("in"),
             async call =>
             {
-                var answer = await call.CallAsync($"{app}/callee", "x");
+                var response = await call.CallAsync($"{app}/callee", "x");
                 if (call.Invocation.Attempt < 3)
                 {
                     await _sim.DelayAsync(1_000);
                     throw new IOException("not yet");
                 }
 
-                await call.SetAsync("out", answer.Text);
+                await call.SetAsync("out", response.Text);
             }
         );
         AddCallee(mode, app);
@@ -102,9 +102,9 @@ public sealed class RecordedCallTests
             f => f.OnSet("in"),
             async call =>
             {
-                var answer = await call.CallAsync("app/callee", "x");
+                var response = await call.CallAsync("app/callee", "x");
                 await _sim.DelayAsync(_callerRuns == 1 ? 20_000 : 0);
-                await call.SetAsync("out", answer.Text);
+                await call.SetAsync("out", response.Text);
             }
         );
 
@@ -131,9 +131,9 @@ public sealed class RecordedCallTests
             f => f.OnSet("in"),
             async call =>
             {
-                var answer = await call.CallAsync("app/callee", "x");
+                var response = await call.CallAsync("app/callee", "x");
                 await _sim.DelayAsync(_callerRuns == 1 ? 20_000 : 0);
-                await call.SetAsync("out", answer.Text);
+                await call.SetAsync("out", response.Text);
             }
         );
 
@@ -274,10 +274,10 @@ public sealed class RecordedCallTests
                     .Range(1, 4)
                     .Select(number => call.CallAsync("app/callee", $"{number}"))
                     .ToList();
-                var answers = await Task.WhenAll(calls);
+                var responses = await Task.WhenAll(calls);
                 await call.GetAsync("k");
                 await _sim.DelayAsync(100);
-                await call.SetAsync("out", string.Join(", ", answers.Select(one => one.Text)));
+                await call.SetAsync("out", string.Join(", ", responses.Select(one => one.Text)));
             }
         );
 
@@ -380,8 +380,8 @@ public sealed class RecordedCallTests
                 f => f.OnSet("in").Writes("out"),
                 async call =>
                 {
-                    var answer = await call.CallAsync("app/callee");
-                    Assert.True(answer.IsCompleted, answer.Error);
+                    var response = await call.CallAsync("app/callee");
+                    Assert.True(response.IsCompleted, response.Error);
                     await call.SetAsync("out", "x");
                 }
             )

@@ -63,8 +63,8 @@ public sealed class SerializabilityTests
                     var program = programs[int.Parse(call.Text, CultureInfo.InvariantCulture)];
                     Func<Task> pause = () =>
                         sim.Random.Next(3) == 0 ? Task.CompletedTask : sim.DelayAsync(10);
-                    var answer = await program.RunAsync(new ScriptStore(call, pause));
-                    return InvocationResult.Completed(Encoding.UTF8.GetBytes(answer));
+                    var response = await program.RunAsync(new ScriptStore(call, pause));
+                    return InvocationResult.Completed(Encoding.UTF8.GetBytes(response));
                 }
             );
         sim.Run(async () =>

@@ -25,10 +25,10 @@ internal static class Calls
         try
         {
             using var response = await http.SendAsync(request);
-            var answer = await response.Content.ReadAsStringAsync();
+            var reply = await response.Content.ReadAsStringAsync();
             Assert.True(
                 response.StatusCode is HttpStatusCode.OK or HttpStatusCode.NoContent,
-                $"{path} {body}: {response.StatusCode} {answer}"
+                $"{path} {body}: {response.StatusCode} {reply}"
             );
             return true;
         }

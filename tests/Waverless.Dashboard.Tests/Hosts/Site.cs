@@ -50,8 +50,8 @@ public sealed class Site : IAsyncLifetime
     internal async Task OrderAsync(string buyer)
     {
         using var payload = new StringContent(buyer);
-        using var answer = await Client.PostAsync("shop/order?wait=cascade", payload);
-        answer.EnsureSuccessStatusCode();
+        using var response = await Client.PostAsync("shop/order?wait=cascade", payload);
+        response.EnsureSuccessStatusCode();
     }
 
     /// <summary>Waits until a response of the management API contains a text.</summary>

@@ -10,10 +10,10 @@ public sealed class PageTests(Site site)
     [Fact]
     public async Task The_content_security_policy_allows_only_resources_from_the_node()
     {
-        using var answer = await site.Client.GetAsync("/_waverless/");
+        using var response = await site.Client.GetAsync("/_waverless/");
 
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        var policy = answer.Headers.GetValues("Content-Security-Policy").Single();
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        var policy = response.Headers.GetValues("Content-Security-Policy").Single();
         Assert.StartsWith("default-src 'none'; script-src 'self';", policy, Ordinal);
         Assert.DoesNotContain("unsafe", policy, Ordinal);
         Assert.DoesNotContain("http", policy, Ordinal);
@@ -49,17 +49,17 @@ public sealed class PageTests(Site site)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "/_waverless/");
         request.Headers.Host = "rebound.example";
-        using var answer = await site.Client.SendAsync(request);
+        using var response = await site.Client.SendAsync(request);
 
-        Assert.Equal(HttpStatusCode.Forbidden, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
     }
 
     [Fact]
     public async Task An_asset_of_another_version_returns_404()
     {
-        using var answer = await site.Client.GetAsync("/_waverless/assets/index-old.js");
+        using var response = await site.Client.GetAsync("/_waverless/assets/index-old.js");
 
-        Assert.Equal(HttpStatusCode.NotFound, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.NotFound, response.StatusCode);
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class ManyTests(Site site)
             });
         await tab.Page.RouteAsync(
             "**/api/v1/kv*",
-            route => AnswerAsync(route, "apps", apps, one => one.app)
+            route => RespondAsync(route, "apps", apps, one => one.app)
         );
         await tab.Link("Data").ClickAsync();
         await tab.SeeAsync("tenant-000");
@@ -49,7 +49,7 @@ public sealed class ManyTests(Site site)
         var entries = Names("large-", 20).Select(key => new { key, bytes = 1 << 20 });
         await tab.Page.RouteAsync(
             "**/api/v1/kv/shop?*",
-            route => AnswerAsync(route, "entries", entries, one => one.key, Few)
+            route => RespondAsync(route, "entries", entries, one => one.key, Few)
         );
         await tab.Page.EvaluateAsync("location.hash = '#/data/shop'");
 
@@ -115,7 +115,7 @@ public sealed class ManyTests(Site site)
         await tab.Page.RouteAsync(
             "**/api/v1/functions?*",
             route =>
-                AnswerAsync(
+                RespondAsync(
                     route,
                     "functions",
                     functions.Where(one => one.function.Contains(Argument(route, "text"))),
@@ -132,7 +132,7 @@ public sealed class ManyTests(Site site)
         Enumerable.Range(0, count).Select(i => $"{prefix}{i:000}");
 
     /// <summary>Answers with one page of a list, like a node.</summary>
-    private static Task AnswerAsync<T>(
+    private static Task RespondAsync<T>(
         IRoute route,
         string member,
         IEnumerable<T> all,
@@ -143,14 +143,14 @@ public sealed class ManyTests(Site site)
         var after = Argument(route, "after");
         var rest = all.Where(one => string.CompareOrdinal(nameOf(one), after) > 0).ToList();
         var page = rest.Take(limit).ToList();
-        var answer = new Dictionary<string, object> { [member] = page };
+        var response = new Dictionary<string, object> { [member] = page };
         if (rest.Count > page.Count)
         {
-            answer["next"] = nameOf(page[^1]);
+            response["next"] = nameOf(page[^1]);
         }
 
         return route.FulfillAsync(
-            new() { Body = JsonSerializer.Serialize(answer), ContentType = "text/json" }
+            new() { Body = JsonSerializer.Serialize(response), ContentType = "text/json" }
         );
     }
 

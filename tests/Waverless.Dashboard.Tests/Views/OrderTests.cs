@@ -17,7 +17,7 @@ public sealed partial class OrderTests(Site site)
     public async Task Apps_can_be_sorted_by_column_and_the_order_survives_a_reload()
     {
         await using var tab = await site.OpenAsync("overview");
-        await tab.Page.RouteAsync(AppList(), AnswerAsync);
+        await tab.Page.RouteAsync(AppList(), RespondAsync);
         await tab.Link("Apps").ClickAsync();
         await BeginsWithAsync(tab, "tenant-0000");
         Assert.Equal("ascending", await DirectionOfAsync(tab, "App"));
@@ -54,7 +54,7 @@ public sealed partial class OrderTests(Site site)
     /// <summary>
     /// Answers in pages, like a node. The failing function is not on the first page.
     /// </summary>
-    private static Task AnswerAsync(IRoute route)
+    private static Task RespondAsync(IRoute route)
     {
         var limit = LimitArgument().Match(route.Request.Url);
         var count = limit.Success ? Apps : PageDefault;
@@ -68,9 +68,9 @@ public sealed partial class OrderTests(Site site)
                 ratePerSecond = i / 10.0,
                 failures = i == 777 ? 3 : 0,
             });
-        object answer = count < Apps ? new { apps, next = "tenant-0099" } : new { apps };
+        object response = count < Apps ? new { apps, next = "tenant-0099" } : new { apps };
         return route.FulfillAsync(
-            new() { Body = JsonSerializer.Serialize(answer), ContentType = "text/json" }
+            new() { Body = JsonSerializer.Serialize(response), ContentType = "text/json" }
         );
     }
 

@@ -82,10 +82,10 @@ public sealed class ViewTests(Site site)
 
     private static async Task AnswerWithoutAppsAsync(IRoute route)
     {
-        var answer = await route.FetchAsync();
-        var overview = JsonNode.Parse(await answer.TextAsync())!;
+        var response = await route.FetchAsync();
+        var overview = JsonNode.Parse(await response.TextAsync())!;
         overview["apps"] = 0;
-        await route.FulfillAsync(new() { Response = answer, Body = overview.ToJsonString() });
+        await route.FulfillAsync(new() { Response = response, Body = overview.ToJsonString() });
     }
 
     [FullRunFact]

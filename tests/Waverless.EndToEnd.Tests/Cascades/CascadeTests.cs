@@ -80,9 +80,9 @@ public sealed class CascadeTests(SharedNode shared)
 
     private async Task<JsonElement> WaitAsync(string function, string payload = "")
     {
-        using var answer = await shared.Node.CallAsync($"{function}?wait=cascade", payload);
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True(answer.StatusCode == HttpStatusCode.OK, $"{answer.StatusCode}: {text}");
+        using var response = await shared.Node.CallAsync($"{function}?wait=cascade", payload);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.StatusCode == HttpStatusCode.OK, $"{response.StatusCode}: {text}");
         return JsonDocument.Parse(text).RootElement;
     }
 

@@ -18,12 +18,12 @@ public sealed class AttributeTests
     {
         await using var host = await DelegateHost.StartAsync();
 
-        using var answer = await host.Client.PostAsJsonAsync(
+        using var response = await host.Client.PostAsJsonAsync(
             "/shop/place_order?wait=cascade",
             new { item = "tea", count = 2 }
         );
 
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
         Assert.Equal("7.0", await host.Store("shop").GetTextAsync("bill_1"));
         Assert.Equal("order 1", await host.Store("shop").GetTextAsync("sent_shop"));
         Assert.Equal("7.0", await host.Client.GetStringAsync("/shop/total"));
@@ -157,10 +157,10 @@ public sealed class AttributeTests
     {
         await using var host = await DelegateHost.StartAsync();
 
-        using var answer = await host.Client.PutAsync("/keys/caller", new StringContent("hi"));
+        using var response = await host.Client.PutAsync("/keys/caller", new StringContent("hi"));
         using var direct = await host.Client.PostAsync("/keys/callee", new StringContent("hi"));
 
-        Assert.Equal("<hi>", await answer.Content.ReadAsStringAsync());
+        Assert.Equal("<hi>", await response.Content.ReadAsStringAsync());
         Assert.Equal(HttpStatusCode.NotFound, direct.StatusCode);
     }
 

@@ -85,9 +85,9 @@ public sealed class BadPackageTests(SharedNode shared)
         var app = $"bad_{package.Replace(' ', '_')}";
         await shared.Node.DeployAsync(app, Zip.Guest("faults"));
 
-        using var answer = await shared.Node.UploadAsync(app, BadPackages.Of(package));
+        using var response = await shared.Node.UploadAsync(app, BadPackages.Of(package));
 
-        var problem = await answer.AssertProblemAsync(status, code, named);
+        var problem = await response.AssertProblemAsync(status, code, named);
         Assert.Equal(app, problem.GetProperty("app").GetString());
         Assert.NotEmpty(problem.GetProperty("reasons").EnumerateArray());
         Assert.Equal("as before", await shared.Node.TextAsync($"{app}/echo", "as before"));

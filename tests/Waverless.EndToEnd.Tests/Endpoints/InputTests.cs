@@ -216,14 +216,14 @@ public sealed class InputTests
     [Fact]
     public async Task A_parameter_that_cannot_be_bound_stops_the_host()
     {
-        (Delegate Handler, string Why)[] cases =
+        (Delegate Handler, string Reason)[] cases =
         [
             ((Parcel parcel) => parcel, "GET requests have no body"),
             (([FromQuery] Parcel parcel) => parcel, "does not implement IParsable"),
             (([FromForm] string text, Parcel parcel) => parcel, "another parameter reads a form"),
             (([AsParameters] IComparable group) => group, "[AsParameters]"),
         ];
-        foreach (var (handler, why) in cases)
+        foreach (var (handler, reason) in cases)
         {
             var failure = await Assert.ThrowsAnyAsync<Exception>(() =>
                 WebHost.StartAsync(
@@ -232,7 +232,7 @@ public sealed class InputTests
                 )
             );
 
-            Assert.Contains(why, failure.Message, StringComparison.Ordinal);
+            Assert.Contains(reason, failure.Message, StringComparison.Ordinal);
         }
     }
 

@@ -79,11 +79,11 @@ public sealed class KeyEditTests : IAsyncLifetime
     {
         var before = await _host.Store.GetRevisionAsync();
 
-        var answer = await (
+        var response = await (
             value is null ? _host.DeleteAsync(key, query) : _host.PutAsync(key, value, query)
         );
 
-        await answer.AssertProblemAsync(
+        await response.AssertProblemAsync(
             status,
             status == 400 ? "bad_request" : "condition_failed",
             reason
@@ -94,9 +94,9 @@ public sealed class KeyEditTests : IAsyncLifetime
     [Fact]
     public async Task A_blob_cannot_replace_an_entity()
     {
-        var answer = await _host.PutAsync(Key, new string(' ', (1024 * 1024) + 1));
+        var response = await _host.PutAsync(Key, new string(' ', (1024 * 1024) + 1));
 
-        await answer.AssertProblemAsync(400, "bad_request", "not a valid Seat");
+        await response.AssertProblemAsync(400, "bad_request", "not a valid Seat");
     }
 
     [Fact]
@@ -120,10 +120,10 @@ public sealed class KeyEditTests : IAsyncLifetime
         await using var other = await OperatedHost.StartAsync();
         await _host.CopyToAsync(other);
 
-        var answer = await other.PutAsync(Key, """{"id":1,"row":"b"}""");
+        var response = await other.PutAsync(Key, """{"id":1,"row":"b"}""");
         (await other.DeleteAsync("seat_2")).EnsureSuccessStatusCode();
 
-        await answer.AssertProblemAsync(400, "bad_request", "BuildIndexes<T>(\"shop\")");
+        await response.AssertProblemAsync(400, "bad_request", "BuildIndexes<T>(\"shop\")");
         Assert.Equal([First], await SeatsAsync(other));
     }
 
@@ -199,12 +199,12 @@ public sealed class KeyEditTests : IAsyncLifetime
     {
         await _host.Store.SaveAsync(new Fare(1, "a", 100, "x"));
 
-        var answer = await _host.PutAsync("fare_1", """{"id":1,"zone":"b","price":5}""");
+        var response = await _host.PutAsync("fare_1", """{"id":1,"zone":"b","price":5}""");
         (
             await _host.PutAsync("fare_1", """{"~version":2,"id":1,"zone":"b","price":7}""")
         ).EnsureSuccessStatusCode();
 
-        await answer.AssertProblemAsync(400, "bad_request", "\"~version\":2");
+        await response.AssertProblemAsync(400, "bad_request", "\"~version\":2");
         Assert.Equal(1, await _host.Store.Query<Fare>().Where(Fare.By.Price == 7).CountAsync());
     }
 

@@ -82,8 +82,8 @@ public sealed class QueryOracleTests
                 break;
             case 7 or 8:
                 var json = JsonSerializer.Serialize(trip, JsonSerializerOptions.Web);
-                var answer = await _host.PutAsync($"{key}", $"{{\"~version\":2,{json[1..]}");
-                Assert.Equal(TrySave(trip), answer.IsSuccessStatusCode);
+                var response = await _host.PutAsync($"{key}", $"{{\"~version\":2,{json[1..]}");
+                Assert.Equal(TrySave(trip), response.IsSuccessStatusCode);
                 break;
             case 9 or 10:
                 Trip[] trips = [trip, NextTrip(), NextTrip(), NextTrip()];

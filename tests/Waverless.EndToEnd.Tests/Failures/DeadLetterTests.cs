@@ -42,10 +42,10 @@ public sealed class DeadLetterTests
             );
         });
 
-    private static async Task<JsonElement> JsonAsync(HttpResponseMessage answer, int status = 200)
+    private static async Task<JsonElement> JsonAsync(HttpResponseMessage response, int status = 200)
     {
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True((int)answer.StatusCode == status, $"{answer.StatusCode}: {text}");
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True((int)response.StatusCode == status, $"{response.StatusCode}: {text}");
         return JsonDocument.Parse(text).RootElement;
     }
 
@@ -143,8 +143,8 @@ public sealed class DeadLetterTests
         await node.TextAsync("shop/order", "1");
         await ListAsync(node, "", 1);
         using var request = new HttpRequestMessage(new HttpMethod(method), Path + rest);
-        using var answer = await node.Client.SendAsync(request);
-        await answer.AssertProblemAsync(400, "bad_request", named);
+        using var response = await node.Client.SendAsync(request);
+        await response.AssertProblemAsync(400, "bad_request", named);
         await ListAsync(node, "", 1);
     }
 
@@ -157,8 +157,8 @@ public sealed class DeadLetterTests
         {
             using var request = new HttpRequestMessage(new HttpMethod(method), Path + path);
             request.Headers.Add("Sec-Fetch-Site", "cross-site");
-            using var answer = await node.Client.SendAsync(request);
-            Assert.Equal(HttpStatusCode.Forbidden, answer.StatusCode);
+            using var response = await node.Client.SendAsync(request);
+            Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
         }
     }
 }

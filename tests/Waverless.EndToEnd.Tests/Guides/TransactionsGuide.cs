@@ -60,15 +60,15 @@ public sealed partial class TransactionsGuide
         var both = new CountdownEvent(2);
         await using var host = await GuideHost.StartAsync(waverless =>
             waverless
-                .AddFunction("shop/stock", () => AnswerAsync("7"), f => f.Rpc())
-                .AddFunction("shop/price", () => AnswerAsync("3.50"), f => f.Rpc())
+                .AddFunction("shop/stock", () => RespondAsync("7"), f => f.Rpc())
+                .AddFunction("shop/price", () => RespondAsync("3.50"), f => f.Rpc())
                 .AddFunction("shop/quote", QuoteAsync)
         );
         var invoker = host.Services.GetRequiredService<IFunctionInvoker>();
         var result = await invoker.InvokeAsync(new InvocationRequest("shop/quote"));
         Assert.Equal("7 at 3.50", result.Text);
 
-        async Task<string> AnswerAsync(string text)
+        async Task<string> RespondAsync(string text)
         {
             both.Signal();
             await Task.Run(both.Wait);

@@ -17,7 +17,7 @@ namespace Waverless.EndToEnd.Hosts;
 internal sealed class LiveNode : IAsyncDisposable
 {
     public const string OwnPath = "/own";
-    public const string OwnAnswer = "the host's own";
+    public const string OwnResponse = "the host's own";
 
     private readonly WebApplication _app;
     private readonly DirectoryInfo _data;
@@ -65,7 +65,7 @@ internal sealed class LiveNode : IAsyncDisposable
             configure?.Invoke(waverless);
         });
         var app = builder.Build();
-        app.MapGet(OwnPath, () => OwnAnswer);
+        app.MapGet(OwnPath, () => OwnResponse);
         app.MapWaverless(options =>
         {
             options.OwnsRoot = true;
@@ -83,9 +83,9 @@ internal sealed class LiveNode : IAsyncDisposable
     /// <summary>Calls a function and returns its response. Fails if the call fails.</summary>
     public async Task<string> TextAsync(string function, string payload = "")
     {
-        using var answer = await CallAsync(function, payload);
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True(answer.StatusCode == HttpStatusCode.OK, $"{answer.StatusCode}: {text}");
+        using var response = await CallAsync(function, payload);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.StatusCode == HttpStatusCode.OK, $"{response.StatusCode}: {text}");
         return text;
     }
 
@@ -100,9 +100,9 @@ internal sealed class LiveNode : IAsyncDisposable
     /// <summary>Uploads an app. Fails if it is rejected.</summary>
     public async Task DeployAsync(string app, byte[] zip)
     {
-        using var answer = await UploadAsync(app, zip);
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True(answer.StatusCode == HttpStatusCode.OK, $"{answer.StatusCode}: {text}");
+        using var response = await UploadAsync(app, zip);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.StatusCode == HttpStatusCode.OK, $"{response.StatusCode}: {text}");
     }
 
     /// <summary>
@@ -115,7 +115,7 @@ internal sealed class LiveNode : IAsyncDisposable
         var id = Guid.NewGuid().ToString("N")[..16];
         Assert.Equal("set", await TextAsync("store/set", $"note_{id}={id}"));
         Assert.Equal(id, await TextAsync("store/get", $"note_{id}"));
-        Assert.Equal(OwnAnswer, await Client.GetStringAsync(OwnPath));
+        Assert.Equal(OwnResponse, await Client.GetStringAsync(OwnPath));
         using var ready = await Client.GetAsync("/health/ready");
         Assert.Equal(HttpStatusCode.OK, ready.StatusCode);
     }
@@ -125,8 +125,8 @@ internal sealed class LiveNode : IAsyncDisposable
     {
         await Eventually.HoldsAsync(async () =>
         {
-            using var answer = await CallAsync(function, payload);
-            return (int)answer.StatusCode == status;
+            using var response = await CallAsync(function, payload);
+            return (int)response.StatusCode == status;
         });
     }
 

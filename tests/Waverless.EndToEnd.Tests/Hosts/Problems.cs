@@ -9,15 +9,15 @@ internal static class Problems
     /// Checks the status, the code and the detail of a problem. Returns the problem.
     /// </summary>
     public static async Task<JsonElement> AssertProblemAsync(
-        this HttpResponseMessage answer,
+        this HttpResponseMessage response,
         int status,
         string code,
         params string[] named
     )
     {
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True((int)answer.StatusCode == status, $"{answer.StatusCode}: {text}");
-        Assert.Equal("application/problem+json", answer.Content.Headers.ContentType?.MediaType);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True((int)response.StatusCode == status, $"{response.StatusCode}: {text}");
+        Assert.Equal("application/problem+json", response.Content.Headers.ContentType?.MediaType);
         var problem = JsonDocument.Parse(text).RootElement;
         Assert.Equal(code, problem.GetProperty("code").GetString());
         var detail = problem.GetProperty("detail").GetString();

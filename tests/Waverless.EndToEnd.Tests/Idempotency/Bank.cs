@@ -94,7 +94,7 @@ internal sealed class Bank : IDisposable
         var run = Interlocked.Increment(ref _runs);
         var total = await context.GetTextAsync("total") ?? "";
         await context.SetTextAsync("total", total + text);
-        var answer = System.Text.Encoding.UTF8.GetBytes($"run {run}, total {total}{text}");
-        return InvocationResult.Completed(answer, "text/x-deposit");
+        var response = System.Text.Encoding.UTF8.GetBytes($"run {run}, total {total}{text}");
+        return InvocationResult.Completed(response, "text/x-deposit");
     }
 }

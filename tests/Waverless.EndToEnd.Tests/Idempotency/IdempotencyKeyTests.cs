@@ -22,10 +22,10 @@ public sealed class IdempotencyKeyTests : IDisposable
         }
 
         await using var again = await _bank.StartAsync();
-        using var answer = await Bank.PostAsync(again, "/bank/deposit", "a", "k1");
+        using var response = await Bank.PostAsync(again, "/bank/deposit", "a", "k1");
         Assert.Equal("run 1, total a", first);
-        Assert.Equal(first, await answer.Content.ReadAsStringAsync());
-        Assert.Equal("text/x-deposit", answer.Content.Headers.ContentType?.MediaType);
+        Assert.Equal(first, await response.Content.ReadAsStringAsync());
+        Assert.Equal("text/x-deposit", response.Content.Headers.ContentType?.MediaType);
         Assert.Equal("run 3, total abc", await TextAsync(again, "/bank/deposit", "c", "k3"));
     }
 
@@ -43,9 +43,9 @@ public sealed class IdempotencyKeyTests : IDisposable
     {
         await using var node = await _bank.StartAsync();
         await TextAsync(node, "/bank/deposit", "a", "k");
-        using var answer = await Bank.PostAsync(node, "/bank/deposit", "b", "k");
+        using var response = await Bank.PostAsync(node, "/bank/deposit", "b", "k");
 
-        await answer.AssertProblemAsync(422, "idempotency_key_reused", "bank/deposit");
+        await response.AssertProblemAsync(422, "idempotency_key_reused", "bank/deposit");
         Assert.Equal(1, _bank.Runs);
     }
 
@@ -58,9 +58,9 @@ public sealed class IdempotencyKeyTests : IDisposable
             .Select(_ => TextAsync(node, "/bank/slow", "a", "k"))
             .ToList();
         _bank.Gate.SetResult();
-        var answers = await Task.WhenAll(calls);
+        var responses = await Task.WhenAll(calls);
 
-        Assert.Equal("run 1, total a", Assert.Single(answers.Distinct()));
+        Assert.Equal("run 1, total a", Assert.Single(responses.Distinct()));
         Assert.Equal(1, _bank.Runs);
     }
 
@@ -72,8 +72,8 @@ public sealed class IdempotencyKeyTests : IDisposable
             .Range(0, 4)
             .Select(_ => Bank.PostAsync(node, "/bank/hasty", "a", "k"))
             .ToList();
-        var answers = await Task.WhenAll(calls);
-        var statuses = answers.Select(answer => (int)answer.StatusCode).ToList();
+        var responses = await Task.WhenAll(calls);
+        var statuses = responses.Select(response => (int)response.StatusCode).ToList();
 
         // The running request times out. Waiting ones get a conflict, or run next and time out too.
         Assert.All(statuses, status => Assert.Contains(status, new[] { 409, 504 }));
@@ -99,13 +99,13 @@ public sealed class IdempotencyKeyTests : IDisposable
     public async Task An_empty_key_or_a_function_without_atomic_commit_returns_400(
         string path,
         string key,
-        string why
+        string reason
     )
     {
         await using var node = await _bank.StartAsync();
-        using var answer = await Bank.PostAsync(node, path, "a", key);
+        using var response = await Bank.PostAsync(node, path, "a", key);
 
-        await answer.AssertProblemAsync(400, "idempotency_key_refused", why);
+        await response.AssertProblemAsync(400, "idempotency_key_refused", reason);
         Assert.Equal(0, _bank.Runs);
     }
 
@@ -114,9 +114,9 @@ public sealed class IdempotencyKeyTests : IDisposable
     {
         await using var node = await _bank.StartAsync();
         var key = new string('k', 256);
-        using var answer = await Bank.PostAsync(node, "/bank/deposit", "a", key);
+        using var response = await Bank.PostAsync(node, "/bank/deposit", "a", key);
 
-        await answer.AssertProblemAsync(400, "idempotency_key_refused", "256 bytes");
+        await response.AssertProblemAsync(400, "idempotency_key_refused", "256 bytes");
         Assert.Equal(0, _bank.Runs);
     }
 
@@ -127,9 +127,9 @@ public sealed class IdempotencyKeyTests : IDisposable
         string key
     )
     {
-        using var answer = await Bank.PostAsync(node, path, payload, key);
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True(answer.StatusCode == HttpStatusCode.OK, $"{answer.StatusCode}: {text}");
+        using var response = await Bank.PostAsync(node, path, payload, key);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.StatusCode == HttpStatusCode.OK, $"{response.StatusCode}: {text}");
         return text;
     }
 }

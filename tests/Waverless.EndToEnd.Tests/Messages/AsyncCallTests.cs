@@ -18,13 +18,13 @@ public sealed class AsyncCallTests : IDisposable
     public async Task An_async_call_returns_202_with_an_id_and_runs_later()
     {
         await using var node = await _bank.StartAsync();
-        using var answer = await EnqueueAsync(node, "/bank/slow", "a");
+        using var response = await EnqueueAsync(node, "/bank/slow", "a");
 
         Assert.Equal(
             "respond-async",
-            Assert.Single(answer.Headers.GetValues("Preference-Applied"))
+            Assert.Single(response.Headers.GetValues("Preference-Applied"))
         );
-        Assert.StartsWith("bank", await IdAsync(answer), StringComparison.Ordinal);
+        Assert.StartsWith("bank", await IdAsync(response), StringComparison.Ordinal);
         Assert.Equal(0, _bank.Runs);
         _bank.Gate.SetResult();
         await UntilRunsAsync(1);
@@ -35,7 +35,7 @@ public sealed class AsyncCallTests : IDisposable
     {
         await using (var node = await _bank.StartAsync())
         {
-            using var answer = await EnqueueAsync(node, "/bank/slow", "a");
+            using var response = await EnqueueAsync(node, "/bank/slow", "a");
         }
 
         Assert.Equal(0, _bank.Runs);
@@ -52,8 +52,8 @@ public sealed class AsyncCallTests : IDisposable
         var ids = new HashSet<string>();
         for (var i = 0; i < 4; i++)
         {
-            using var answer = await EnqueueAsync(node, "/bank/slow", "a", "k");
-            ids.Add(await IdAsync(answer));
+            using var response = await EnqueueAsync(node, "/bank/slow", "a", "k");
+            ids.Add(await IdAsync(response));
         }
 
         using var other = await Bank.PostAsync(node, "/bank/slow", "b", "k", "respond-async");
@@ -103,14 +103,14 @@ public sealed class AsyncCallTests : IDisposable
         string? key = null
     )
     {
-        var answer = await Bank.PostAsync(node, path, payload, key, "wait=5, Respond-Async; x=1");
-        Assert.Equal(HttpStatusCode.Accepted, answer.StatusCode);
-        return answer;
+        var response = await Bank.PostAsync(node, path, payload, key, "wait=5, Respond-Async; x=1");
+        Assert.Equal(HttpStatusCode.Accepted, response.StatusCode);
+        return response;
     }
 
-    private static async Task<string> IdAsync(HttpResponseMessage answer)
+    private static async Task<string> IdAsync(HttpResponseMessage response)
     {
-        using var json = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
+        using var json = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
         return json.RootElement.GetProperty("id").GetString()!;
     }
 

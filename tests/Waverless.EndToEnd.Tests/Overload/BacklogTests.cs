@@ -56,14 +56,14 @@ public sealed class BacklogTests
         for (var pushed = 0; ; pushed++)
         {
             ended.AddCount();
-            using var answer = await node.CallAsync("pile/push", $"{pushed}");
-            if (answer.IsSuccessStatusCode)
+            using var response = await node.CallAsync("pile/push", $"{pushed}");
+            if (response.IsSuccessStatusCode)
             {
                 continue;
             }
 
-            await answer.AssertProblemAsync(503, "overloaded", "pile");
-            Assert.NotNull(answer.Headers.RetryAfter);
+            await response.AssertProblemAsync(503, "overloaded", "pile");
+            Assert.NotNull(response.Headers.RetryAfter);
             ended.Signal();
             return pushed;
         }

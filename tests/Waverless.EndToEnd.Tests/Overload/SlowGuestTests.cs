@@ -54,8 +54,8 @@ public sealed class SlowGuestTests
             while (true)
             {
                 using var content = new StringContent(TenMinutes);
-                using var answer = await node.Client.PostAsync("/slow/slow", content, ct);
-                Assert.Equal(429, (int)answer.StatusCode);
+                using var response = await node.Client.PostAsync("/slow/slow", content, ct);
+                Assert.Equal(429, (int)response.StatusCode);
             }
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested) { }

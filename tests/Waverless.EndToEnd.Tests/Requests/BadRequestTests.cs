@@ -11,40 +11,40 @@ public sealed class BadRequestTests(SharedNode shared)
     [Fact]
     public async Task An_unknown_app_returns_404_with_its_name()
     {
-        using var answer = await shared.Node.CallAsync("nowhere/fn2");
-        await answer.AssertProblemAsync(404, "not_found", "'nowhere'");
+        using var response = await shared.Node.CallAsync("nowhere/fn2");
+        await response.AssertProblemAsync(404, "not_found", "'nowhere'");
         await shared.Node.AssertAliveAsync();
     }
 
     [Fact]
     public async Task An_unknown_function_returns_404_listing_the_available_functions()
     {
-        using var answer = await shared.Node.CallAsync("fn2/nothing");
-        await answer.AssertProblemAsync(404, "not_found", "'fn2'", "'nothing'", "available: fn2");
+        using var response = await shared.Node.CallAsync("fn2/nothing");
+        await response.AssertProblemAsync(404, "not_found", "'fn2'", "'nothing'", "available: fn2");
         await shared.Node.AssertAliveAsync();
     }
 
     [Fact]
     public async Task A_function_without_http_trigger_is_not_found()
     {
-        using var answer = await shared.Node.CallAsync("triggers/work", "job_1");
-        await answer.AssertProblemAsync(404, "not_found", "triggers/work", "no http trigger");
+        using var response = await shared.Node.CallAsync("triggers/work", "job_1");
+        await response.AssertProblemAsync(404, "not_found", "triggers/work", "no http trigger");
     }
 
     [Fact]
     public async Task A_wrong_method_returns_405_with_the_allowed_methods()
     {
-        using var answer = await shared.Node.Client.GetAsync("/store/set");
-        await answer.AssertProblemAsync(405, "method_not_allowed", "store/set", "GET", "POST");
-        Assert.Contains("POST", answer.Content.Headers.Allow);
+        using var response = await shared.Node.Client.GetAsync("/store/set");
+        await response.AssertProblemAsync(405, "method_not_allowed", "store/set", "GET", "POST");
+        Assert.Contains("POST", response.Content.Headers.Allow);
         await shared.Node.AssertAliveAsync();
     }
 
     [Fact]
     public async Task A_wait_parameter_other_than_cascade_is_accepted()
     {
-        using var answer = await shared.Node.CallAsync("fn2/fn2?wait=forever");
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        using var response = await shared.Node.CallAsync("fn2/fn2?wait=forever");
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
     }
 
     [Theory]
@@ -56,9 +56,9 @@ public sealed class BadRequestTests(SharedNode shared)
         request.Content = new ByteArrayContent(new byte[BodyMax + 1]);
         request.Headers.TransferEncodingChunked = isChunked;
 
-        using var answer = await shared.Node.Client.SendAsync(request);
+        using var response = await shared.Node.Client.SendAsync(request);
 
-        await answer.AssertProblemAsync(413, "payload_too_large", "The body", "16777216");
+        await response.AssertProblemAsync(413, "payload_too_large", "The body", "16777216");
         await shared.Node.AssertAliveAsync();
     }
 
@@ -66,9 +66,9 @@ public sealed class BadRequestTests(SharedNode shared)
     public async Task A_body_of_exactly_the_maximum_size_is_accepted()
     {
         using var content = new ByteArrayContent(new byte[BodyMax]);
-        using var answer = await shared.Node.Client.PostAsync("/faults/payload", content);
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        Assert.Equal("16777216", await answer.Content.ReadAsStringAsync());
+        using var response = await shared.Node.Client.PostAsync("/faults/payload", content);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        Assert.Equal("16777216", await response.Content.ReadAsStringAsync());
     }
 
     [Fact]

@@ -23,8 +23,8 @@ public sealed class FaultTests(SharedNode shared)
         string named
     )
     {
-        using var answer = await shared.Node.CallAsync($"faults/{function}", payload);
-        await answer.AssertProblemAsync(status, code, named, $"faults/{function}");
+        using var response = await shared.Node.CallAsync($"faults/{function}", payload);
+        await response.AssertProblemAsync(status, code, named, $"faults/{function}");
         await shared.Node.AssertAliveAsync();
     }
 
@@ -33,8 +33,8 @@ public sealed class FaultTests(SharedNode shared)
     [InlineData("command_faults/main", "flood 50000000")]
     public async Task A_result_above_the_size_limit_returns_500(string function, string payload)
     {
-        using var answer = await shared.Node.CallAsync(function, payload);
-        await answer.AssertProblemAsync(500, "too_large", "The result", "16777216");
+        using var response = await shared.Node.CallAsync(function, payload);
+        await response.AssertProblemAsync(500, "too_large", "The result", "16777216");
         await shared.Node.AssertAliveAsync();
     }
 
@@ -50,8 +50,8 @@ public sealed class FaultTests(SharedNode shared)
     [InlineData("abcdefgh")]
     public async Task An_allocator_that_returns_an_invalid_pointer_causes_a_trap(string payload)
     {
-        using var answer = await shared.Node.CallAsync("bad_allocate/main", payload);
-        await answer.AssertProblemAsync(500, "trapped", "allocate", "429496729");
+        using var response = await shared.Node.CallAsync("bad_allocate/main", payload);
+        await response.AssertProblemAsync(500, "trapped", "allocate", "429496729");
         await shared.Node.AssertAliveAsync();
     }
 
@@ -66,8 +66,8 @@ public sealed class FaultTests(SharedNode shared)
         string named
     )
     {
-        using var answer = await shared.Node.CallAsync("command_faults/main", order);
-        await answer.AssertProblemAsync(status, code, named);
+        using var response = await shared.Node.CallAsync("command_faults/main", order);
+        await response.AssertProblemAsync(status, code, named);
         await shared.Node.AssertAliveAsync();
     }
 
@@ -79,8 +79,8 @@ public sealed class FaultTests(SharedNode shared)
             .Range(0, 120)
             .Select(async i =>
             {
-                using var answer = await shared.Node.CallAsync($"faults/{faults[i % 6]}", "0");
-                Assert.Equal(500, (int)answer.StatusCode);
+                using var response = await shared.Node.CallAsync($"faults/{faults[i % 6]}", "0");
+                Assert.Equal(500, (int)response.StatusCode);
             })
             .ToList();
         for (var i = 0; i < 5; i++)

@@ -17,9 +17,9 @@ public sealed class KeyAccessTests(SharedNode shared)
     {
         await shared.Node.TextAsync("store/set", "note_a=before");
 
-        using var answer = await shared.Node.CallAsync($"store/{function}");
+        using var response = await shared.Node.CallAsync($"store/{function}");
 
-        await answer.AssertProblemAsync(
+        await response.AssertProblemAsync(
             500,
             "permission_denied",
             $"store/{function}",
@@ -35,9 +35,9 @@ public sealed class KeyAccessTests(SharedNode shared)
     {
         await shared.Node.TextAsync("store/delete", "note_b");
 
-        using var answer = await shared.Node.CallAsync("store/set_beyond", "x");
+        using var response = await shared.Node.CallAsync("store/set_beyond", "x");
 
-        await answer.AssertProblemAsync(500, "permission_denied", "'secret'");
+        await response.AssertProblemAsync(500, "permission_denied", "'secret'");
         Assert.Equal("(missing)", await shared.Node.TextAsync("store/get", "note_b"));
     }
 
@@ -52,9 +52,9 @@ public sealed class KeyAccessTests(SharedNode shared)
         string named
     )
     {
-        using var answer = await shared.Node.CallAsync($"store/{function}");
+        using var response = await shared.Node.CallAsync($"store/{function}");
 
-        await answer.AssertProblemAsync(status, code, named);
+        await response.AssertProblemAsync(status, code, named);
         Assert.Equal("unlocked", await shared.Node.TextAsync("store/short_unlock"));
         await shared.Node.AssertAliveAsync();
     }
@@ -62,16 +62,16 @@ public sealed class KeyAccessTests(SharedNode shared)
     [Fact]
     public async Task Unlocking_an_unknown_lock_causes_a_trap()
     {
-        using var answer = await shared.Node.CallAsync("store/unlock_only");
-        await answer.AssertProblemAsync(500, "trapped", "12345");
+        using var response = await shared.Node.CallAsync("store/unlock_only");
+        await response.AssertProblemAsync(500, "trapped", "12345");
         await shared.Node.AssertAliveAsync();
     }
 
     [Fact]
     public async Task A_value_beyond_the_limit_is_refused()
     {
-        using var answer = await shared.Node.CallAsync("store/set_big", "20000000");
-        await answer.AssertProblemAsync(500, "too_large", "'note_big' has 20000000 bytes");
+        using var response = await shared.Node.CallAsync("store/set_big", "20000000");
+        await response.AssertProblemAsync(500, "too_large", "'note_big' has 20000000 bytes");
         await shared.Node.AssertAliveAsync();
     }
 }

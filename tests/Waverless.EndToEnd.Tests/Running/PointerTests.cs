@@ -31,8 +31,8 @@ public sealed class PointerTests(SharedNode shared)
         string named
     )
     {
-        using var answer = await shared.Node.CallAsync($"calls/{import}", arguments);
-        await answer.AssertProblemAsync(500, "trapped", $"{import}: {named}");
+        using var response = await shared.Node.CallAsync($"calls/{import}", arguments);
+        await response.AssertProblemAsync(500, "trapped", $"{import}: {named}");
         await shared.Node.AssertAliveAsync();
     }
 
@@ -51,8 +51,8 @@ public sealed class PointerTests(SharedNode shared)
     [InlineData("3 4 free 1")]
     public async Task A_bad_integer_within_a_batch_is_a_trap(string integers)
     {
-        using var answer = await shared.Node.CallAsync("calls/batch_text", integers);
-        await answer.AssertProblemAsync(500, "trapped", "kv_batch_ope: ");
+        using var response = await shared.Node.CallAsync("calls/batch_text", integers);
+        await response.AssertProblemAsync(500, "trapped", "kv_batch_ope: ");
         await shared.Node.AssertAliveAsync();
     }
 
@@ -62,8 +62,8 @@ public sealed class PointerTests(SharedNode shared)
         int[] pairs = [0, -1];
         var bytes = pairs.SelectMany(BitConverter.GetBytes).ToArray();
         using var content = new ByteArrayContent(bytes);
-        using var answer = await shared.Node.Client.PostAsync("/calls/values", content);
-        await answer.AssertProblemAsync(500, "trapped", "kv_batch_res: ");
+        using var response = await shared.Node.Client.PostAsync("/calls/values", content);
+        await response.AssertProblemAsync(500, "trapped", "kv_batch_res: ");
         await shared.Node.AssertAliveAsync();
     }
 

@@ -63,12 +63,12 @@ public sealed class SharedKeyTests
                       '@shop/price_{}': [get]
                       '@shop/deal_{}': [get, set, delete]
                 """;
-        using var answer = await node.UploadAsync(
+        using var response = await node.UploadAsync(
             "guest",
             Zip.App(manifest, TestApps.Wasm("store"))
         );
-        Assert.Equal(422, (int)answer.StatusCode);
-        var problem = await answer.Content.ReadAsStringAsync();
+        Assert.Equal(422, (int)response.StatusCode);
+        var problem = await response.Content.ReadAsStringAsync();
         Assert.Contains(expected, System.Text.RegularExpressions.Regex.Unescape(problem), Ordinal);
     }
 
@@ -91,9 +91,9 @@ public sealed class SharedKeyTests
         );
         var shop = node.Services.GetRequiredKeyedService<IKvStore>("shop");
 
-        using var answer = await node.CallAsync("user/put");
+        using var response = await node.CallAsync("user/put");
 
-        Assert.True(answer.IsSuccessStatusCode);
+        Assert.True(response.IsSuccessStatusCode);
         Assert.Equal("by a delegate", await shop.GetTextAsync("item_2"));
         Assert.Equal("item_2", await heard.Task.WaitAsync(TimeSpan.FromMinutes(1)));
     }

@@ -82,10 +82,10 @@ public sealed class OverviewMergeTests
             )
         );
 
-    private static JsonElement Merge(params (NodeId, ViewResponse)[] answers)
+    private static JsonElement Merge(params (NodeId, ViewResponse)[] responses)
     {
         var merge = new OverviewMerge(null, TimeProvider.System);
-        var merged = ApiJson.ResponseOf(merge.Merge(new(answers)));
+        var merged = ApiJson.ResponseOf(merge.Merge(new(responses)));
         return JsonDocument.Parse(merged.Json).RootElement;
     }
 }

@@ -49,7 +49,7 @@ public sealed class ExchangeRunTests
         public ValueTask<InvocationResult> ForwardAsync(
             AppServer server,
             ulong call,
-            Action answering,
+            Action responding,
             CancellationToken ct
         ) => new(InvocationResult.Completed());
     }

@@ -23,7 +23,7 @@ public sealed class OriginalCallTests
         Assert.StartsWith("--agentSock=/", arguments[2], StringComparison.Ordinal);
         Assert.Equal("--appName=tested", arguments[3]);
         using var app = await OriginalClient.StartAsync(arguments[2]["--agentSock=".Length..]);
-        await app.AnswerAsync((await app.CalledAsync()).Task, "{}");
+        await app.RespondAsync((await app.CalledAsync()).Task, "{}");
         Assert.True((await calling).IsCompleted);
     }
 
@@ -50,13 +50,17 @@ public sealed class OriginalCallTests
         Assert.Equal("echo", call.Func);
         Assert.Equal("""{"word": "ü"}""", call.ArgStr);
         Assert.Equal((uint)task, call.SrcTaskId.TaskId);
-        await app.AnswerAsync(task, """{"said":"ü","fn_end_time":1.50,"req_arrive_time":1}""");
-        using var answer = JsonDocument.Parse((await calling).Body);
-        Assert.Equal("ü", answer.RootElement.GetProperty("said").GetString());
-        Assert.Equal("1.50", answer.RootElement.GetProperty("fn_end_time").GetRawText());
+        await app.RespondAsync(task, """{"said":"ü","fn_end_time":1.50,"req_arrive_time":1}""");
+        using var response = JsonDocument.Parse((await calling).Body);
+        Assert.Equal("ü", response.RootElement.GetProperty("said").GetString());
+        Assert.Equal("1.50", response.RootElement.GetProperty("fn_end_time").GetRawText());
         var after = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        Assert.InRange(answer.RootElement.GetProperty("req_arrive_time").GetInt64(), before, after);
-        Assert.InRange(answer.RootElement.GetProperty("bf_exec_time").GetInt64(), before, after);
+        Assert.InRange(
+            response.RootElement.GetProperty("req_arrive_time").GetInt64(),
+            before,
+            after
+        );
+        Assert.InRange(response.RootElement.GetProperty("bf_exec_time").GetInt64(), before, after);
     }
 
     [Fact]
@@ -89,7 +93,7 @@ public sealed class OriginalCallTests
         );
         var calling = original.Node.CallAsync("echo");
         using var app = await original.IntroduceAsync();
-        await app.AnswerAsync((await app.CalledAsync()).Task, "{}");
+        await app.RespondAsync((await app.CalledAsync()).Task, "{}");
         Assert.True((await calling).IsCompleted);
     }
 
@@ -110,16 +114,16 @@ public sealed class OriginalCallTests
 
         foreach (var (task, call) in Enumerable.Reverse(calls))
         {
-            await app.AnswerAsync(task, call.ArgStr);
+            await app.RespondAsync(task, call.ArgStr);
         }
 
-        var answers = await Task.WhenAll(calling);
+        var responses = await Task.WhenAll(calling);
         Assert.All(
-            answers.Index(),
-            answer =>
+            responses.Index(),
+            response =>
                 Assert.StartsWith(
-                    $$"""{"i":{{answer.Index}},""",
-                    answer.Item,
+                    $$"""{"i":{{response.Index}},""",
+                    response.Item,
                     StringComparison.Ordinal
                 )
         );
@@ -148,7 +152,7 @@ public sealed class OriginalCallTests
             (task, call) = await app.CalledAsync();
         }
 
-        await app.AnswerAsync(task, "{}");
+        await app.RespondAsync(task, "{}");
         Assert.True((await calling).IsCompleted);
     }
 
@@ -165,7 +169,7 @@ public sealed class OriginalCallTests
 
         var (first, _) = await app.CalledAsync();
         var (second, _) = await app.CalledAsync();
-        await app.AnswerAsync(second, "{}");
+        await app.RespondAsync(second, "{}");
 
         Assert.NotEqual(first, second);
     }

@@ -47,7 +47,7 @@ internal sealed class OriginalClient : IDisposable
         return (task, FuncCallReq.Parser.ParseFrom(body));
     }
 
-    public Task AnswerAsync(int task, string json) =>
+    public Task RespondAsync(int task, string json) =>
         SendAsync(Bytes(3, task, new FuncCallResp { RetStr = json }));
 
     /// <summary>Sends a key request without waiting for its answer.</summary>

@@ -28,7 +28,7 @@ public sealed class OriginalHostileTests
         }
 
         using var app = await OriginalClient.StartAsync(path);
-        await app.AnswerAsync((await app.CalledAsync()).Task, "{}");
+        await app.RespondAsync((await app.CalledAsync()).Task, "{}");
         Assert.True((await calling).IsCompleted);
     }
 
@@ -85,8 +85,8 @@ public sealed class OriginalHostileTests
         using (var app = await original.IntroduceAsync())
         {
             var (task, _) = await app.CalledAsync();
-            var answer = OriginalClient.Bytes(3, task, new FuncCallResp { RetStr = "{}" });
-            await app.SendAsync(answer[..^1]);
+            var response = OriginalClient.Bytes(3, task, new FuncCallResp { RetStr = "{}" });
+            await app.SendAsync(response[..^1]);
         }
 
         Assert.Equal(InvocationStatus.Trapped, (await calling).Status);

@@ -35,7 +35,7 @@ public sealed class OriginalKvTests
         Assert.Equal(["zero", "", "two"], deleted.Values.Select(value => value.ToStringUtf8()));
         Assert.Empty((await app.AskAsync(Get(source, "item_a", 0))).Get.Idxs);
         Assert.Empty((await app.AskAsync(Delete(source, "item_a"))).PutOrDel.Kv.Values);
-        await app.AnswerAsync(task, "{}");
+        await app.RespondAsync(task, "{}");
         Assert.True((await calling).IsCompleted);
     }
 
@@ -70,10 +70,10 @@ public sealed class OriginalKvTests
             Assert.Equal(expected, started1.ArgStr);
             var read = await app.AskAsync(Get(started1.SrcTaskId, "item_a", 2));
             Assert.Equal("3", Assert.Single(read.Get.Values).ToStringUtf8());
-            await app.AnswerAsync(task, "{}");
+            await app.RespondAsync(task, "{}");
         }
 
-        await app.AnswerAsync(work, "{}");
+        await app.RespondAsync(work, "{}");
         Assert.True((await calling).IsCompleted);
     }
 
@@ -97,7 +97,7 @@ public sealed class OriginalKvTests
         var reading = original.Node.CallAsync("read");
         var (task, read) = await app.CalledAsync();
         Assert.Empty((await app.AskAsync(Get(read.SrcTaskId, "item_a", 0))).Get.Idxs);
-        await app.AnswerAsync(task, "{}");
+        await app.RespondAsync(task, "{}");
         Assert.True((await reading).IsCompleted);
     }
 
@@ -112,7 +112,7 @@ public sealed class OriginalKvTests
         var (task, call) = await app.CalledAsync();
         var deleted = await app.AskAsync(Delete(call.SrcTaskId, "item_a"));
         Assert.Equal("item_a", deleted.PutOrDel.Kv.Key.ToStringUtf8());
-        await app.AnswerAsync(task, "{}");
+        await app.RespondAsync(task, "{}");
         Assert.True((await calling).IsCompleted);
     }
 
@@ -136,11 +136,11 @@ public sealed class OriginalKvTests
         var calling = original.Node.CallAsync("echo");
         using var app = await original.IntroduceAsync();
         var (task, _) = await app.CalledAsync();
-        var answer = await app.AskAsync(Get(new FnTaskId { TaskId = 99 }, "item_a", 0));
-        Assert.Empty(answer.Get.Values);
+        var response = await app.AskAsync(Get(new FnTaskId { TaskId = 99 }, "item_a", 0));
+        Assert.Empty(response.Get.Values);
         Assert.Equal(KvResponse.RespOneofCase.Get, (await app.AskAsync(Get(null, "a"))).RespCase);
-        await app.AnswerAsync(99, "{}");
-        await app.AnswerAsync(task, "{}");
+        await app.RespondAsync(99, "{}");
+        await app.RespondAsync(task, "{}");
         Assert.True((await calling).IsCompleted);
     }
 

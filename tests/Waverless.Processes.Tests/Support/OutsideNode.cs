@@ -62,8 +62,8 @@ internal sealed class OutsideNode : IAsyncDisposable
         {
             { new ByteArrayContent(bytes.ToArray()), app, $"{app}.zip" },
         };
-        using var answer = await Http.PostAsync("/appmgmt/upload_app", form);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await Http.PostAsync("/appmgmt/upload_app", form);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 
     /// <summary>Kills the node but not its child processes.</summary>

@@ -13,7 +13,10 @@ public sealed class ConnectionQuotaTests
     [Fact]
     public async Task Commits_that_wait_for_a_standby_fail_and_do_not_pile_up()
     {
-        Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
+        Assert.SkipWhen(
+            PostgresServer.MissingReason is not null,
+            PostgresServer.MissingReason ?? ""
+        );
         using var server = PostgresServer.Start("fsync=off", "synchronous_standby_names=absent");
         var admin = server.ConnectionString;
         await SqlDatabase.RunAsync(

@@ -43,7 +43,10 @@ public sealed class OutageTests
     [FullRunFact]
     public async Task During_an_outage_reads_and_writes_return_503_on_the_owner_and_on_another_node()
     {
-        Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
+        Assert.SkipWhen(
+            PostgresServer.MissingReason is not null,
+            PostgresServer.MissingReason ?? ""
+        );
         using var server = PostgresServer.Start("fsync=off");
         await using var first = await WebHost.StartAsync(server.ConnectionString, AddFunctions);
         await using var second = await WebHost.StartAsync(server.ConnectionString, AddFunctions);
@@ -78,7 +81,10 @@ public sealed class OutageTests
     [FullRunFact]
     public async Task Reads_and_writes_return_503_after_the_lease_has_expired_during_an_outage()
     {
-        Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
+        Assert.SkipWhen(
+            PostgresServer.MissingReason is not null,
+            PostgresServer.MissingReason ?? ""
+        );
         using var server = PostgresServer.Start("fsync=off");
         await using var host = await WebHost.StartAsync(server.ConnectionString, AddFunctions);
         var job = await PrepareAsync(host);

@@ -136,7 +136,7 @@ public sealed class PeerTests
                 StringComparison.Ordinal
             );
             await Eventually.HoldsAsync(() =>
-                Task.FromResult(!host.Node.Cluster!.Homes.IsServed(new PartitionId("shop", 0)))
+                Task.FromResult(!host.Node.Cluster!.Owners.IsServed(new PartitionId("shop", 0)))
             );
         }
 

@@ -70,7 +70,10 @@ public sealed class SoakTests
     )]
     public async Task Resources_level_off_and_a_fresh_node_loads_the_same_data()
     {
-        Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
+        Assert.SkipWhen(
+            PostgresServer.MissingReason is not null,
+            PostgresServer.MissingReason ?? ""
+        );
         using var server = PostgresServer.Start("fsync=off", "max_wal_size=256MB");
         var database = server.ConnectionString;
         await SqlDatabase.RunAsync(database, SoakLoad.Tables);

@@ -66,7 +66,10 @@ public sealed class CrashTests : IDisposable
 
     private static PostgresServer Start()
     {
-        Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
+        Assert.SkipWhen(
+            PostgresServer.MissingReason is not null,
+            PostgresServer.MissingReason ?? ""
+        );
         return PostgresServer.Start("fsync=off");
     }
 

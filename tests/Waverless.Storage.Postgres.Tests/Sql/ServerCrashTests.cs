@@ -17,7 +17,10 @@ public sealed class ServerCrashTests
     [ExpectsLog(LogId.FunctionThrew, LogId.CatalogUnreachable)]
     public async Task Rows_and_keys_stay_consistent_when_the_database_crashes()
     {
-        Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
+        Assert.SkipWhen(
+            PostgresServer.MissingReason is not null,
+            PostgresServer.MissingReason ?? ""
+        );
         using var server = PostgresServer.Start();
         var database = server.ConnectionString;
         await SqlDatabase.RunAsync(database, SqlDatabase.Tables);

@@ -21,7 +21,7 @@ internal static class HostExtensions
     }
 
     public static bool Serves(this PostgresHost host, string app) =>
-        host.Node.Cluster!.Homes.IsServed(new PartitionId(app, 0));
+        host.Node.Cluster!.Owners.IsServed(new PartitionId(app, 0));
 
     public static async Task<int> CountAsync(this PostgresHost host, string app, string prefix)
     {

@@ -110,8 +110,8 @@ public sealed class FormatTests : IAsyncDisposable
         var repeated = new Commit();
         repeated.Stamp(SampleStore.Command, 0, 1);
         repeated.Put("gone"u8, "again"u8);
-        var answer = await engine.CommitAsync(SampleStore.Shop, repeated, Ct);
-        Assert.Equal(3u, answer.Revision.Number);
+        var response = await engine.CommitAsync(SampleStore.Shop, repeated, Ct);
+        Assert.Equal(3u, response.Revision.Number);
         Assert.Null(await ReadAsync(engine, SampleStore.Shop, "gone"u8.ToArray()));
         var next = await engine.CommitAsync(SampleStore.Shop, new Commit(), Ct);
         Assert.Equal(4u, next.Revision.Number);

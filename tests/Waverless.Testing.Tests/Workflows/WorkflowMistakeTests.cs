@@ -100,8 +100,11 @@ public sealed class WorkflowMistakeTests
             {
                 for (var reminders = 0; ; reminders++)
                 {
-                    var answer = context.WaitForEvent("ok");
-                    if (await Task.WhenAny(answer, context.Sleep(TimeSpan.FromDays(1))) == answer)
+                    var response = context.WaitForEvent("ok");
+                    if (
+                        await Task.WhenAny(response, context.Sleep(TimeSpan.FromDays(1)))
+                        == response
+                    )
                     {
                         return $"{reminders}";
                     }

@@ -66,9 +66,9 @@ public sealed class DevelopmentClusterTests : IDisposable
             one,
             isServer: true,
             now,
-            out var why
+            out var reason
         );
-        Assert.Equal((2u, ""), (name?.Node.Value, why));
+        Assert.Equal((2u, ""), (name?.Node.Value, reason));
     }
 
     [Theory]

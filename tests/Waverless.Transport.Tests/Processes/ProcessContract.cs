@@ -61,7 +61,7 @@ public abstract class ProcessContract : IAsyncLifetime
     public async Task A_killed_node_fails_pending_requests_and_is_reachable_after_a_restart()
     {
         var (process, two) = await StartAsync();
-        await UntilAnsweredAsync(two);
+        await UntilRespondingAsync(two);
         var inFlight = Enumerable.Range(0, 100).Select(_ => AskAsync(two, Waiting)).ToArray();
         await process.KillAsync();
         foreach (var request in inFlight)
@@ -72,14 +72,14 @@ public abstract class ProcessContract : IAsyncLifetime
         }
 
         await StartAsync(two.Port);
-        await UntilAnsweredAsync(two);
+        await UntilRespondingAsync(two);
     }
 
     [Fact]
     public async Task A_frozen_node_fails_pending_requests_and_is_reachable_after_resuming()
     {
         var (process, two) = await StartAsync();
-        await UntilAnsweredAsync(two);
+        await UntilRespondingAsync(two);
         var waiting = AskAsync(two, Waiting);
         await process.SignalAsync("STOP");
         var timed = AskAsync(two, Echo, TimeSpan.FromMilliseconds(100));
@@ -98,14 +98,14 @@ public abstract class ProcessContract : IAsyncLifetime
         }
 
         await process.SignalAsync("CONT");
-        await UntilAnsweredAsync(two);
+        await UntilRespondingAsync(two);
     }
 
     [Fact]
     public async Task Stopping_does_not_wait_for_a_frozen_node()
     {
         var (process, two) = await StartAsync();
-        await UntilAnsweredAsync(two);
+        await UntilRespondingAsync(two);
         var stream = await _one.ConnectAsync(two, 3, default);
         await stream.Output.WriteAsync(new byte[100_000]);
         await process.SignalAsync("STOP");
@@ -117,7 +117,7 @@ public abstract class ProcessContract : IAsyncLifetime
     public async Task Reading_a_stream_from_a_killed_node_throws_instead_of_completing()
     {
         var (process, two) = await StartAsync();
-        await UntilAnsweredAsync(two);
+        await UntilRespondingAsync(two);
         await using var stream = await _one.ConnectAsync(two, 3, default);
         await stream.Output.WriteAsync(new byte[1000]);
         var read = await stream.Input.ReadAsync();
@@ -149,7 +149,7 @@ public abstract class ProcessContract : IAsyncLifetime
             )
             .AsTask();
 
-    private async Task UntilAnsweredAsync(NodeAddress to)
+    private async Task UntilRespondingAsync(NodeAddress to)
     {
         await Eventually.HoldsAsync(async () =>
         {

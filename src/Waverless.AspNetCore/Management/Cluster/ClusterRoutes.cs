@@ -55,7 +55,7 @@ internal sealed class ClusterRoutes(NodeAccess node)
             member.Boot.ToString(CultureInfo.InvariantCulture),
             member.Incarnation,
             member.AcceptsWork,
-            cluster.Homes.Map.ShardCountOf(member.Id),
+            cluster.Owners.Map.ShardCountOf(member.Id),
             work.IndexOf(member.Id) is >= 0 and var i && work.Nodes[i] is { Report: > 0 } load
                 ? new(load.Active, load.Queued, load.Slots, load.BacklogMs, load.Cpu)
                 : null
@@ -71,22 +71,22 @@ internal sealed class ClusterRoutes(NodeAccess node)
             .Catalog.Apps.Values.Select(app => app.Manifest)
             .Where(app => wanted.Length == 0 || app.Name == wanted)
             .OrderBy(app => app.Name, StringComparer.Ordinal);
-        var map = cluster.Homes.Map;
+        var map = cluster.Owners.Map;
         var partitions = apps.SelectMany(app =>
                 Enumerable.Range(0, app.Partitions).Select(i => new PartitionId(app.Name, i))
             )
             .ToLookup(
-                one => cluster.Homes.HomeOf(one, map),
+                one => cluster.Owners.OwnerOf(one, map),
                 one => new PlacedPartitionInfo(one.App, one.Number, Shards.Of(one))
             );
         var owners = map
-            .Homes.CountBy(owner => owner)
+            .Owners.CountBy(owner => owner)
             .Select(one => new OwnerInfo(one.Key.Value, one.Value, [.. partitions[one.Key]]));
         var placement = new PlacementInfo(
             map.Epoch,
             Shards.Count,
             cluster.Moves?.PendingShards ?? 0,
-            cluster.Homes.Coordinator.Value,
+            cluster.Owners.Coordinator.Value,
             [.. owners.OrderBy(owner => owner.Node)]
         );
         return ManagementResponse.WriteAsync(context, placement);

@@ -171,6 +171,6 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
             "'revision' is invalid; expected the key's revision, or 0 for a new key."
         );
 
-    private static Task RejectAsync(HttpContext context, string why) =>
-        ProblemWriter.WriteAsync(context, StatusTable.BadRequest, why);
+    private static Task RejectAsync(HttpContext context, string reason) =>
+        ProblemWriter.WriteAsync(context, StatusTable.BadRequest, reason);
 }

@@ -82,7 +82,7 @@ internal sealed class KeyWatchRoute(NodeAccess node, EventStreams streams)
         // beginning of the change log: a revision includes the store's incarnation, and this node does
         // not know the owner's. The loop skips the old changes.
         var after =
-            node.Cluster?.Homes.IsServed(partition) == false
+            node.Cluster?.Owners.IsServed(partition) == false
                 ? default
                 : new Revision(node.Engine.Incarnation, partition.Number, seen);
         await foreach (var change in node.Engine.WatchAsync(partition, after, ct))

@@ -23,14 +23,14 @@ internal sealed class LogStreamRoute(NodeAccess node, EventStreams streams, Time
     private async Task HandleAsync(HttpContext context)
     {
         var query = ViewResponses.QueryOf(context).With("limit", "1");
-        var answer = await node.Views.ReadAsync(View, query, context.RequestAborted);
-        if (answer.Code is not null)
+        var response = await node.Views.ReadAsync(View, query, context.RequestAborted);
+        if (response.Code is not null)
         {
-            await ViewResponses.RejectAsync(context, answer);
+            await ViewResponses.RejectAsync(context, response);
             return;
         }
 
-        var begin = answer.Read<LogLineList>().Position;
+        var begin = response.Read<LogLineList>().Position;
         query = query.With("limit", $"{ViewPage.LimitMax}");
         await streams.ServeAsync(context, (events, ct) => FollowAsync(query, begin, events, ct));
     }
@@ -45,13 +45,13 @@ internal sealed class LogStreamRoute(NodeAccess node, EventStreams streams, Time
         while (true)
         {
             await Task.Delay(PollInterval, time, ct);
-            var answer = await node.Views.ReadAsync(View, query.With("since", position), ct);
-            if (answer.Code is not null)
+            var response = await node.Views.ReadAsync(View, query.With("since", position), ct);
+            if (response.Code is not null)
             {
                 continue;
             }
 
-            var log = answer.Read<LogLineList>();
+            var log = response.Read<LogLineList>();
             foreach (var line in log.Lines)
             {
                 await events.WriteAsync(ServerEvent.Of(null, line), ct);

@@ -24,8 +24,8 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
 
     public void Map(IEndpointRouteBuilder routes, ManagementGuard guard)
     {
-        void Route(string path, string[] methods, RequestDelegate answer) =>
-            routes.MapMethods(Path + path, methods, guard.Protect(answer));
+        void Route(string path, string[] methods, RequestDelegate response) =>
+            routes.MapMethods(Path + path, methods, guard.Protect(response));
 
         Route("history", Get, KeyLocation.ForRead(node, ListAsync));
         Route("undo", Post, KeyLocation.ForWrite(node, UndoAsync));
@@ -53,14 +53,14 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             query = query.With(KeyArguments.Revision, $"{last - 1}");
         }
 
-        var answer = await ReadAsync(KeyChangesView.ViewName, place, query, context);
-        if (answer.Code is not null)
+        var response = await ReadAsync(KeyChangesView.ViewName, place, query, context);
+        if (response.Code is not null)
         {
-            await ViewResponses.RejectAsync(context, answer);
+            await ViewResponses.RejectAsync(context, response);
             return;
         }
 
-        var changes = answer.Read<KvChangeList>();
+        var changes = response.Read<KvChangeList>();
         changes = await KeyEffects.AddAsync(node.Views, place, changes, context.RequestAborted);
         await ManagementResponse.WriteAsync(context, changes);
     }
@@ -71,14 +71,14 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
     /// </summary>
     /// <param name="context">The request.</param>
     /// <param name="place">The key and its partition.</param>
-    /// <param name="answerNow">
+    /// <param name="respondNow">
     /// Writes the key's current value as the response. Called if the change log did not keep the
     /// requested value and the key has not changed since.
     /// </param>
     public async Task GetValueAsync(
         HttpContext context,
         KeyLocation place,
-        Func<KvEntry, Task> answerNow
+        Func<KvEntry, Task> respondNow
     )
     {
         var asOf = context.Request.Query["asOf"].ToString();
@@ -108,14 +108,14 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             return;
         }
 
-        var answer = await ReadAsync(PastValueView.ViewName, place, query, context);
-        if (answer.Code is not null)
+        var response = await ReadAsync(PastValueView.ViewName, place, query, context);
+        if (response.Code is not null)
         {
-            await ViewResponses.RejectAsync(context, answer);
+            await ViewResponses.RejectAsync(context, response);
             return;
         }
 
-        var past = PastOf(answer);
+        var past = PastOf(response);
         if (
             past.State == PastState.ValueNotKept
             && !place.IsMisplaced
@@ -125,7 +125,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         )
         {
             // The requested value is not in the change log, but it is still the key's current value.
-            await answerNow(now);
+            await respondNow(now);
             return;
         }
 
@@ -164,14 +164,14 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             var query = KeyArguments
                 .Write(place.Partition, place.Key)
                 .With(KeyArguments.Revision, $"{upTo}");
-            var answer = await ReadAsync(PastValueView.ViewName, place, query, context);
-            if (answer.Code is not null)
+            var response = await ReadAsync(PastValueView.ViewName, place, query, context);
+            if (response.Code is not null)
             {
-                await ViewResponses.RejectAsync(context, answer);
+                await ViewResponses.RejectAsync(context, response);
                 return;
             }
 
-            (now, before) = (before, PastOf(answer));
+            (now, before) = (before, PastOf(response));
         }
 
         if (now.Number != (ulong)number)
@@ -231,17 +231,17 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             $"Revision {number} is not the last change of '{key}'; nothing was undone."
         );
 
-    private static Task RejectAsync(HttpContext context, string why) =>
-        ProblemWriter.WriteAsync(context, StatusTable.BadRequest, why);
+    private static Task RejectAsync(HttpContext context, string reason) =>
+        ProblemWriter.WriteAsync(context, StatusTable.BadRequest, reason);
 
     private static long? NumberOf(string text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
             : null;
 
-    private static PastValue PastOf(in ViewResponse answer)
+    private static PastValue PastOf(in ViewResponse response)
     {
-        var (state, revision, seen, value) = answer.Read<PastValueReport>();
+        var (state, revision, seen, value) = response.Read<PastValueReport>();
         return new PastValue(Enum.Parse<PastState>(state), revision, value) { Seen = seen };
     }
 
@@ -264,7 +264,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         HttpContext context
     )
     {
-        var home = node.Cluster?.Homes.HomeOf(place.Partition).Value;
+        var home = node.Cluster?.Owners.OwnerOf(place.Partition).Value;
         return node.Views.ReadAsync(
             view,
             query.With(NodeViews.NodeArgument, home is null ? null : $"{home}"),

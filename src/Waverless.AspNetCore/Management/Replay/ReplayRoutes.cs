@@ -32,8 +32,8 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
         var dryRun = false;
         if (context.Request.Query["dryRun"] is [{ } asked] && !bool.TryParse(asked, out dryRun))
         {
-            var why = $"'dryRun={asked}' is invalid; expected true or false.";
-            await ProblemWriter.WriteAsync(context, StatusTable.BadRequest, why);
+            var reason = $"'dryRun={asked}' is invalid; expected true or false.";
+            await ProblemWriter.WriteAsync(context, StatusTable.BadRequest, reason);
             return;
         }
 
@@ -163,13 +163,13 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
     )
     {
         var query = ViewQuery.Empty.With("id", id);
-        var answer = await node.Views.ReadAsync(HistoryRecordView.ViewName, query, ct);
-        if (answer.Code is not null)
+        var response = await node.Views.ReadAsync(HistoryRecordView.ViewName, query, ct);
+        if (response.Code is not null)
         {
-            return (null, answer);
+            return (null, response);
         }
 
-        var record = answer.Read<HistoryRecordReport>().Record;
+        var record = response.Read<HistoryRecordReport>().Record;
         return HistoryCodec.Decode(record) is { } entry
             ? (entry, default)
             : (null, HistoryEntryView.NotFound(query));

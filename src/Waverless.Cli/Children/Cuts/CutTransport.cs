@@ -61,7 +61,7 @@ internal sealed class CutTransport(ITransport inner, CutNetwork network) : ITran
             return Error(TransportErrorCode.Cancelled, "the caller cancelled");
         }
 
-        TransportError Error(TransportErrorCode code, string why) =>
-            new(code, Local.Id, $"{to}: {why}; node {Local.Id} is cut off from the network.");
+        TransportError Error(TransportErrorCode code, string reason) =>
+            new(code, Local.Id, $"{to}: {reason}; node {Local.Id} is cut off from the network.");
     }
 }

@@ -148,10 +148,10 @@ internal sealed class DevApp(AppFolder app, DevServices parts)
         return failure is null;
     }
 
-    private void Fail(string why) =>
+    private void Fail(string reason) =>
         WriteLog(
             LogKind.Failure,
-            Served is null ? why : why + "\nThe previous version keeps running."
+            Served is null ? reason : reason + "\nThe previous version keeps running."
         );
 
     private void WriteLog(LogKind kind, string text, double? ms = null) =>

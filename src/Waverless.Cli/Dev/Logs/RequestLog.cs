@@ -30,13 +30,13 @@ internal sealed class RequestLog(ILogSink sink, TimeProvider time)
         await next(context);
         var status = context.Response.StatusCode;
         var problem = context.Features.Get<Problem>();
-        var why = problem is null ? "" : $": {problem.Detail ?? problem.Kind.Title}";
+        var reason = problem is null ? "" : $": {problem.Detail ?? problem.Kind.Title}";
         sink.Add(
             new LogEntry(
                 time.GetUtcNow(),
                 status >= StatusCodes.Status400BadRequest ? LogKind.Failure : LogKind.Call,
                 path.Value!.TrimStart('/'),
-                $"{context.Request.Method} {status}{why}",
+                $"{context.Request.Method} {status}{reason}",
                 time.GetElapsedTime(began).TotalMilliseconds
             )
         );

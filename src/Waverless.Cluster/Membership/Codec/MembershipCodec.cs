@@ -40,12 +40,12 @@ internal static class MembershipCodec
     }
 
     /// <summary>Decodes a message. Returns null and the reason if the bytes are invalid.</summary>
-    public static MembershipMessage? TryDecode(ReadOnlySpan<byte> bytes, out string? why)
+    public static MembershipMessage? TryDecode(ReadOnlySpan<byte> bytes, out string? reason)
     {
-        why = null;
+        reason = null;
         if (bytes.IsEmpty || bytes[0] != Version)
         {
-            why = bytes.IsEmpty ? "an empty message" : $"version {bytes[0]}";
+            reason = bytes.IsEmpty ? "an empty message" : $"version {bytes[0]}";
             return null;
         }
 
@@ -53,7 +53,7 @@ internal static class MembershipCodec
         var message = Read(ref reader);
         if (message is null || !reader.IsAtEnd)
         {
-            why = message is null ? "an unreadable message" : "bytes after the message";
+            reason = message is null ? "an unreadable message" : "bytes after the message";
             return null;
         }
 

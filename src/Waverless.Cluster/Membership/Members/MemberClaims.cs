@@ -34,8 +34,8 @@ internal sealed class MemberClaims(
     /// Whether to trust the sender's reports that other nodes are down. False if the sender is itself
     /// marked as down: a disconnected sender would see healthy nodes as down.
     /// </param>
-    /// <param name="why">The source of the claim, for the log.</param>
-    public void Process(TimeSpan now, MemberRecord claim, bool accuses, string why)
+    /// <param name="reason">The source of the claim, for the log.</param>
+    public void Process(TimeSpan now, MemberRecord claim, bool accuses, string reason)
     {
         if (claim.Id == self.Id)
         {
@@ -43,7 +43,7 @@ internal sealed class MemberClaims(
         }
         else if (!table.TryGet(claim.Id, out var entry))
         {
-            AddMember(now, claim, why);
+            AddMember(now, claim, reason);
         }
         else if (!accuses && claim.Health is MemberHealth.Suspect or MemberHealth.Out)
         {
@@ -51,7 +51,7 @@ internal sealed class MemberClaims(
         }
         else if (claim.Overrides(entry.Record))
         {
-            Apply(now, entry, claim, why);
+            Apply(now, entry, claim, reason);
         }
         else
         {
@@ -129,7 +129,7 @@ internal sealed class MemberClaims(
         Announce();
     }
 
-    private void AddMember(TimeSpan now, MemberRecord claim, string why)
+    private void AddMember(TimeSpan now, MemberRecord claim, string reason)
     {
         if (table.Count + 1 >= options.MembersMax)
         {
@@ -146,10 +146,10 @@ internal sealed class MemberClaims(
             messenger.Updates.Add(claim.Id, claim);
         }
 
-        output.Changed(null, claim, why);
+        output.Changed(null, claim, reason);
     }
 
-    private void Apply(TimeSpan now, MemberEntry entry, MemberRecord claim, string why)
+    private void Apply(TimeSpan now, MemberEntry entry, MemberRecord claim, string reason)
     {
         var before = entry.Record;
         table.Set(entry, claim);
@@ -165,7 +165,7 @@ internal sealed class MemberClaims(
 
         Suspect(now, entry, claim);
         messenger.Updates.Add(claim.Id, claim);
-        output.Changed(before, claim, why);
+        output.Changed(before, claim, reason);
     }
 
     private void Suspect(TimeSpan now, MemberEntry entry, MemberRecord claim)

@@ -14,7 +14,7 @@ namespace Waverless.Cluster.Moves;
 /// </summary>
 internal sealed class ClusterDeparture(
     MapStore store,
-    PartitionOwners homes,
+    PartitionOwners owners,
     IMembership members,
     TimeProvider time
 )
@@ -45,7 +45,7 @@ internal sealed class ClusterDeparture(
                 );
             }
 
-            if (homes.Map.ShardCountOf(node) == 0 && !IsPresent(node))
+            if (owners.Map.ShardCountOf(node) == 0 && !IsPresent(node))
             {
                 // The leaving node is down and cannot mark itself as left, so this node does that.
                 await TryChangeAsync(node, State.Leaving, State.Left, ct);
@@ -76,7 +76,7 @@ internal sealed class ClusterDeparture(
     /// <exception cref="LeaveException">The node cannot leave.</exception>
     private async Task BeginAsync(NodeId node, CancellationToken ct)
     {
-        if (node == homes.Coordinator)
+        if (node == owners.Coordinator)
         {
             throw new LeaveException(
                 LeaveError.HoldsMetadata,
@@ -93,11 +93,11 @@ internal sealed class ClusterDeparture(
                 return;
             }
 
-            if (homes.Map.ShardCountOf(node) > 0 && !IsPresent(node))
+            if (owners.Map.ShardCountOf(node) > 0 && !IsPresent(node))
             {
                 throw new LeaveException(
                     LeaveError.Away,
-                    $"Node {node} is down and owns {homes.Map.ShardCountOf(node)} of {Shards.Count} "
+                    $"Node {node} is down and owns {owners.Map.ShardCountOf(node)} of {Shards.Count} "
                         + "shards. Start the node, and then drain it again."
                 );
             }

@@ -12,7 +12,7 @@ namespace Waverless.Cluster.Moves;
 /// Keeps this node's placement map and node list up to date with the cluster's metadata.
 /// </summary>
 /// <param name="store">The cluster's metadata.</param>
-/// <param name="homes">Receives each new map.</param>
+/// <param name="owners">Receives each new map.</param>
 /// <param name="recovery">Restores maps that the metadata has lost.</param>
 /// <param name="entry">Puts the node into service.</param>
 /// <param name="bootId">Identifies this start of the node.</param>
@@ -22,7 +22,7 @@ namespace Waverless.Cluster.Moves;
 /// <param name="logger">The logger.</param>
 internal sealed class MapFollower(
     MapStore store,
-    PartitionOwners homes,
+    PartitionOwners owners,
     MapRecovery recovery,
     ClusterEntry entry,
     ulong bootId,
@@ -146,9 +146,9 @@ internal sealed class MapFollower(
     {
         var greeting = Registration;
         var isOther =
-            await store.GetRegistrationAsync(homes.Self, ct) != greeting
+            await store.GetRegistrationAsync(owners.Self, ct) != greeting
             && Registration == greeting;
-        var own = homes.Map.Epoch;
+        var own = owners.Map.Epoch;
         var stored = (await store.FindMapAsync(ct))?.Map.Epoch ?? 0;
         var isBehind = own < _lastStoredEpoch;
         _lastStoredEpoch = stored;
@@ -162,11 +162,11 @@ internal sealed class MapFollower(
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task RegisterAsync(CancellationToken ct)
     {
-        var position = await store.RegisterAsync(homes.Self, bootId, ct);
+        var position = await store.RegisterAsync(owners.Self, bootId, ct);
         Volatile.Write(ref _registration, position.Number);
         if (await store.FindMapAsync(ct) is { } found)
         {
-            homes.TryUpdate(found.Map);
+            owners.TryUpdate(found.Map);
         }
     }
 
@@ -179,7 +179,7 @@ internal sealed class MapFollower(
         if (map is null)
         {
             entry.MarkStoreUsed();
-            if (homes.Self == homes.Coordinator)
+            if (owners.Self == owners.Coordinator)
             {
                 // Restore the node records first, because a node counts as ready as soon as it has
                 // the placement map.
@@ -196,9 +196,9 @@ internal sealed class MapFollower(
         // Register even if there is no placement map yet: the coordinator needs the registration to
         // create the first map. The reads below see all changes before the registration, and the
         // watch sees all later changes.
-        var position = await store.RegisterAsync(homes.Self, bootId, ct);
+        var position = await store.RegisterAsync(owners.Self, bootId, ct);
         Volatile.Write(ref _registration, position.Number);
-        await entry.RestoreAsync(Members, homes.Self == homes.Coordinator, ct);
+        await entry.RestoreAsync(Members, owners.Self == owners.Coordinator, ct);
         foreach (var member in await store.MembersAsync(ct))
         {
             UpdateMember(member);
@@ -231,7 +231,7 @@ internal sealed class MapFollower(
 
     private async Task EnterAsync(PlacementMap map, bool hasGreeted, CancellationToken ct)
     {
-        if (entry.Loss is not null || (entry.IsEntered && map.HasSameHistory(homes.Map)))
+        if (entry.Loss is not null || (entry.IsEntered && map.HasSameHistory(owners.Map)))
         {
             return;
         }
@@ -244,7 +244,7 @@ internal sealed class MapFollower(
         await entry.EnterAsync(map, wasHere, ct);
         if (entry.Loss is { } loss)
         {
-            homes.Suspend(loss.Text);
+            owners.Suspend(loss.Text);
         }
     }
 
@@ -278,13 +278,13 @@ internal sealed class MapFollower(
 
     private void ApplyMap(PlacementMap map)
     {
-        if (!homes.TryUpdate(map) && !map.HasSameHistory(homes.Map))
+        if (!owners.TryUpdate(map) && !map.HasSameHistory(owners.Map))
         {
             // The two maps have different History ids, so their epochs cannot be compared. Use the
             // new map regardless of its epoch. The switch is safe, because EnterAsync has checked
             // this node's store for data loss. A node that has lost data serves nothing unless the
             // loss was accepted.
-            homes.Adopt(map);
+            owners.Adopt(map);
         }
 
         IsSynced = entry.IsEntered && entry.Loss is null;

@@ -10,7 +10,7 @@ namespace Waverless.Cluster.Moves;
 /// nodes write their copies of the map back to the store.
 /// </summary>
 /// <param name="store">The cluster's metadata.</param>
-/// <param name="homes">The map of this node.</param>
+/// <param name="owners">The map of this node.</param>
 /// <param name="others">The other nodes of the cluster file.</param>
 /// <param name="settings">The host's settings for lost data.</param>
 /// <param name="newId">Returns a random number that is not 0.</param>
@@ -18,7 +18,7 @@ namespace Waverless.Cluster.Moves;
 /// <param name="logger">The logger.</param>
 internal sealed class MapRecovery(
     MapStore store,
-    PartitionOwners homes,
+    PartitionOwners owners,
     ImmutableArray<NodeId> others,
     DataSettings settings,
     Func<ulong> newId,
@@ -46,7 +46,7 @@ internal sealed class MapRecovery(
     {
         while (true)
         {
-            var own = homes.Map;
+            var own = owners.Map;
             if (await store.FindMapAsync(ct) is not { } found)
             {
                 if (!own.IsStored)
@@ -67,7 +67,7 @@ internal sealed class MapRecovery(
 
             var map = found.Map.WithDefaultsFrom(own);
             var joined = own.IsStored ? PlacementMap.Merge(map, own) : map;
-            if (found.Map.History == 0 && homes.Self == homes.Coordinator)
+            if (found.Map.History == 0 && owners.Self == owners.Coordinator)
             {
                 // Older versions of Waverless stored the map without a history id. Assign one now.
                 var history = joined.History == 0 ? newId() : joined.History;
@@ -84,7 +84,7 @@ internal sealed class MapRecovery(
                 == CommitStatus.Committed
             )
             {
-                if (!joined.Homes.SequenceEqual(map.Homes) || own.Epoch > map.Epoch)
+                if (!joined.Owners.SequenceEqual(map.Owners) || own.Epoch > map.Epoch)
                 {
                     Log.MapJoined(logger, map.Epoch, joined.Epoch);
                 }
@@ -116,7 +116,7 @@ internal sealed class MapRecovery(
             var waited = time.GetElapsedTime(since);
             if (awaited.IsEmpty || (settings.AcceptsLoss && waited > MoveLimits.CatchUpTimeout))
             {
-                var first = homes.Map.At(1, newId());
+                var first = owners.Map.At(1, newId());
                 await store.CreateMapAsync(first, isFirst: true, ct);
                 continue;
             }

@@ -53,7 +53,7 @@ internal sealed class NodeStateStore(IPartitionTransfer transfer, IStorageEngine
             try
             {
                 _note = NodeNote.Parser.ParseFrom(bytes);
-                Map = PlacementMap.Of(_note.Epoch, _note.Homes, _note.History, _note.Since);
+                Map = PlacementMap.Of(_note.Epoch, _note.Owners, _note.History, _note.Since);
             }
             catch (InvalidProtocolBufferException)
             {
@@ -79,8 +79,8 @@ internal sealed class NodeStateStore(IPartitionTransfer transfer, IStorageEngine
             var wire = map.ToWire();
             var note = _note.Clone();
             (note.Epoch, note.History) = (wire.Epoch, wire.History);
-            note.Homes.Clear();
-            note.Homes.AddRange(wire.Homes);
+            note.Owners.Clear();
+            note.Owners.AddRange(wire.Owners);
             note.Since.Clear();
             note.Since.AddRange(wire.Since);
             Write(note);

@@ -17,5 +17,5 @@ internal readonly record struct CapabilityCheck
     [MemberNotNullWhen(false, nameof(Denial))]
     public bool Allowed => Denial is null;
 
-    public static CapabilityCheck Denied(string why) => new(why);
+    public static CapabilityCheck Denied(string reason) => new(reason);
 }

@@ -120,13 +120,13 @@ public static class AppPackageReader
 
     private static void ValidateName(string appName)
     {
-        if (NameRules.RefuseApp(appName) is { } why)
+        if (NameRules.RefuseApp(appName) is { } reason)
         {
             throw new PackageException(
                 appName,
                 PackageProblem.WrongApp,
                 null,
-                $"The name {why}; expected {NameRules.Expected}."
+                $"The name {reason}; expected {NameRules.Expected}."
             );
         }
     }

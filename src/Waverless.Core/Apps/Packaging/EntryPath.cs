@@ -64,7 +64,7 @@ internal static class EntryPath
         var segments = path.Split('/');
         return segments.Length > DepthMax
             ? $"is nested more than {DepthMax} levels deep"
-            : segments.Select(ValidateSegment).FirstOrDefault(why => why is not null);
+            : segments.Select(ValidateSegment).FirstOrDefault(reason => reason is not null);
     }
 
     /// <summary>

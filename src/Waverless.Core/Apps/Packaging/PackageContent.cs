@@ -82,9 +82,9 @@ internal sealed class PackageContent(string app, PackageLimits limits)
         }
 
         var trimmed = isFolder ? path[..^1] : path;
-        if (EntryPath.Validate(trimmed) is { } why)
+        if (EntryPath.Validate(trimmed) is { } cause)
         {
-            throw CreateError(PackageProblem.PathInvalid, path, $"The path {why}.");
+            throw CreateError(PackageProblem.PathInvalid, path, $"The path {cause}.");
         }
 
         _folders.UnionWith(Ancestors(trimmed));

@@ -117,6 +117,9 @@ internal static class ZipReader
         return (int)start..(int)(start + entry.CompressedLength);
     }
 
-    private static PackageException Corrupt(PackageContent content, ZipEntry entry, string why) =>
-        content.CreateError(PackageProblem.Corrupt, entry.Path, why);
+    private static PackageException Corrupt(
+        PackageContent content,
+        ZipEntry entry,
+        string reason
+    ) => content.CreateError(PackageProblem.Corrupt, entry.Path, reason);
 }

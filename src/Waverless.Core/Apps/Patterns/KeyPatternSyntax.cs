@@ -36,7 +36,9 @@ internal static class KeyPatternSyntax
 
         app = text[1..slash];
         body = text[(slash + 1)..];
-        return NameRules.RefuseApp(app) is { } why ? $"names the app '{app}', which {why}" : null;
+        return NameRules.RefuseApp(app) is { } reason
+            ? $"names the app '{app}', which {reason}"
+            : null;
     }
 
     /// <summary>Splits a pattern into literals and placeholders.</summary>

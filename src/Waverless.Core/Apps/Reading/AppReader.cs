@@ -17,10 +17,10 @@ internal sealed class AppReader
     /// </summary>
     public static AppManifest Read(string name, YamlNode place, YamlNode body, ErrorList errors)
     {
-        if (NameRules.RefuseApp(name) is { } why)
+        if (NameRules.RefuseApp(name) is { } reason)
         {
             var shown = YamlScalar.Shorten(name);
-            errors.Add(place, $"The app name '{shown}' {why}", NameRules.Expected);
+            errors.Add(place, $"The app name '{shown}' {reason}", NameRules.Expected);
         }
 
         var reader = new AppReader(new ManifestContext(name, errors));

@@ -10,9 +10,9 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
 {
     public FunctionManifest Read(YamlEntry entry)
     {
-        if (NameRules.RefuseFunction(entry.Name) is { } why)
+        if (NameRules.RefuseFunction(entry.Name) is { } reason)
         {
-            var message = $"The function name {entry.Key.Kind} {why}";
+            var message = $"The function name {entry.Key.Kind} {reason}";
             context.Errors.Add(entry.Key, message, NameRules.Expected);
         }
 
@@ -94,8 +94,8 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
 
         if (!ContentTypeSyntax.IsValid(type))
         {
-            var why = $"'{type}' is not a media type";
-            context.Errors.Add(entry!.Value, why, ContentTypeSyntax.Expected);
+            var reason = $"'{type}' is not a media type";
+            context.Errors.Add(entry!.Value, reason, ContentTypeSyntax.Expected);
         }
         else if (http.Any(trigger => trigger.IsCgi || trigger.Call == CallKind.Direct))
         {
@@ -135,8 +135,8 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
             var kind = (CallKind?)context.Scalars.Word(call, "indirect", "direct");
             if (isCgi && kind == CallKind.Direct)
             {
-                const string Why = "'answer' has no effect with 'call: direct'";
-                context.Errors.Add(fields["answer"]!.Key, Why, "'call: indirect'");
+                const string Reason = "'answer' has no effect with 'call: direct'";
+                context.Errors.Add(fields["answer"]!.Key, Reason, "'call: indirect'");
             }
 
             return kind is { } known

@@ -95,15 +95,15 @@ internal sealed class KvsReader(ManifestContext context, string function)
 
         if (pattern.App is not null)
         {
-            const string Why = "Only the app that owns a key can determine the key's partition";
-            context.Errors.Add(entry.Key, Why);
+            const string Reason = "Only the app that owns a key can determine the key's partition";
+            context.Errors.Add(entry.Key, Reason);
             return null;
         }
 
         if (pattern.PlaceholderCount == 0)
         {
-            const string Why = "A pattern without placeholders cannot determine a partition";
-            context.Errors.Add(entry.Key, Why);
+            const string Reason = "A pattern without placeholders cannot determine a partition";
+            context.Errors.Add(entry.Key, Reason);
             return null;
         }
 

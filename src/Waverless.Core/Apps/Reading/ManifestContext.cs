@@ -48,8 +48,8 @@ internal sealed class ManifestContext(string app, ErrorList errors)
 
         if (pattern.App is { } other && (!foreign || other == App))
         {
-            var why = foreign ? "its own app" : "an app";
-            Errors.Add(text, $"The key pattern {text.Kind} names {why}", "a pattern without '@'");
+            var cause = foreign ? "its own app" : "an app";
+            Errors.Add(text, $"The key pattern {text.Kind} names {cause}", "a pattern without '@'");
             return null;
         }
 

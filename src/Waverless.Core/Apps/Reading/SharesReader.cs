@@ -15,9 +15,9 @@ internal static class SharesReader
         var shares = ImmutableArray.CreateBuilder<AppShare>();
         foreach (var app in Entries(context, entry))
         {
-            if ((NameRules.RefuseApp(app.Name) ?? ValidateNotSelf(context, app)) is { } why)
+            if ((NameRules.RefuseApp(app.Name) ?? ValidateNotSelf(context, app)) is { } reason)
             {
-                context.Errors.Add(app.Key, $"The app name {app.Key.Kind} {why}");
+                context.Errors.Add(app.Key, $"The app name {app.Key.Kind} {reason}");
             }
 
             foreach (var share in Entries(context, app))

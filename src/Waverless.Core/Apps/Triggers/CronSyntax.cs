@@ -43,10 +43,10 @@ internal static class CronSyntax
             // The expression is user input, so every exception from the cron parser is reported as an
             // error in the expression.
             cron = null;
-            var why = fields.Any(HasHash)
+            var cause = fields.Any(HasHash)
                 ? "'H' (a value chosen by hash) is not supported; expected a number instead."
                 : bad.Message;
-            reason = $"The cron expression '{expression}' is invalid: {why}";
+            reason = $"The cron expression '{expression}' is invalid: {cause}";
             return false;
         }
 

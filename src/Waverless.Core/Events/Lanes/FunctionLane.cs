@@ -20,7 +20,7 @@ internal sealed class FunctionLane : IDisposable
     private readonly LaneQueue _queue;
     private readonly PostponedEvents _postponed;
     private readonly LaneReader _reader;
-    private readonly LaneWindow _window;
+    private readonly LaneBatch _batch;
     private readonly LaneDelays _delays;
     private readonly LanePolling _polling;
     private int _drains;
@@ -35,7 +35,7 @@ internal sealed class FunctionLane : IDisposable
         _queue = new LaneQueue(parts.Bounds.LaneMemoryMax, parts.Bounds.LaneBytesMax);
         _postponed = new PostponedEvents(parts.Bounds.LanePostponedMax, parts.Bounds.LaneBytesMax);
         _reader = new LaneReader(inbox, this, parts, _queue, _postponed, _lock);
-        _window = new LaneWindow(this, parts, _queue);
+        _batch = new LaneBatch(this, parts, _queue);
         _delays = new LaneDelays(inbox, this, parts);
         _polling = new LanePolling(_queue, parts.Tasks);
     }
@@ -89,7 +89,7 @@ internal sealed class FunctionLane : IDisposable
     {
         lock (_lock)
         {
-            if (_drains > 0 || _polling.IsAwake || IsHeld || !_window.IsOpen)
+            if (_drains > 0 || _polling.IsAwake || IsHeld || !_batch.IsOpen)
             {
                 return;
             }
@@ -209,7 +209,7 @@ internal sealed class FunctionLane : IDisposable
         _delays.Dispose();
         lock (_lock)
         {
-            _window.Dispose();
+            _batch.Dispose();
         }
     }
 
@@ -219,7 +219,7 @@ internal sealed class FunctionLane : IDisposable
     /// </summary>
     public bool TryTake(
         [NotNullWhen(true)] out PendingEvent? pending,
-        out List<PendingEvent>? window
+        out List<PendingEvent>? batch
     )
     {
         if (_polling.IsPolling)
@@ -232,12 +232,12 @@ internal sealed class FunctionLane : IDisposable
         lock (_lock)
         {
             _polling.IsPolling = false;
-            (pending, window) = (null, null);
+            (pending, batch) = (null, null);
             var onlyHeld = _postponed.IsFull;
-            taken = !IsHeld && _window.IsOpen && _queue.TryTake(onlyHeld, out pending);
+            taken = !IsHeld && _batch.IsOpen && _queue.TryTake(onlyHeld, out pending);
             if (taken)
             {
-                window = _window.Fill(pending!, onlyHeld);
+                batch = _batch.Fill(pending!, onlyHeld);
             }
 
             read = _reader.TryBegin();
@@ -317,13 +317,13 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>Releases a finished batch's ordering keys, so that later events can run.</summary>
-    public void Release(IReadOnlyList<PendingEvent> window)
+    public void Release(IReadOnlyList<PendingEvent> batch)
     {
         bool wake;
         bool read;
         lock (_lock)
         {
-            _queue.Release(window);
+            _queue.Release(batch);
             (wake, read) = (NeedsDrain(returning: 1), _reader.TryBegin());
         }
 
@@ -436,11 +436,11 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>Stops waiting for more events, so that the current batch can start.</summary>
-    public void CloseWindow()
+    public void CloseBatch()
     {
         lock (_lock)
         {
-            _window.Close();
+            _batch.Close();
         }
 
         Wake();
@@ -456,7 +456,7 @@ internal sealed class FunctionLane : IDisposable
             return false;
         }
 
-        if (_queue.ReadyCount == 0 || !_window.IsOpen)
+        if (_queue.ReadyCount == 0 || !_batch.IsOpen)
         {
             return false;
         }

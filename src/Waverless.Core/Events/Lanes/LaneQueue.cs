@@ -255,12 +255,12 @@ internal sealed class LaneQueue(int memoryMax, int bytesMax)
     /// ordering key are added first, then events with other keys. Events that failed before are not
     /// added, because they run alone.
     /// </summary>
-    public void FillWindow(List<PendingEvent> window, int eventsMax, bool onlyHeld)
+    public void FillBatch(List<PendingEvent> batch, int eventsMax, bool onlyHeld)
     {
         // The ordering keys that this batch holds. The set is created on first use.
         HashSet<KvKey>? keys = null;
-        TakeSameKey(window, window[0], eventsMax);
-        while (window.Count < eventsMax)
+        TakeSameKey(batch, batch[0], eventsMax);
+        while (batch.Count < eventsMax)
         {
             var isHeld = _next.TryPeek(out var next);
             if (isHeld && next!.IsParked)
@@ -275,7 +275,7 @@ internal sealed class LaneQueue(int memoryMax, int bytesMax)
                 return;
             }
 
-            if (!window[0].SharesWindow(next!))
+            if (!batch[0].SharesBatch(next!))
             {
                 return;
             }
@@ -283,10 +283,10 @@ internal sealed class LaneQueue(int memoryMax, int bytesMax)
             _readyBytes -= next!.Bytes;
             if (isHeld)
             {
-                window.Add(_next.Dequeue());
+                batch.Add(_next.Dequeue());
                 next!.FollowsSameKey = false;
                 keys?.Add(next.OrderingKey);
-                TakeSameKey(window, next, eventsMax);
+                TakeSameKey(batch, next, eventsMax);
                 continue;
             }
 
@@ -295,15 +295,15 @@ internal sealed class LaneQueue(int memoryMax, int bytesMax)
             {
                 // No event held the ordering key, so no other events are waiting for it.
                 (next.HoldsKey, next.FollowsSameKey) = (true, false);
-                window.Add(next);
+                batch.Add(next);
                 keys?.Add(next.OrderingKey);
                 continue;
             }
 
-            keys ??= [.. window.Select(item => item.OrderingKey)];
+            keys ??= [.. batch.Select(item => item.OrderingKey)];
             if (keys.Contains(next.OrderingKey) && IsFirstOfKey(next.OrderingKey))
             {
-                TakeSameKey(window, next);
+                TakeSameKey(batch, next);
             }
             else
             {
@@ -338,14 +338,14 @@ internal sealed class LaneQueue(int memoryMax, int bytesMax)
     }
 
     /// <summary>Passes the ordering keys of a finished batch to the next waiting events.</summary>
-    public void Release(IReadOnlyList<PendingEvent> window)
+    public void Release(IReadOnlyList<PendingEvent> batch)
     {
         // Several events in a batch can share an ordering key. Only the first of them releases the
         // key. Iterate in reverse, so that the later events are no longer marked as holding the key
         // when it is released.
-        for (var index = window.Count - 1; index >= 0; index--)
+        for (var index = batch.Count - 1; index >= 0; index--)
         {
-            var pending = window[index];
+            var pending = batch[index];
             if (pending.FollowsSameKey)
             {
                 (pending.FollowsSameKey, pending.HoldsKey) = (false, false);
@@ -460,22 +460,22 @@ internal sealed class LaneQueue(int memoryMax, int bytesMax)
         }
     }
 
-    private void TakeSameKey(List<PendingEvent> window, PendingEvent first, int eventsMax)
+    private void TakeSameKey(List<PendingEvent> batch, PendingEvent first, int eventsMax)
     {
         while (
             first.IsOrdered
-            && window.Count < eventsMax
-            && Keys.TakeNext(first.OrderingKey, window[0]) is { } next
+            && batch.Count < eventsMax
+            && Keys.TakeNext(first.OrderingKey, batch[0]) is { } next
         )
         {
-            TakeSameKey(window, next);
+            TakeSameKey(batch, next);
         }
     }
 
-    private static void TakeSameKey(List<PendingEvent> window, PendingEvent next)
+    private static void TakeSameKey(List<PendingEvent> batch, PendingEvent next)
     {
         next.HoldsKey = true;
         next.FollowsSameKey = true;
-        window.Add(next);
+        batch.Add(next);
     }
 }

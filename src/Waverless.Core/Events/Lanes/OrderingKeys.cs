@@ -66,7 +66,7 @@ internal sealed class OrderingKeys(int memoryMax, int bytesMax)
         if (
             _held[key] is not { } waiting
             || !waiting.TryPeek(out var next, out _)
-            || batchOf?.SharesWindow(next) == false
+            || batchOf?.SharesBatch(next) == false
         )
         {
             return null;

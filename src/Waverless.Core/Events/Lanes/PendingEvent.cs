@@ -90,7 +90,7 @@ internal sealed class PendingEvent
     /// <remarks>
     /// A batch never mixes cascades, so that one cascade cannot delay the caller of another.
     /// </remarks>
-    public bool SharesWindow(PendingEvent other) =>
+    public bool SharesBatch(PendingEvent other) =>
         !RunsAlone
         && !other.RunsAlone
         && !other.IsParked

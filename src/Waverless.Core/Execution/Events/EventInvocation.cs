@@ -13,14 +13,14 @@ internal static class EventInvocation
     /// <param name="home">Partition of the event.</param>
     /// <param name="pending">The event, or the first event of the batch.</param>
     /// <param name="deadline">Deadline of the invocation.</param>
-    /// <param name="window">Events that share the invocation. Null if the event runs alone.</param>
+    /// <param name="batch">Events that share the invocation. Null if the event runs alone.</param>
     public static Invocation Of(
         FunctionRunner runner,
         DeployedFunction function,
         PartitionId home,
         PendingEvent pending,
         Deadline deadline,
-        EventWindow? window = null
+        EventBatch? batch = null
     )
     {
         var record = pending.Record;
@@ -39,13 +39,13 @@ internal static class EventInvocation
             Event = record,
             EventId = pending.Id,
             Attempt = record.Attempt + 1,
-            Window = window,
+            Batch = batch,
             Run = pending.Run,
-            Cascade = window is null
+            Cascade = batch is null
                 ? record.Cascade
                 : record.Cascade with
                 {
-                    Depth = window.Pending.Max(e => e.Record.Cascade.Depth),
+                    Depth = batch.Pending.Max(e => e.Record.Cascade.Depth),
                 },
             Trace = record.Trace,
         };

@@ -104,7 +104,7 @@ internal sealed partial class EventRunner
         PendingEvent pending
     )
     {
-        await WaitDurableAsync(lane, pending, window: null);
+        await WaitDurableAsync(lane, pending, batch: null);
         if (pending.Job is { } job && !await BeginJobAsync(lane, pending, job))
         {
             var target = new EventTarget(lane.Address, Apps.FunctionRetry.Default, default);

@@ -65,7 +65,7 @@ internal sealed partial class EventRunner(
     }
 
     /// <summary>Runs a batch of events as one invocation.</summary>
-    public async ValueTask RunWindowAsync(
+    public async ValueTask RunBatchAsync(
         FunctionLane lane,
         List<PendingEvent> events,
         ThreadWaiter? waiter
@@ -75,7 +75,7 @@ internal sealed partial class EventRunner(
         {
             // The function is not deployed. Handle the first event of each ordering key,
             // and return the later events to the lane.
-            foreach (var group in WindowGroups.Of(events))
+            foreach (var group in BatchGroups.Of(events))
             {
                 lane.Return(null, [.. group.Skip(1).Select(later => events[later])]);
                 await waiter.On(HandleUndeployedAsync(lane, events[group[0]]));
@@ -101,11 +101,11 @@ internal sealed partial class EventRunner(
             return;
         }
 
-        var window = new EventWindow(events);
+        var batch = new EventBatch(events);
         FunctionOutcome? outcome;
         try
         {
-            outcome = await RunAdmittedAsync(function, lane, events[0], window, waiter);
+            outcome = await RunAdmittedAsync(function, lane, events[0], batch, waiter);
         }
         catch (OperationCanceledException) when (IsStopped(lane))
         {
@@ -122,7 +122,7 @@ internal sealed partial class EventRunner(
         }
 
         await waiter.On(
-            settlement.SettleWindowAsync(lane, window, EventTarget.Of(function), outcome)
+            settlement.SettleBatchAsync(lane, batch, EventTarget.Of(function), outcome)
         );
         NotifyWaiters(lane, events[0], function.Manifest.IsWorkflow);
     }
@@ -152,25 +152,25 @@ internal sealed partial class EventRunner(
         DeployedFunction function,
         FunctionLane lane,
         PendingEvent pending,
-        EventWindow? window,
+        EventBatch? batch,
         ThreadWaiter? waiter
     ) =>
         pending.Job is { } job
-            ? RunJobAsync(function, lane, pending, window, waiter, job)
-            : RunOnceAdmittedAsync(function, lane, pending, window, waiter);
+            ? RunJobAsync(function, lane, pending, batch, waiter, job)
+            : RunOnceAdmittedAsync(function, lane, pending, batch, waiter);
 
     private async ValueTask<FunctionOutcome?> RunJobAsync(
         DeployedFunction function,
         FunctionLane lane,
         PendingEvent pending,
-        EventWindow? window,
+        EventBatch? batch,
         ThreadWaiter? waiter,
         JobTag job
     )
     {
         try
         {
-            return await waiter.On(RunOnceAdmittedAsync(function, lane, pending, window, waiter));
+            return await waiter.On(RunOnceAdmittedAsync(function, lane, pending, batch, waiter));
         }
         finally
         {
@@ -185,7 +185,7 @@ internal sealed partial class EventRunner(
         DeployedFunction function,
         FunctionLane lane,
         PendingEvent pending,
-        EventWindow? window,
+        EventBatch? batch,
         ThreadWaiter? waiter
     )
     {
@@ -198,10 +198,10 @@ internal sealed partial class EventRunner(
 
         if (!function.App.Loaded.Traits.IsContained || pending.Job is not null)
         {
-            await waiter.On(WaitDurableAsync(lane, pending, window));
+            await waiter.On(WaitDurableAsync(lane, pending, batch));
         }
 
-        if (window is null && await waiter.On(PlaceAsync(function, lane, pending)) is { } elsewhere)
+        if (batch is null && await waiter.On(PlaceAsync(function, lane, pending)) is { } elsewhere)
         {
             return elsewhere;
         }
@@ -222,7 +222,7 @@ internal sealed partial class EventRunner(
             }
 
             var now = parts.Time.GetTimestamp();
-            var call = CreateCall(function, lane, pending, window, now);
+            var call = CreateCall(function, lane, pending, batch, now);
             return await waiter.On(functions.RunAsync(function, call, now));
         }
         finally
@@ -238,14 +238,14 @@ internal sealed partial class EventRunner(
     /// Waits until the commits that created the events are durable. Otherwise, the function could
     /// cause side effects for an event that is then lost in a crash.
     /// </summary>
-    private ValueTask WaitDurableAsync(FunctionLane lane, PendingEvent pending, EventWindow? window)
+    private ValueTask WaitDurableAsync(FunctionLane lane, PendingEvent pending, EventBatch? batch)
     {
         return parts.Engine is IEarlyEvents { AnnouncesEarly: true } engine ? WaitAsync() : default;
 
         async ValueTask WaitAsync()
         {
             var revision =
-                window?.Pending.Max(static item => item.Position.Revision)
+                batch?.Pending.Max(static item => item.Position.Revision)
                 ?? pending.Position.Revision;
             await engine.ConfirmAsync(lane.Inbox.Id, revision, lane.Inbox.Ownership.Token);
             if (lane.Inbox.Ownership.HasEnded)
@@ -295,7 +295,7 @@ internal sealed partial class EventRunner(
         PendingEvent pending
     )
     {
-        await WaitDurableAsync(lane, pending, window: null);
+        await WaitDurableAsync(lane, pending, batch: null);
         if (pending.Job is { } job && !await BeginJobAsync(lane, pending, job))
         {
             return CancelledJob(function.Address);
@@ -334,20 +334,13 @@ internal sealed partial class EventRunner(
         DeployedFunction function,
         FunctionLane lane,
         PendingEvent pending,
-        EventWindow? window,
+        EventBatch? batch,
         long now
     )
     {
         Failpoints.Hit(Failpoint.EventTaken);
         var deadline = Deadline.After(now, parts.Time, function.Manifest.Limits.Timeout);
-        var call = EventInvocation.Of(
-            functions,
-            function,
-            lane.Inbox.Id,
-            pending,
-            deadline,
-            window
-        );
+        var call = EventInvocation.Of(functions, function, lane.Inbox.Id, pending, deadline, batch);
         var ends = pending.Run?.Token ?? lane.Inbox.Ownership.Token;
         return new FunctionCall(call, lane, pending, ends);
     }

@@ -72,16 +72,16 @@ internal sealed partial class EventSettlement(
     /// outcome. If the invocation failed, each event runs again alone, and the failure does not count
     /// as an attempt.
     /// </summary>
-    public async ValueTask SettleWindowAsync(
+    public async ValueTask SettleBatchAsync(
         FunctionLane lane,
-        EventWindow window,
+        EventBatch batch,
         EventTarget function,
         FunctionOutcome? outcome
     )
     {
-        var events = window.Pending;
+        var events = batch.Pending;
         var isCompleted = outcome?.Result.IsCompleted == true;
-        if (events.Count == 1 && (!isCompleted || window.Succeeded(0)))
+        if (events.Count == 1 && (!isCompleted || batch.Succeeded(0)))
         {
             await SettleAsync(lane, events[0], function, outcome);
             return;
@@ -94,7 +94,7 @@ internal sealed partial class EventSettlement(
             return;
         }
 
-        if (isCompleted && !window.HasFailed)
+        if (isCompleted && !batch.HasFailed)
         {
             OnCompleted(lane, events, outcome!.Value.CompletionCommitted);
             lane.Release(events);
@@ -115,11 +115,11 @@ internal sealed partial class EventSettlement(
             );
         }
 
-        foreach (var group in WindowGroups.Of(events))
+        foreach (var group in BatchGroups.Of(events))
         {
             if (isCompleted)
             {
-                await SettleGroupAsync(lane, window, group, function, outcome!.Value);
+                await SettleGroupAsync(lane, batch, group, function, outcome!.Value);
             }
             else
             {
@@ -133,7 +133,7 @@ internal sealed partial class EventSettlement(
     /// </summary>
     public static void RunSingly(FunctionLane lane, List<PendingEvent> events)
     {
-        foreach (var group in WindowGroups.Of(events))
+        foreach (var group in BatchGroups.Of(events))
         {
             ReturnSingly(lane, [.. group.Select(index => events[index])]);
         }
@@ -180,17 +180,17 @@ internal sealed partial class EventSettlement(
 
     private async ValueTask SettleGroupAsync(
         FunctionLane lane,
-        EventWindow window,
+        EventBatch batch,
         List<int> group,
         EventTarget function,
         FunctionOutcome outcome
     )
     {
-        var events = window.Pending;
+        var events = batch.Pending;
         foreach (var (place, index) in group.Index())
         {
             var pending = events[index];
-            if (window.Succeeded(index))
+            if (batch.Succeeded(index))
             {
                 OnCompleted(lane, pending, outcome.CompletionCommitted);
                 continue;
@@ -200,7 +200,7 @@ internal sealed partial class EventSettlement(
             // it. Requeue them before handling the failure, because that step can release the key.
             lane.Return(null, [.. group.Skip(place + 1).Select(later => events[later])]);
             var failure =
-                window.FailureAt(index)
+                batch.FailureAt(index)
                 ?? InvocationResult.Fail(
                     InvocationStatus.Failed,
                     "An earlier event with the same key failed."

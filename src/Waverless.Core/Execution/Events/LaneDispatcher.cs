@@ -100,16 +100,16 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
         var inbox = lane.Inbox;
         for (var i = 0; i < EventsPerTurn; i++)
         {
-            if (!lane.TryTake(out var pending, out var window))
+            if (!lane.TryTake(out var pending, out var batch))
             {
                 inbox.OnLaneEmpty();
                 return false;
             }
 
             await (
-                window is null
+                batch is null
                     ? runner.RunAsync(lane, pending, waiter)
-                    : runner.RunWindowAsync(lane, window, waiter)
+                    : runner.RunBatchAsync(lane, batch, waiter)
             );
             if (inbox.Completions.Count >= CompletionBuffer.FlushThreshold)
             {

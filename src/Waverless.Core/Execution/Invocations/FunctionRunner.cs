@@ -220,7 +220,7 @@ internal sealed class FunctionRunner
         call.Invocation.StartTimestamp = now;
         var around = Activity.Current;
         var isCold = Listeners.Began(function, call, out var activity);
-        call.Invocation.Window?.Restart();
+        call.Invocation.Batch?.Restart();
         var host = new InvocationHost(new InvocationRun(this, function, call, activity), isCold);
         var fault = Listeners.FaultOf(call.Invocation);
         ValueTask<InvocationResult> running;

@@ -35,10 +35,10 @@ internal sealed class InvocationListeners(
         observer?.FaultOf(call) ?? InvocationFault.None;
 
     /// <summary>Records a call that was rejected before it started. Returns the given result.</summary>
-    public InvocationResult Rejected(DeployedFunction function, in InvocationResult answer)
+    public InvocationResult Rejected(DeployedFunction function, in InvocationResult response)
     {
-        metrics.Rejected(function, answer.Status);
-        return answer;
+        metrics.Rejected(function, response.Status);
+        return response;
     }
 
     /// <summary>Records the start of an invocation.</summary>

@@ -42,7 +42,7 @@ internal sealed class InvocationSpans(uint node) : IDisposable
             return null;
         }
 
-        var links = call.Window is { Pending.Count: > 1 } window ? Links(window) : null;
+        var links = call.Batch is { Pending.Count: > 1 } batch ? Links(batch) : null;
         var span = _source.StartActivity(
             KindOf(call),
             hasParent ? ParentOf(call.Trace) : default,
@@ -158,9 +158,9 @@ internal sealed class InvocationSpans(uint node) : IDisposable
                 break;
         }
 
-        if (call.Window is { } window)
+        if (call.Batch is { } batch)
         {
-            span.SetTag("messaging.batch.message_count", window.Pending.Count);
+            span.SetTag("messaging.batch.message_count", batch.Pending.Count);
         }
     }
 
@@ -168,12 +168,12 @@ internal sealed class InvocationSpans(uint node) : IDisposable
     /// Returns links to the traces of the events in a batch. The trace of the first event is omitted,
     /// because it is the parent of the batch's span.
     /// </summary>
-    private static List<ActivityLink> Links(EventWindow window) =>
+    private static List<ActivityLink> Links(EventBatch batch) =>
         [
-            .. window
+            .. batch
                 .Pending.Skip(1)
                 .Select(pending => pending.Record.Trace)
-                .Where(trace => trace.IsPresent && trace != window.Pending[0].Record.Trace)
+                .Where(trace => trace.IsPresent && trace != batch.Pending[0].Record.Trace)
                 .Distinct()
                 .Take(LinksMax)
                 .Select(trace => new ActivityLink(trace.ToContext())),

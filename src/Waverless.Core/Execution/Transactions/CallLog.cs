@@ -26,7 +26,7 @@ internal sealed class CallLog(Invocation caller)
     /// Whether the recorded calls are also written to the store, so that they survive a restart.
     /// False for a batch of events, because the next attempt may run a different batch.
     /// </summary>
-    public bool IsDurable => caller is { Event: not null, Window: null };
+    public bool IsDurable => caller is { Event: not null, Batch: null };
 
     /// <summary>
     /// Whether the store contains records that must be deleted when the event completes.

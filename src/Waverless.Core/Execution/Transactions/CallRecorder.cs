@@ -41,9 +41,9 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
         {
             log.EnsureMatches(ordinal, callee, hash, known);
             log.Record(ordinal, known);
-            if (known.Result is { } answer)
+            if (known.Result is { } response)
             {
-                return answer;
+                return response;
             }
         }
 

@@ -22,8 +22,8 @@ internal sealed record RecordedCall(byte[] Hash, InvocationResult? Result)
     /// <summary>
     /// Creates the record of a completed call. Includes the result unless it is too long.
     /// </summary>
-    public static RecordedCall Of(byte[] hash, in InvocationResult answer) =>
-        new(hash, answer.Body.Length <= TransactionLimits.ResultBytesMax ? answer : null);
+    public static RecordedCall Of(byte[] hash, in InvocationResult response) =>
+        new(hash, response.Body.Length <= TransactionLimits.ResultBytesMax ? response : null);
 
     /// <summary>
     /// Encodes the record. Format: version (1 byte), flags (1 byte), hash (32 bytes), a
@@ -74,7 +74,7 @@ internal sealed record RecordedCall(byte[] Hash, InvocationResult? Result)
         var hasType = (encoded[1] & HasContentType) != 0;
         var contentType = hasType ? Encoding.UTF8.GetString(type) : null;
         var (mediaType, head) = ResponseHead.Split(contentType);
-        var answer = InvocationResult.Completed(rest.ToArray(), mediaType) with { Head = head };
-        return new RecordedCall(hash, answer);
+        var response = InvocationResult.Completed(rest.ToArray(), mediaType) with { Head = head };
+        return new RecordedCall(hash, response);
     }
 }

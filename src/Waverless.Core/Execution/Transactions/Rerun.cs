@@ -38,7 +38,7 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
             return false;
         }
 
-        call.Invocation.Window?.Restart();
+        call.Invocation.Batch?.Restart();
         if (Conflicts < TransactionLimits.ConflictsMax)
         {
             return true;

@@ -18,6 +18,6 @@ internal sealed class ResultSlot(PartitionId partition, byte[] key, byte[] hash,
     public bool IsRecorded { get; set; }
 
     /// <summary>Stores the result as part of the given commit.</summary>
-    public void AppendTo(Commit commit, in InvocationResult answer) =>
-        commit.PutUntil(key, RecordedCall.Of(hash, answer).Encode(), deadlineMs, KeyArea.System);
+    public void AppendTo(Commit commit, in InvocationResult response) =>
+        commit.PutUntil(key, RecordedCall.Of(hash, response).Encode(), deadlineMs, KeyArea.System);
 }

@@ -42,7 +42,7 @@ internal sealed class Transaction(
 
     private ReadOptions MinRevisionOptions =>
         new(
-            call.Invocation.Window?.Pending.Max(item => item.Position.Revision)
+            call.Invocation.Batch?.Pending.Max(item => item.Position.Revision)
                 ?? call.Pending?.Position.Revision
                 ?? call.Claim?.Position.Revision
                 ?? 0

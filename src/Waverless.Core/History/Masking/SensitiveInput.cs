@@ -53,7 +53,7 @@ internal static class SensitiveInput
             found.AddRange([value, .. value.Split(' ', ',', ';')]);
         }
 
-        foreach (var other in call.Window?.Pending.Skip(1) ?? [])
+        foreach (var other in call.Batch?.Pending.Skip(1) ?? [])
         {
             Collect(fields, other.Record, catalog, found);
         }

@@ -15,5 +15,5 @@ internal readonly record struct CallPlace(NodeId? Node, string? RejectionReason)
 
     public static CallPlace On(NodeId node) => new(node, null);
 
-    public static CallPlace Nowhere(string why) => new(null, why);
+    public static CallPlace Nowhere(string reason) => new(null, reason);
 }

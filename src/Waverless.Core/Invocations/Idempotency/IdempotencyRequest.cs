@@ -91,8 +91,8 @@ internal readonly record struct IdempotencyRequest(
             : query;
     }
 
-    private static InvocationResult Rejected(string why) =>
-        InvocationResult.Fail(InvocationStatus.IdempotencyKeyRefused, why);
+    private static InvocationResult Rejected(string reason) =>
+        InvocationResult.Fail(InvocationStatus.IdempotencyKeyRefused, reason);
 }
 
 /// <summary>The principal that earlier releases used for an HTTP caller: the user's name.</summary>

@@ -48,7 +48,7 @@ internal sealed class IdempotentCall(
             IdempotencyLimits.ResponseBytesMax,
             limits.ValueBytesMax - OverheadBytes
         );
-        var answer = StoredResponse.Of(Fingerprint.Exact, result, bodyBytesMax);
+        var response = StoredResponse.Of(Fingerprint.Exact, result, bodyBytesMax);
         var lifetimeMs = (long)retention.TotalMilliseconds;
         if (JobKey is not null)
         {
@@ -56,7 +56,7 @@ internal sealed class IdempotentCall(
         }
 
         commit.RequireAbsent(RecordKey, KeyArea.System);
-        commit.PutFor(RecordKey, answer.Encode(), lifetimeMs, KeyArea.System);
+        commit.PutFor(RecordKey, response.Encode(), lifetimeMs, KeyArea.System);
         if (Fingerprint.IsRewritten)
         {
             commit.PutFor(NormalizedKey, Fingerprint.Normalized, lifetimeMs, KeyArea.System);

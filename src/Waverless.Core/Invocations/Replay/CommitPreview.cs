@@ -28,17 +28,17 @@ internal sealed class CommitPreview(string app)
     /// </summary>
     public static InvocationResult? Validate(DeployedFunction function)
     {
-        var why =
+        var reason =
             function.App.Loaded.Traits.Kind == InstanceKind.Shared
                 ? "runs in a process, whose effects on memory, files and connections cannot be undone"
             : function.Commit == CommitMode.Immediate
                 ? "has 'commit: immediate' and commits while it runs"
             : null;
-        return why is null
+        return reason is null
             ? null
             : InvocationResult.Fail(
                 InvocationStatus.NotCallable,
-                $"'{function.Address}' {why}, so it cannot be run without side effects; expected a "
+                $"'{function.Address}' {reason}, so it cannot be run without side effects; expected a "
                     + "WebAssembly or .NET function with 'commit: atomic'."
             );
     }

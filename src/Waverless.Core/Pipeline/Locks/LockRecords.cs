@@ -29,7 +29,7 @@ internal sealed class LockRecords(CommitPipeline commits, ulong bootId)
             return;
         }
 
-        var why = "the store did not respond.";
+        var reason = "the store did not respond.";
         try
         {
             if (await RemoveAsync(partition, LockRecord.MatchesBoot(bootId)))
@@ -40,12 +40,12 @@ internal sealed class LockRecords(CommitPipeline commits, ulong bootId)
         }
         catch (StorageException failure)
         {
-            why = failure.Message;
+            reason = failure.Message;
         }
 
         throw new InvocationRefusedException(
             InvocationStatus.Unavailable,
-            $"Could not release the locks held in {partition} before the node restarted: {why}"
+            $"Could not release the locks held in {partition} before the node restarted: {reason}"
         );
     }
 

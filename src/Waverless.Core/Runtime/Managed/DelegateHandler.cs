@@ -19,13 +19,13 @@ internal sealed class DelegateHandler
         ParameterBinder[] binders,
         int payloadIndex,
         List<FunctionParameter> payloads,
-        ResponseBinder answer
+        ResponseBinder response
     )
     {
         _function = function;
         _binders = binders;
         _payloadIndex = payloadIndex;
-        _response = answer;
+        _response = response;
         _needsBytes = payloads.Exists(payload =>
             payload.Type != typeof(Payload) && !PayloadArgument.IsStream(payload.Type)
         );

@@ -214,7 +214,7 @@ internal sealed class FunctionRegistration
 
     private static ArgumentException Invalid(
         FunctionDeclaration declaration,
-        string why,
+        string reason,
         Exception? cause = null
-    ) => new($"The function '{declaration.Address}' cannot be added. {why}", cause);
+    ) => new($"The function '{declaration.Address}' cannot be added. {reason}", cause);
 }

@@ -87,15 +87,15 @@ internal static class ManagedApps
     {
         foreach (var (app, share) in shares)
         {
-            var why =
+            var reason =
                 functions.TrueForAll(function => function.Address.App != app)
                     ? $"No functions were added to '{app}'. Add one, or declare 'shares' in its manifest."
                 : share.App == app
                     ? $"It shares '{share.Pattern}' with itself; expected another app."
                 : null;
-            if (why is not null)
+            if (reason is not null)
             {
-                throw new AppRejectedException(app, AppRejectionCode.ManifestInvalid, [why]);
+                throw new AppRejectedException(app, AppRejectionCode.ManifestInvalid, [reason]);
             }
         }
     }

@@ -95,9 +95,9 @@ internal readonly struct ManifestEditor(FunctionAddress address, FunctionManifes
         ArgumentNullException.ThrowIfNull(names);
         foreach (var name in names)
         {
-            if (NameRules.RefuseFunction(name) is { } why)
+            if (NameRules.RefuseFunction(name) is { } reason)
             {
-                throw Invalid($"The former name '{name}' {why}; expected {NameRules.Expected}.");
+                throw Invalid($"The former name '{name}' {reason}; expected {NameRules.Expected}.");
             }
 
             if (name == address.Function)
@@ -249,9 +249,9 @@ internal readonly struct ManifestEditor(FunctionAddress address, FunctionManifes
     public string Route(string route)
     {
         ArgumentNullException.ThrowIfNull(route);
-        return RouteSyntax.Read(route, out _) is { } why
+        return RouteSyntax.Read(route, out _) is { } reason
             ? throw Invalid(
-                $"The route '{route}' {why}; expected a route such as 'orders/{{id:int}}'."
+                $"The route '{route}' {reason}; expected a route such as 'orders/{{id:int}}'."
             )
             : route;
     }

@@ -210,10 +210,10 @@ internal sealed class WorkflowLifecycle(
             return;
         }
 
-        if (result is { } answer)
+        if (result is { } response)
         {
-            var type = ResponseHead.Join(answer.ContentType, answer.Head);
-            turn.Outbox.Reply(parent, WorkflowInputKind.Result, type, answer.Body);
+            var type = ResponseHead.Join(response.ContentType, response.Head);
+            turn.Outbox.Reply(parent, WorkflowInputKind.Result, type, response.Body);
         }
         else
         {

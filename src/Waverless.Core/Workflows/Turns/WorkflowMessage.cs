@@ -56,9 +56,9 @@ internal static class WorkflowMessage
     )
     {
         ArgumentNullException.ThrowIfNull(id);
-        if (WorkflowLimits.ValidateId(id) is { } why)
+        if (WorkflowLimits.ValidateId(id) is { } reason)
         {
-            throw new ArgumentException($"The workflow id '{id}' {why}.", nameof(id));
+            throw new ArgumentException($"The workflow id '{id}' {reason}.", nameof(id));
         }
 
         // Workflows that an earlier release has started with such an id still receive messages.
@@ -79,8 +79,8 @@ internal static class WorkflowMessage
     public static Message Event(string function, string id, string name, ReadOnlyMemory<byte> data)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return WorkflowLimits.ValidateName(name) is { } why
-            ? throw new ArgumentException($"The event name '{name}' {why}.", nameof(name))
+        return WorkflowLimits.ValidateName(name) is { } reason
+            ? throw new ArgumentException($"The event name '{name}' {reason}.", nameof(name))
             : Create(function, id, new WorkflowInput(WorkflowInputKind.Event, Name: name), data);
     }
 

@@ -121,9 +121,9 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     public static void EnsureValidName(string name, string parameter)
     {
         ArgumentNullException.ThrowIfNull(name, parameter);
-        if (WorkflowLimits.ValidateName(name) is { } why)
+        if (WorkflowLimits.ValidateName(name) is { } reason)
         {
-            throw new ArgumentException($"The name '{name}' {why}.", parameter);
+            throw new ArgumentException($"The name '{name}' {reason}.", parameter);
         }
     }
 

@@ -14,7 +14,7 @@ internal static class ClientReader
         var attribute = found.Attributes[0];
         var functions = attribute.ConstructorArguments.FirstOrDefault().Value as INamedTypeSymbol;
         var declared = functions?.Find(Names.Functions);
-        var why =
+        var reason =
             declared is null ? "expected the type of a class with [Functions]"
             : !((TypeDeclarationSyntax)found.TargetNode).Modifiers.Any(SyntaxKind.PartialKeyword)
                 ? "expected a partial class"
@@ -22,11 +22,11 @@ internal static class ClientReader
             : type.IsGenericType || type.IsStatic || type.IsAbstract || type.IsRecord
                 ? "expected an ordinary class"
             : null;
-        var (methods, deferred) = why is null ? MethodsOf(functions!, declared!) : ([], []);
+        var (methods, deferred) = reason is null ? MethodsOf(functions!, declared!) : ([], []);
         var twice = methods
             .GroupBy(method => method.Signature)
             .FirstOrDefault(same => same.Count() > 1);
-        why ??= twice is null
+        reason ??= twice is null
             ? null
             : $"the functions {string.Join(" and ", twice.Select(one => $"'{one.Address}'"))} "
                 + $"would both be '{twice.Key}'; rename a method";
@@ -40,11 +40,11 @@ internal static class ClientReader
                 || deferred.Count(other => other.Signature == one.Signature) > 1
             )
             .ToList();
-        why ??= blocked.Find(one => !one.Name.StartsWith("Enqueue", StringComparison.Ordinal))
+        reason ??= blocked.Find(one => !one.Name.StartsWith("Enqueue", StringComparison.Ordinal))
             is { } lost
             ? $"the workflow '{lost.Address}' needs the method '{lost.Name}', which exists; rename a method"
             : null;
-        return why is null
+        return reason is null
             ? new ClientReadResult(
                 new ClientModel(
                     type.ContainingNamespace is { IsGlobalNamespace: false } space
@@ -61,7 +61,7 @@ internal static class ClientReader
             )
             : new ClientReadResult(
                 null,
-                Finding.At(Rules.BadClient, Names.LocationOf(attribute, type), type.Name, why)
+                Finding.At(Rules.BadClient, Names.LocationOf(attribute, type), type.Name, reason)
             );
     }
 

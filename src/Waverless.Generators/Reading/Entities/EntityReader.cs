@@ -67,9 +67,9 @@ internal sealed class EntityReader
         {
             var shape = new ShapeReader(_type, _compilation);
             json = shape.Read();
-            if (shape.Error is { } why)
+            if (shape.Error is { } reason)
             {
-                Report(Rules.BadEntity, why);
+                Report(Rules.BadEntity, reason);
             }
             else
             {
@@ -209,6 +209,6 @@ internal sealed class EntityReader
 
     private Location? AttributeLocation => Names.LocationOf(_attribute, _type);
 
-    private void Report(DiagnosticDescriptor rule, string why, string? subject = null) =>
-        _findings.Add(Finding.At(rule, AttributeLocation, subject ?? _type.Name, why));
+    private void Report(DiagnosticDescriptor rule, string reason, string? subject = null) =>
+        _findings.Add(Finding.At(rule, AttributeLocation, subject ?? _type.Name, reason));
 }

@@ -100,7 +100,7 @@ internal sealed class IndexReader(
             : IsSet(attribute, "IgnoreCase")
             && symbol is not IPropertySymbol { Type.SpecialType: SpecialType.System_String }
                 ? "sets IgnoreCase, which is valid only on a property of type string"
-            : names.Select(Validate).FirstOrDefault(why => why is not null);
+            : names.Select(Validate).FirstOrDefault(cause => cause is not null);
         if (reason is null)
         {
             if (IsSet(attribute, "IsUnique"))

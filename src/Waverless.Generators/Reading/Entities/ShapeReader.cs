@@ -203,16 +203,16 @@ internal sealed class ShapeReader(INamedTypeSymbol entity, Compilation compilati
 
         if (converters is null)
         {
-            var why = $"'{member.Name}' has the type '{Names.Short(valueType)}'";
+            var reason = $"'{member.Name}' has the type '{Names.Short(valueType)}'";
             if (isArgument || (setter is not null && !isInherited))
             {
-                Error ??= why + Hint;
+                Error ??= reason + Hint;
             }
             else if (
                 canGet && valueType.TypeKind is not (TypeKind.Pointer or TypeKind.FunctionPointer)
             )
             {
-                Warnings.Add(why + " and is not stored");
+                Warnings.Add(reason + " and is not stored");
                 _calls.Add(unstored);
             }
 

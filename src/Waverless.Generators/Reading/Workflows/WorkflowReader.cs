@@ -32,9 +32,9 @@ internal sealed class WorkflowReader(
     /// <summary>Reads the method and reports errors.</summary>
     public WorkflowModel Read()
     {
-        if (ValidateMethod() is { } why)
+        if (ValidateMethod() is { } reason)
         {
-            Report(method, why);
+            Report(method, reason);
         }
 
         foreach (var parameter in method.Parameters.Select(Parameter.Of))
@@ -81,9 +81,9 @@ internal sealed class WorkflowReader(
     /// <summary>Adds the argument for a parameter. Returns the error, or null if there is none.</summary>
     private string? Add(Parameter parameter)
     {
-        if (ParameterShape.Validate(parameter) is { } why)
+        if (ParameterShape.Validate(parameter) is { } reason)
         {
-            return why;
+            return reason;
         }
 
         var type = Names.Of(parameter.Type);
@@ -151,8 +151,8 @@ internal sealed class WorkflowReader(
     private string MetadataOf(ITypeSymbol type) =>
         json.Contains(type) ? json.Metadata(type) : TextJson;
 
-    private void Report(ISymbol at, string why) =>
+    private void Report(ISymbol at, string reason) =>
         findings.Add(
-            Finding.At(Rules.BadWorkflow, at.Locations.FirstOrDefault(), method.Name, why)
+            Finding.At(Rules.BadWorkflow, at.Locations.FirstOrDefault(), method.Name, reason)
         );
 }

@@ -85,7 +85,7 @@ internal sealed class StateCounter(
                 var partition = new PartitionId(app.Name, number);
                 try
                 {
-                    if (node.Cluster?.Homes.IsServed(partition) != false)
+                    if (node.Cluster?.Owners.IsServed(partition) != false)
                     {
                         await AddAsync(counts, partition);
                     }

@@ -157,7 +157,7 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
     /// </summary>
     private async ValueTask<ViewResponse> RespondAsync(
         string text,
-        Func<DeadLetterId, ValueTask<ViewResponse>> answer
+        Func<DeadLetterId, ValueTask<ViewResponse>> response
     )
     {
         if (!DeadLetterId.TryParse(text, out var id))
@@ -167,9 +167,9 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
 
         try
         {
-            return await answer(id);
+            return await response(id);
         }
-        catch (StorageException failure) when (node.Cluster?.Homes.IsLocal(id.Partition) == false)
+        catch (StorageException failure) when (node.Cluster?.Owners.IsLocal(id.Partition) == false)
         {
             return ViewResponse.Error(ViewResponse.NodeUnresponsive, failure.Message);
         }

@@ -34,7 +34,7 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
             for (var i = 0; i < app.Partitions && (wanted is null || app.Name == wanted); i++)
             {
                 var partition = new PartitionId(app.Name, i);
-                if (node.Cluster?.Homes.IsServed(partition) != false)
+                if (node.Cluster?.Owners.IsServed(partition) != false)
                 {
                     await AddTimersAsync(partition, ct);
                     await AddMessagesAsync(app, partition, ct);

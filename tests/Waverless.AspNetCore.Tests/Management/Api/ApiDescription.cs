@@ -27,11 +27,11 @@ internal sealed partial class ApiDescription
 
     public IReadOnlyList<ApiOperation> Operations { get; }
 
-    private static ApiOperation Read(Match route, string summary, string answer)
+    private static ApiOperation Read(Match route, string summary, string response)
     {
         var path = route.Groups["path"].Value;
         var (query, role) = (route.Groups["query"], route.Groups["role"]);
-        Assert.StartsWith("  -> ", answer, StringComparison.Ordinal);
+        Assert.StartsWith("  -> ", response, StringComparison.Ordinal);
         return new ApiOperation(
             route.Groups["method"].Value,
             path.StartsWith('/') ? path : Root + path,
@@ -41,7 +41,7 @@ internal sealed partial class ApiDescription
                 : ManagementRole.Operate,
             route.Groups["body"].Success,
             summary.Trim(),
-            answer["  -> ".Length..]
+            response["  -> ".Length..]
         );
     }
 

@@ -18,7 +18,7 @@ internal sealed record ApiOperation(
     string Answer
 )
 {
-    public bool AnswersJson => Answer is not ("events" or "binary");
+    public bool ReturnsJson => Answer is not ("events" or "binary");
 
     public override string ToString() => $"{Method} {Path}";
 }

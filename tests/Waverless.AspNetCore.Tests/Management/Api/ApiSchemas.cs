@@ -32,7 +32,7 @@ internal sealed class ApiSchemas
     {
         _isStrict = isStrict;
         var responses = description
-            .Operations.Where(one => one.AnswersJson)
+            .Operations.Where(one => one.ReturnsJson)
             .Select(one => one.Answer);
         var events = Records
             .Select(type => type.Name)

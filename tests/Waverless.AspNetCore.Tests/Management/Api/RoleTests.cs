@@ -28,20 +28,20 @@ public sealed partial class RoleTests
             {
                 using var request = RequestOf(operation, operation.Method);
                 request.Headers.Authorization = new("Bearer", $"key-of-{role}");
-                using var answer = await node.Client.SendAsync(
+                using var response = await node.Client.SendAsync(
                     request,
                     HttpCompletionOption.ResponseHeadersRead
                 );
                 if (role < operation.Role)
                 {
-                    await answer.ProblemAsync(403, "role_missing");
+                    await response.ProblemAsync(403, "role_missing");
                 }
                 else
                 {
                     Assert.True(
-                        answer.StatusCode
+                        response.StatusCode
                             is not (HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized),
-                        $"{operation} is denied for the role {role}: {answer.StatusCode}"
+                        $"{operation} is denied for the role {role}: {response.StatusCode}"
                     );
                 }
             }
@@ -65,12 +65,12 @@ public sealed partial class RoleTests
             foreach (var method in (string[])[operation.Method, "OPTIONS", "HEAD", "BREW"])
             {
                 using var request = RequestOf(operation, method);
-                using var answer = await node.Client.SendAsync(request);
-                Assert.Equal(HttpStatusCode.Unauthorized, answer.StatusCode);
-                Assert.False(answer.Content.Headers.Contains("Allow"));
+                using var response = await node.Client.SendAsync(request);
+                Assert.Equal(HttpStatusCode.Unauthorized, response.StatusCode);
+                Assert.False(response.Content.Headers.Contains("Allow"));
                 if (method != "HEAD")
                 {
-                    await answer.ProblemAsync(401, "api_key_missing");
+                    await response.ProblemAsync(401, "api_key_missing");
                 }
             }
         }
@@ -91,9 +91,9 @@ public sealed partial class RoleTests
         {
             using var request = RequestOf(operation, operation.Method);
             request.Headers.Add(header, value);
-            using var answer = await node.Client.SendAsync(request);
-            await answer.ProblemAsync(403, "cross_site");
-            Assert.False(answer.Headers.Contains("Access-Control-Allow-Origin"));
+            using var response = await node.Client.SendAsync(request);
+            await response.ProblemAsync(403, "cross_site");
+            Assert.False(response.Headers.Contains("Access-Control-Allow-Origin"));
         }
     }
 

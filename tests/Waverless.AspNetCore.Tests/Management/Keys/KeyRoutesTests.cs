@@ -56,8 +56,8 @@ public sealed class KeyRoutesTests
             new HttpMethod(method),
             $"{Api}kv/_waverless/{path}"
         );
-        using var answer = await cluster.Clients[0].SendAsync(request);
-        await answer.ProblemAsync(404, "not_found");
+        using var response = await cluster.Clients[0].SendAsync(request);
+        await response.ProblemAsync(404, "not_found");
     }
 
     [Fact]
@@ -212,8 +212,8 @@ public sealed class KeyRoutesTests
     {
         await using var node = await StartAsync();
         using var request = new HttpRequestMessage(new HttpMethod(method), Api + path);
-        using var answer = await node.Client.SendAsync(request);
-        await answer.ProblemAsync(status, code);
+        using var response = await node.Client.SendAsync(request);
+        await response.ProblemAsync(status, code);
     }
 
     [Fact]
@@ -278,9 +278,9 @@ public sealed class KeyRoutesTests
         string more = ""
     )
     {
-        using var answer = await SendAsync(node, key, value, more);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
-        return (await answer.JsonAsync()).GetProperty("revision").GetUInt64();
+        using var response = await SendAsync(node, key, value, more);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        return (await response.JsonAsync()).GetProperty("revision").GetUInt64();
     }
 
     private static async Task<HttpResponseMessage> SendAsync(
@@ -299,8 +299,8 @@ public sealed class KeyRoutesTests
 
     private static async Task<JsonElement> GetAsync(WebNode node, string path)
     {
-        using var answer = await node.Client.GetAsync(Api + path);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
-        return await answer.JsonAsync();
+        using var response = await node.Client.GetAsync(Api + path);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        return await response.JsonAsync();
     }
 }

@@ -63,8 +63,8 @@ public sealed class OddKeyTests
                 new HttpMethod(method),
                 $"{Api}/value?{query}"
             );
-            using var answer = await node.Client.SendAsync(request);
-            var problem = await answer.ProblemAsync(400, "bad_request");
+            using var response = await node.Client.SendAsync(request);
+            var problem = await response.ProblemAsync(400, "bad_request");
             Assert.Contains("keyBase64", problem.Detail(), StringComparison.Ordinal);
         }
 
@@ -130,8 +130,8 @@ public sealed class OddKeyTests
                 ]
         )
         {
-            using var answer = await node.Client.GetAsync(Api + other);
-            await answer.ProblemAsync(400, "bad_request");
+            using var response = await node.Client.GetAsync(Api + other);
+            await response.ProblemAsync(400, "bad_request");
         }
 
         using var rest = await node.Client.GetAsync($"{Api}?prefix=k&after={next}");
@@ -144,7 +144,7 @@ public sealed class OddKeyTests
     private static async Task WriteAsync(WebNode node, string at, string value)
     {
         using var body = new StringContent(value);
-        using var answer = await node.Client.PutAsync($"{Api}/value?{at}", body);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await node.Client.PutAsync($"{Api}/value?{at}", body);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 }

@@ -45,8 +45,8 @@ public sealed class PastAfterMoveTests
     private static async Task<long> WriteAsync(HttpClient client, string app, string value)
     {
         using var body = new StringContent(value);
-        using var answer = await client.PutAsync($"{Api}kv/{app}/value?key=a", body);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
-        return (await answer.JsonAsync()).GetProperty("revision").GetInt64();
+        using var response = await client.PutAsync($"{Api}kv/{app}/value?key=a", body);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        return (await response.JsonAsync()).GetProperty("revision").GetInt64();
     }
 }

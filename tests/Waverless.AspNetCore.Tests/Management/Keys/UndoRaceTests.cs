@@ -49,14 +49,14 @@ public sealed class UndoRaceTests
             var revision = (await ChangesAsync(node))[0].GetProperty("revision").GetUInt64();
             var undoing = UndoAsync(node, revision);
             var written = await store.SetTextAsync("key", $"good {round}");
-            using var answer = await undoing;
+            using var response = await undoing;
 
             // Undoing a change never removes a later write, whatever the order of the two requests.
             Assert.True(written.IsCommitted);
             Assert.Equal($"good {round}", await store.GetTextAsync("key"));
-            if (!answer.IsSuccessStatusCode)
+            if (!response.IsSuccessStatusCode)
             {
-                await answer.ProblemAsync(409, "condition_failed");
+                await response.ProblemAsync(409, "condition_failed");
             }
         }
     }
@@ -73,14 +73,14 @@ public sealed class UndoRaceTests
             var undoing = UndoAsync(node, deleted);
             await store.SetTextAsync("key", "other");
             await store.DeleteAsync("key");
-            using var answer = await undoing;
-            if (!answer.IsSuccessStatusCode)
+            using var response = await undoing;
+            if (!response.IsSuccessStatusCode)
             {
-                await answer.ProblemAsync(409, "condition_failed");
+                await response.ProblemAsync(409, "condition_failed");
                 continue;
             }
 
-            var undone = (await answer.JsonAsync()).GetProperty("revision").GetUInt64();
+            var undone = (await response.JsonAsync()).GetProperty("revision").GetUInt64();
             var revisions = (await ChangesAsync(node)).ConvertAll(change =>
                 change.GetProperty("revision").GetUInt64()
             );
@@ -91,18 +91,18 @@ public sealed class UndoRaceTests
     private static async Task UndoAtOnceAsync(WebNode node)
     {
         var last = (await ChangesAsync(node))[0].GetProperty("revision").GetUInt64();
-        var answers = await Task.WhenAll(
+        var responses = await Task.WhenAll(
             Enumerable.Range(0, Callers).Select(_ => UndoAsync(node, last))
         );
-        var done = Assert.Single(answers, answer => answer.IsSuccessStatusCode);
+        var done = Assert.Single(responses, response => response.IsSuccessStatusCode);
         Assert.True((await done.JsonAsync()).GetProperty("revision").GetUInt64() > last);
-        foreach (var refused in answers.Where(answer => answer != done))
+        foreach (var refused in responses.Where(response => response != done))
         {
             var problem = await refused.ProblemAsync(409, "condition_failed");
             Assert.Contains($"Revision {last}", problem.Detail(), StringComparison.Ordinal);
         }
 
-        Array.ForEach(answers, answer => answer.Dispose());
+        Array.ForEach(responses, response => response.Dispose());
     }
 
     private static Task<HttpResponseMessage> UndoAsync(WebNode node, ulong revision) =>
@@ -110,7 +110,7 @@ public sealed class UndoRaceTests
 
     private static async Task<List<JsonElement>> ChangesAsync(WebNode node)
     {
-        using var answer = await node.Client.GetAsync(Api + "history?key=key");
-        return [.. (await answer.JsonAsync()).GetProperty("changes").EnumerateArray()];
+        using var response = await node.Client.GetAsync(Api + "history?key=key");
+        return [.. (await response.JsonAsync()).GetProperty("changes").EnumerateArray()];
     }
 }

@@ -172,8 +172,8 @@ public sealed class TimerListTests
 
     private static async Task<JsonElement> GetAsync(WebNode node, string path)
     {
-        using var answer = await node.Client.GetAsync(Api + path);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
-        return await answer.JsonAsync();
+        using var response = await node.Client.GetAsync(Api + path);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        return await response.JsonAsync();
     }
 }

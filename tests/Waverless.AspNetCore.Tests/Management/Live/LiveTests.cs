@@ -21,8 +21,8 @@ public sealed class LiveTests
         Assert.Equal(["one", "two"], lines.Select(line => line.GetProperty("text").GetString()));
         Assert.Equal("warning", lines[1].GetProperty("level").GetString());
         var id = lines[0].GetProperty("invocation").GetString();
-        using var answer = await node.Client.GetAsync($"{Api}invocations/{id}");
-        var invocation = await answer.JsonAsync();
+        using var response = await node.Client.GetAsync($"{Api}invocations/{id}");
+        var invocation = await response.JsonAsync();
         Assert.Equal("app/talk", invocation.GetProperty("function").GetString());
         Assert.Single(await LinesAsync(node, "logs?app=app&level=warning"));
         using var wrong = await node.Client.GetAsync(Api + "logs?level=loud");
@@ -140,23 +140,23 @@ public sealed class LiveTests
     {
         await using var node = await StartAsync();
         using var client = new HttpClient { BaseAddress = node.Address };
-        var answers = await Task.WhenAll(
+        var responses = await Task.WhenAll(
             Enumerable
                 .Range(0, 1_000)
                 .Select(_ =>
                     client.GetAsync(Api + "events/stream", HttpCompletionOption.ResponseHeadersRead)
                 )
         );
-        var served = answers.Where(answer => answer.IsSuccessStatusCode).ToList();
+        var served = responses.Where(response => response.IsSuccessStatusCode).ToList();
         Assert.InRange(served.Count, 1, EventStreams.ListenersMax);
-        foreach (var refused in answers.Except(served))
+        foreach (var refused in responses.Except(served))
         {
             await refused.ProblemAsync(503, "overloaded");
         }
 
         // When they disconnect, other clients can connect.
         client.CancelPendingRequests();
-        served.ForEach(answer => answer.Dispose());
+        served.ForEach(response => response.Dispose());
         await Eventually.HoldsAsync(async () =>
         {
             using var next = await node.Client.GetAsync(
@@ -188,7 +188,7 @@ public sealed class LiveTests
 
     private static async Task<List<JsonElement>> LinesAsync(WebNode node, string path)
     {
-        using var answer = await node.Client.GetAsync(Api + path);
-        return [.. (await answer.JsonAsync()).GetProperty("lines").EnumerateArray()];
+        using var response = await node.Client.GetAsync(Api + path);
+        return [.. (await response.JsonAsync()).GetProperty("lines").EnumerateArray()];
     }
 }

@@ -125,17 +125,17 @@ public sealed partial class OddArgumentTests
         using var request = new HttpRequestMessage(new HttpMethod(operation.Method), path);
         // Otherwise the client would continue to read an event stream after it was disposed.
         request.Headers.ConnectionClose = operation.Answer == "events";
-        using var answer = await node.Client.SendAsync(
+        using var response = await node.Client.SendAsync(
             request,
             HttpCompletionOption.ResponseHeadersRead
         );
-        var status = (int)answer.StatusCode;
+        var status = (int)response.StatusCode;
         if (status < 400)
         {
             return [];
         }
 
-        var text = await answer.Content.ReadAsStringAsync();
+        var text = await response.Content.ReadAsStringAsync();
         if (operation.Answer == "events" && text.Contains("overloaded", StringComparison.Ordinal))
         {
             // The node has not yet noticed that earlier clients have disconnected.
@@ -147,7 +147,7 @@ public sealed partial class OddArgumentTests
             $"{operation.Method} {(path.Length > 200 ? path[..200] : path)}: {status} {text}";
         if (
             status >= 500
-            || answer.Content.Headers.ContentType?.MediaType != "application/problem+json"
+            || response.Content.Headers.ContentType?.MediaType != "application/problem+json"
             || text.Contains("   at ", StringComparison.Ordinal)
         )
         {

@@ -23,12 +23,12 @@ public sealed partial class OddRequestTests
         foreach (var path in Paths())
         {
             using var request = new HttpRequestMessage(new HttpMethod(method), path.Key);
-            using var answer = await node.Client.SendAsync(request);
-            Assert.Equal(HttpStatusCode.MethodNotAllowed, answer.StatusCode);
-            Assert.Superset(path.ToHashSet(), answer.Content.Headers.Allow.ToHashSet());
+            using var response = await node.Client.SendAsync(request);
+            Assert.Equal(HttpStatusCode.MethodNotAllowed, response.StatusCode);
+            Assert.Superset(path.ToHashSet(), response.Content.Headers.Allow.ToHashSet());
             if (method != "HEAD")
             {
-                var detail = (await answer.ProblemAsync(405, "method_not_allowed")).Detail();
+                var detail = (await response.ProblemAsync(405, "method_not_allowed")).Detail();
                 Assert.Contains(method, detail, StringComparison.Ordinal);
             }
         }
@@ -41,9 +41,9 @@ public sealed partial class OddRequestTests
         foreach (var path in Paths())
         {
             using var request = new HttpRequestMessage(HttpMethod.Options, path.Key);
-            using var answer = await node.Client.SendAsync(request);
-            Assert.Equal(HttpStatusCode.NoContent, answer.StatusCode);
-            Assert.Superset(path.ToHashSet(), answer.Content.Headers.Allow.ToHashSet());
+            using var response = await node.Client.SendAsync(request);
+            Assert.Equal(HttpStatusCode.NoContent, response.StatusCode);
+            Assert.Superset(path.ToHashSet(), response.Content.Headers.Allow.ToHashSet());
         }
 
         using var get = await node.Client.GetAsync(Root + "triggers/pause");

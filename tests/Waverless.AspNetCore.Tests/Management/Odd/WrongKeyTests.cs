@@ -18,9 +18,9 @@ public sealed class WrongKeyTests
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, "/_waverless/api/v1/nodes");
             request.Headers.Add("X-Api-Key", $"{i}");
-            using var answer = await node.Client.SendAsync(request);
+            using var response = await node.Client.SendAsync(request);
             Assert.True(
-                answer.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.TooManyRequests
+                response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.TooManyRequests
             );
         }
 

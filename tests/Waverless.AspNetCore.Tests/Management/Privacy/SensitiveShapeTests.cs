@@ -150,8 +150,8 @@ public sealed class SensitiveShapeTests
             );
             request.Content = body is null ? null : new StringContent(body, Encoding.UTF8, type);
             request.Headers.Add("X-Word", Input);
-            using var answer = await node.Client.SendAsync(request);
-            var text = await answer.Content.ReadAsStringAsync();
+            using var response = await node.Client.SendAsync(request);
+            var text = await response.Content.ReadAsStringAsync();
             Assert.Contains(path == "echo" ? Input : "***", text, StringComparison.Ordinal);
         }
 
@@ -249,9 +249,9 @@ public sealed class SensitiveShapeTests
 
     private static async Task<JsonElement> GetAsync(WebNode node, string path)
     {
-        using var answer = await node.Client.GetAsync(Api + path);
-        answer.EnsureSuccessStatusCode();
-        return await answer.JsonAsync();
+        using var response = await node.Client.GetAsync(Api + path);
+        response.EnsureSuccessStatusCode();
+        return await response.JsonAsync();
     }
 
     /// <summary>Searches the log, and each invocation, job and dead letter of the management API.</summary>

@@ -49,8 +49,8 @@ public sealed class ChangedFunctionTests
         {
             using var request = new HttpRequestMessage(HttpMethod.Post, "/app/home");
             request.Headers.Add("X-Who", $"{i}");
-            using var answer = await node.Client.SendAsync(request);
-            homes.Add(await answer.Content.ReadAsStringAsync());
+            using var response = await node.Client.SendAsync(request);
+            homes.Add(await response.Content.ReadAsStringAsync());
         }
 
         Assert.Contains(homes, home => home != "0");
@@ -81,8 +81,11 @@ public sealed class ChangedFunctionTests
         }
 
         using var whole = new ByteArrayContent(bytes);
-        using var answer = await node.Client.PostAsync($"{Api}/{id}/replay", whole);
-        Assert.Equal(bytes, Convert.FromBase64String(OutputOf(await answer.JsonAsync(), "base64")));
+        using var response = await node.Client.PostAsync($"{Api}/{id}/replay", whole);
+        Assert.Equal(
+            bytes,
+            Convert.FromBase64String(OutputOf(await response.JsonAsync(), "base64"))
+        );
     }
 
     private static async Task<WebNode> StartAsync(string manifest)
@@ -105,23 +108,23 @@ public sealed class ChangedFunctionTests
     private static async Task CallAsync(WebNode node, string function, byte[] input)
     {
         using var body = new ByteArrayContent(input);
-        using var answer = await node.Client.PostAsync($"/app/{function}", body);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await node.Client.PostAsync($"/app/{function}", body);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 
     private static async Task<string> IdAsync(WebNode node)
     {
-        using var answer = await node.Client.GetAsync(Api + "?limit=1");
-        var entries = (await answer.JsonAsync()).GetProperty("invocations");
+        using var response = await node.Client.GetAsync(Api + "?limit=1");
+        var entries = (await response.JsonAsync()).GetProperty("invocations");
         return entries[0].GetProperty("id").GetString()!;
     }
 
     private static async Task<JsonElement> PostAsync(WebNode node, string path)
     {
-        using var answer = await node.Client.PostAsync(Api + path, null);
-        return await answer.JsonAsync();
+        using var response = await node.Client.PostAsync(Api + path, null);
+        return await response.JsonAsync();
     }
 
-    private static string OutputOf(JsonElement answer, string form) =>
-        answer.GetProperty("output").GetProperty(form).GetString()!;
+    private static string OutputOf(JsonElement response, string form) =>
+        response.GetProperty("output").GetProperty(form).GetString()!;
 }

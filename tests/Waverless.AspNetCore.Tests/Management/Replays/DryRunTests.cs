@@ -110,9 +110,9 @@ public sealed class DryRunTests
     private static async Task<JsonElement> DryAsync(WebNode node, string function, string input)
     {
         using (var first = new StringContent("none"))
-        using (var answer = await node.Client.PostAsync($"/{function}", first))
+        using (var response = await node.Client.PostAsync($"/{function}", first))
         {
-            Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+            Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
         }
 
         using var list = await node.Client.GetAsync($"{Api}?function={function}");

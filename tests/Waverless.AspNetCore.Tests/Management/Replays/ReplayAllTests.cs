@@ -26,13 +26,13 @@ public sealed class ReplayAllTests
                 await node.Client.GetStringAsync("/app/hello");
             }
         });
-        using var answer = await node.Client.PostAsync(
+        using var response = await node.Client.PostAsync(
             Api + "invocations/replay?function=app/hello",
             null
         );
         await over.CancelAsync();
         await others;
-        var all = await answer.JsonAsync();
+        var all = await response.JsonAsync();
         Assert.InRange(all.GetProperty("replayed").GetInt32(), 5, 1_000);
         Assert.Equal(0, all.GetProperty("failed").GetInt32());
     }
@@ -75,8 +75,8 @@ public sealed class ReplayAllTests
         using (await node.Client.GetAsync("/app/fail?wait=cascade")) { }
 
         Assert.Equal(1, await LettersAsync(node));
-        using var answer = await node.Client.PostAsync(Api + path, null);
-        await answer.ProblemAsync(400, "bad_request");
+        using var response = await node.Client.PostAsync(Api + path, null);
+        await response.ProblemAsync(400, "bad_request");
         Assert.Equal(1, await LettersAsync(node));
     }
 
@@ -95,7 +95,7 @@ public sealed class ReplayAllTests
 
     private static async Task<int> LettersAsync(WebNode node)
     {
-        using var answer = await node.Client.GetAsync(Api + "dead-letters");
-        return (await answer.JsonAsync()).GetProperty("deadLetters").GetArrayLength();
+        using var response = await node.Client.GetAsync(Api + "dead-letters");
+        return (await response.JsonAsync()).GetProperty("deadLetters").GetArrayLength();
     }
 }

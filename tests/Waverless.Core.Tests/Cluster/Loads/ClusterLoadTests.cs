@@ -15,7 +15,7 @@ public sealed class ClusterLoadTests
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
-            var home = sim.HomeOf("app");
+            var home = sim.OwnerOf("app");
             var calls = Enumerable.Range(0, 4).Select(_ => sim.Nodes[home].CallAsync("app/slow"));
             var running = Task.WhenAll(calls);
             await sim.Loop.DelayAsync(2);
@@ -40,7 +40,7 @@ public sealed class ClusterLoadTests
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
-            var home = sim.HomeOf("app");
+            var home = sim.OwnerOf("app");
             await sim.Nodes[home].CallAsync("app/slow");
             var calls = Enumerable.Range(0, 5).Select(_ => sim.Nodes[home].CallAsync("app/slow"));
             var running = Task.WhenAll(calls);
@@ -63,7 +63,7 @@ public sealed class ClusterLoadTests
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
-            var home = sim.HomeOf("app");
+            var home = sim.OwnerOf("app");
             await sim.Nodes[home].CallAsync("app/slow");
             await sim.Loop.DelayAsync(3);
 
@@ -121,8 +121,8 @@ public sealed class ClusterLoadTests
 
             await sim.Loop.DelayAsync(5);
             Assert.Equal(slots, ViewOf(sim.Nodes[1], 2).Slots);
-            var answer = await sim.Nodes[1].CallAsync("app/slow");
-            Assert.Equal(InvocationStatus.Completed, answer.Status);
+            var response = await sim.Nodes[1].CallAsync("app/slow");
+            Assert.Equal(InvocationStatus.Completed, response.Status);
         });
     }
 

@@ -10,8 +10,8 @@ public sealed class MembershipCodecTests
             message =>
             {
                 var bytes = MembershipCodec.Encode(message);
-                var read = MembershipCodec.TryDecode(bytes, out var why);
-                Assert.True(read is not null, why);
+                var read = MembershipCodec.TryDecode(bytes, out var reason);
+                Assert.True(read is not null, reason);
                 Assert.Equal(message.From, read.From);
                 Assert.Equal(message.Sequence, read.Sequence);
                 Assert.Equal(message.Boot, read.Boot);
@@ -54,9 +54,9 @@ public sealed class MembershipCodecTests
                         bytes[0] = MembershipCodec.Version;
                     }
 
-                    if (MembershipCodec.TryDecode(bytes, out var why) is null)
+                    if (MembershipCodec.TryDecode(bytes, out var reason) is null)
                     {
-                        Assert.NotNull(why);
+                        Assert.NotNull(reason);
                     }
                 },
                 iter: 2_000
@@ -106,8 +106,8 @@ public sealed class MembershipCodecTests
     {
         var bytes = MembershipCodec.Encode(new(ProtocolHarness.Record(2)));
         bytes[0] = version;
-        Assert.Null(MembershipCodec.TryDecode(bytes, out var why));
-        Assert.Equal($"version {version}", why);
+        Assert.Null(MembershipCodec.TryDecode(bytes, out var reason));
+        Assert.Equal($"version {version}", reason);
     }
 
     [Fact]

@@ -89,7 +89,7 @@ internal sealed class ProtocolHarness : IMembershipOutput
         Arrive(2, ClusterMessages.Gossip, message => message with { Updates = news });
 
     /// <summary>Advances the clock. The given nodes answer all probes.</summary>
-    public void Pass(double seconds, params uint[] answering)
+    public void Pass(double seconds, params uint[] responding)
     {
         for (var end = Now + TimeSpan.FromSeconds(seconds); Now < end; )
         {
@@ -98,16 +98,16 @@ internal sealed class ProtocolHarness : IMembershipOutput
             Protocol.Tick(Now);
             foreach (var (to, kind, message) in _sent.ToArray())
             {
-                if (kind == ClusterMessages.Ping && answering.Contains(to.Id.Value))
+                if (kind == ClusterMessages.Ping && responding.Contains(to.Id.Value))
                 {
                     var known = Protocol.Find(to.Id)!.Record;
                     Answer(known with { Health = MemberHealth.Alive }, message);
                 }
             }
 
-            if (answering.Length > 0)
+            if (responding.Length > 0)
             {
-                _sent.RemoveAll(sent => answering.Contains(sent.To.Id.Value));
+                _sent.RemoveAll(sent => responding.Contains(sent.To.Id.Value));
             }
         }
     }
@@ -129,12 +129,12 @@ internal sealed class ProtocolHarness : IMembershipOutput
 
     public void Send(NodeAddress to, ushort kind, byte[] message)
     {
-        var decoded = MembershipCodec.TryDecode(message, out var why);
-        Assert.True(decoded is not null, why);
+        var decoded = MembershipCodec.TryDecode(message, out var reason);
+        Assert.True(decoded is not null, reason);
         _sent.Add((to, kind, decoded));
     }
 
-    public void Changed(MemberRecord? before, MemberRecord after, string why) =>
+    public void Changed(MemberRecord? before, MemberRecord after, string reason) =>
         Changes.Add($"{after.Id}: {before?.State.ToString() ?? "-"} -> {after.State}");
 
     public void Removed(MemberRecord member) => Changes.Add($"{member.Id} forgotten");

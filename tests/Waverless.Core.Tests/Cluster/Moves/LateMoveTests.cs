@@ -38,11 +38,11 @@ public sealed class LateMoveTests
             sim.SetHung(Source, isHung: false);
             await sim.Loop.DelayAsync(30);
 
-            Assert.Equal(0, cluster.Homes.Map.ShardCountOf(new NodeId(Target)));
-            var homes = sim.Nodes[Source].Node.Cluster!.Homes;
+            Assert.Equal(0, cluster.Owners.Map.ShardCountOf(new NodeId(Target)));
+            var owners = sim.Nodes[Source].Node.Cluster!.Owners;
             Assert.DoesNotContain(
-                Enumerable.Range(0, homes.Map.Homes.Length),
-                shard => homes.Map.Homes[shard] == homes.Self && homes.IsClosed(shard)
+                Enumerable.Range(0, owners.Map.Owners.Length),
+                shard => owners.Map.Owners[shard] == owners.Self && owners.IsClosed(shard)
             );
         });
     }

@@ -208,7 +208,7 @@ public sealed class LostDataTests
             // The sender's partition is owned by the node that loses its disk, and the receiver's
             // by another one.
             await FillAsync(sim);
-            var home = sim.HomeOf("heard") == 2 ? 3u : 2u;
+            var home = sim.OwnerOf("heard") == 2 ? 3u : 2u;
             var sender = Split(sim, home).Own[0];
             for (var i = 0; i < 50; i++)
             {
@@ -308,7 +308,7 @@ public sealed class LostDataTests
         var apps = Enumerable
             .Range(0, Apps)
             .Select(i => "app-" + i)
-            .ToLookup(app => sim.HomeOf(app));
+            .ToLookup(app => sim.OwnerOf(app));
         return ([.. apps[id]], [.. apps.Where(group => group.Key != id).SelectMany(app => app)]);
     }
 

@@ -16,7 +16,7 @@ public sealed class ShardMoveTests
             await sim.JoinAsync(4);
             await BalancedAsync(sim, 1, 2, 3, 4);
             Assert.InRange(
-                sim.Nodes[4].Node.Cluster!.Homes.Map.ShardCountOf(new NodeId(4)),
+                sim.Nodes[4].Node.Cluster!.Owners.Map.ShardCountOf(new NodeId(4)),
                 40,
                 90
             );
@@ -32,7 +32,7 @@ public sealed class ShardMoveTests
     {
         var target = TargetMap.Of(sim.File.Where(node => nodes.Contains(node.Id.Value)));
         return sim.UntilAsync(() =>
-            sim.Nodes.Values.All(node => node.Node.Cluster!.Homes.Map.Homes.SequenceEqual(target))
+            sim.Nodes.Values.All(node => node.Node.Cluster!.Owners.Map.Owners.SequenceEqual(target))
         );
     }
 
@@ -40,7 +40,7 @@ public sealed class ShardMoveTests
     internal static Task DeletedAsync(ClusterSim sim) =>
         sim.UntilAsync(() =>
             sim.Nodes.Values.All(node =>
-                node.Engine.Partitions.All(node.Node.Cluster!.Homes.IsLocal)
+                node.Engine.Partitions.All(node.Node.Cluster!.Owners.IsLocal)
             )
         );
 

@@ -162,12 +162,12 @@ public sealed class RollingUpdateTests
             await old.CallAsync("shop/order");
             var starting = hosts.StartAsync(Shop(2));
             var partition = new PartitionId("shop", 0);
-            while (old.Node.Cluster!.Homes.IsServed(partition))
+            while (old.Node.Cluster!.Owners.IsServed(partition))
             {
                 await hosts.DelayAsync(0.001);
             }
 
-            Assert.True(old.Node.Cluster!.Homes.IsLocal(partition));
+            Assert.True(old.Node.Cluster!.Owners.IsLocal(partition));
             Assert.True((await old.CallAsync("shop/order")).IsCompleted);
             Assert.Equal(1, await HostsSim.CountAsync(await starting, "shop", "n_orders2"));
         });

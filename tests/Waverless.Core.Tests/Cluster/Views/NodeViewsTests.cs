@@ -25,10 +25,13 @@ public sealed class NodeViewsTests
             var views = await ServeAsync(sim);
             foreach (var node in sim.Nodes.Values)
             {
-                var answer = await ReadAsync(node, views, []);
-                Assert.Equal(["c3", "c2", "c1", "b3", "b2", "b1", "a3", "a2", "a1"], Names(answer));
-                Assert.Equal([3, 2, 1], Items(answer).Take(3).Select(NodeOf));
-                Assert.False(answer.TryGetProperty("silent", out _));
+                var response = await ReadAsync(node, views, []);
+                Assert.Equal(
+                    ["c3", "c2", "c1", "b3", "b2", "b1", "a3", "a2", "a1"],
+                    Names(response)
+                );
+                Assert.Equal([3, 2, 1], Items(response).Take(3).Select(NodeOf));
+                Assert.False(response.TryGetProperty("silent", out _));
             }
         });
     }
@@ -40,9 +43,9 @@ public sealed class NodeViewsTests
         sim.Run(async () =>
         {
             var views = await ServeAsync(sim);
-            var answer = await ReadAsync(sim.Nodes[1], views, [new("node", "3")]);
-            Assert.Equal(["c3", "b3", "a3"], Names(answer));
-            Assert.All(Items(answer), item => Assert.Equal(3, NodeOf(item)));
+            var response = await ReadAsync(sim.Nodes[1], views, [new("node", "3")]);
+            Assert.Equal(["c3", "b3", "a3"], Names(response));
+            Assert.All(Items(response), item => Assert.Equal(3, NodeOf(item)));
         });
     }
 
@@ -167,9 +170,9 @@ public sealed class NodeViewsTests
         sim.Run(async () =>
         {
             var views = await ServeAsync(sim);
-            var answer = await AskAsync(sim.Nodes[1], views, view, [new(argument, value)]);
-            Assert.Equal(code, answer.Code);
-            Assert.NotEmpty(answer.Message!);
+            var response = await AskAsync(sim.Nodes[1], views, view, [new(argument, value)]);
+            Assert.Equal(code, response.Code);
+            Assert.NotEmpty(response.Message!);
         });
     }
 
@@ -180,8 +183,8 @@ public sealed class NodeViewsTests
         foreach (var node in (string?[])[null, "all", "1"])
         {
             var query = ViewQuery.Empty.With("node", node);
-            var answer = await views.ReadAsync(Letters, query, CancellationToken.None);
-            Assert.Equal(["c1", "b1", "a1"], Names(Parse(answer)));
+            var response = await views.ReadAsync(Letters, query, CancellationToken.None);
+            Assert.Equal(["c1", "b1", "a1"], Names(Parse(response)));
         }
 
         var other = ViewQuery.Empty.With("node", "2");
@@ -219,17 +222,17 @@ public sealed class NodeViewsTests
             await views[node.Id].ReadAsync(view, new ViewQuery(arguments), CancellationToken.None)
         );
 
-    private static JsonElement Parse(ViewResponse answer)
+    private static JsonElement Parse(ViewResponse response)
     {
-        Assert.Null(answer.Message);
-        return JsonDocument.Parse(answer.Json).RootElement;
+        Assert.Null(response.Message);
+        return JsonDocument.Parse(response.Json).RootElement;
     }
 
-    private static JsonElement.ArrayEnumerator Items(JsonElement answer) =>
-        answer.GetProperty(Letters).EnumerateArray();
+    private static JsonElement.ArrayEnumerator Items(JsonElement response) =>
+        response.GetProperty(Letters).EnumerateArray();
 
-    private static IEnumerable<string> Names(JsonElement answer) =>
-        Items(answer).Select(item => item.GetProperty("name").GetString()!);
+    private static IEnumerable<string> Names(JsonElement response) =>
+        Items(response).Select(item => item.GetProperty("name").GetString()!);
 
     private static int NodeOf(JsonElement item) => item.GetProperty("node").GetInt32();
 

@@ -103,10 +103,10 @@ public sealed class IdempotentCallTests
         {
             var node = await _sim.BootAsync();
             var calls = Enumerable.Range(0, 20).Select(_ => CallAsync(node, "app/slow", "a", "k"));
-            var answers = await Task.WhenAll(calls);
+            var responses = await Task.WhenAll(calls);
 
             Assert.Equal(1, _runs);
-            Assert.All(answers, answer => Assert.Equal("slow run 1", answer.Text));
+            Assert.All(responses, response => Assert.Equal("slow run 1", response.Text));
         });
     }
 

@@ -133,7 +133,7 @@ public sealed class MessageTests
     public void Sending_fails_if_the_target_is_missing_or_accepts_no_messages(
         string target,
         InvocationStatus status,
-        string why
+        string reason
     )
     {
         AddApps();
@@ -144,7 +144,7 @@ public sealed class MessageTests
             var result = await node.CallAsync("shop/misled", target);
 
             Assert.Equal(status, result.Status);
-            Assert.Contains(why, result.Error, StringComparison.Ordinal);
+            Assert.Contains(reason, result.Error, StringComparison.Ordinal);
         });
     }
 

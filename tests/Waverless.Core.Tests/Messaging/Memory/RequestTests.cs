@@ -197,7 +197,10 @@ public sealed class RequestTests
             await _net.Loop.DelayAsync(0.1);
             Assert.Equal("Overloaded", await TestNetwork.AskAsync(three, 2, "5", Second));
             Assert.Equal("TimedOut", await more);
-            Assert.All(await Task.WhenAll(asked[..3]), answer => Assert.Equal("TimedOut", answer));
+            Assert.All(
+                await Task.WhenAll(asked[..3]),
+                response => Assert.Equal("TimedOut", response)
+            );
             await ended;
         });
 

@@ -26,8 +26,8 @@ internal sealed class TestHandler : ITransportHandler
     )
     {
         Senders.Add((from, message.Kind));
-        var answer = await Request(Encoding.UTF8.GetString(message.Body), ct);
-        return new TransportReply(new ReadOnlySequence<byte>(Encoding.UTF8.GetBytes(answer)));
+        var response = await Request(Encoding.UTF8.GetString(message.Body), ct);
+        return new TransportReply(new ReadOnlySequence<byte>(Encoding.UTF8.GetBytes(response)));
     }
 
     public async ValueTask OnPostAsync(NodeId from, TransportMessage message)

@@ -48,12 +48,12 @@ public sealed class ParallelWorkTests
             bench,
             async (FunctionContext c) =>
             {
-                var answers = await Task.WhenAll(
+                var responses = await Task.WhenAll(
                     new[] { "1", "2", "3" }.Select(text =>
                         c.CallAsync("shop/price", Payload.FromText(text)).AsTask()
                     )
                 );
-                return string.Join(' ', answers.Select(answer => answer.Text));
+                return string.Join(' ', responses.Select(response => response.Text));
             }
         );
 
@@ -114,8 +114,8 @@ public sealed class ParallelWorkTests
     public async Task Concurrent_calls_over_the_limit_throw()
     {
         await using var bench = new ManagedBench();
-        var answer = new TaskCompletionSource<InvocationResult>();
-        bench.Host.OnCall = (_, _, _) => new ValueTask<InvocationResult>(answer.Task);
+        var response = new TaskCompletionSource<InvocationResult>();
+        bench.Host.OnCall = (_, _, _) => new ValueTask<InvocationResult>(response.Task);
         await RunAsync(
             bench,
             async (FunctionContext c) =>
@@ -127,7 +127,7 @@ public sealed class ParallelWorkTests
                 var refused = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
                     await c.CallAsync("shop/price")
                 );
-                answer.SetResult(InvocationResult.Completed());
+                response.SetResult(InvocationResult.Completed());
                 Assert.Contains(
                     $"at most {CallGate.ConcurrentMax}",
                     refused.Message,

@@ -18,7 +18,7 @@ public sealed class WarmChainTests
     public void The_next_app_of_a_chain_is_warm_when_its_first_event_arrives() =>
         Run(async () =>
         {
-            var home = _sim.HomeOf(_next);
+            var home = _sim.OwnerOf(_next);
             using var listener = Listen(_sim.Nodes[home].Meters);
             await LearnAndForgetAsync();
             _counted.Clear();
@@ -95,7 +95,7 @@ public sealed class WarmChainTests
         _next = Enumerable
             .Range(0, 100)
             .Select(i => "next-" + i)
-            .First(app => _sim.HomeOf(app) != _sim.HomeOf("first"));
+            .First(app => _sim.OwnerOf(app) != _sim.OwnerOf("first"));
         first.Function("alone", f => f.Reads("k"), _ => Task.CompletedTask);
         first.Function(
             "begin",
@@ -149,7 +149,7 @@ public sealed class WarmChainTests
         await _sim.DrainedAsync();
     }
 
-    private ClusterSimNode Home(string app) => _sim.Nodes[_sim.HomeOf(app)];
+    private ClusterSimNode Home(string app) => _sim.Nodes[_sim.OwnerOf(app)];
 
     /// <summary>Records the starts that a node reports.</summary>
     private MeterListener Listen(TestMeters meters)

@@ -192,7 +192,7 @@ public sealed class WarmKeeperTests
         public ValueTask<InvocationResult> ForwardAsync(
             AppServer server,
             ulong call,
-            Action answering,
+            Action responding,
             CancellationToken ct
         ) => new(InvocationResult.Completed());
     }

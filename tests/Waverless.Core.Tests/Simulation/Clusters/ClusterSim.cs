@@ -298,9 +298,13 @@ internal sealed class ClusterSim : IFaultTarget
     }
 
     /// <summary>Returns the id of the node that owns a partition.</summary>
-    public uint HomeOf(string app, int partition = 0) =>
-        (Nodes.Count > 0 ? Nodes.Values.First().Node.Cluster!.Homes.Map : InitialMap.Of([.. _file]))
-            .HomeOf(new Kv.PartitionId(app, partition))
+    public uint OwnerOf(string app, int partition = 0) =>
+        (
+            Nodes.Count > 0
+                ? Nodes.Values.First().Node.Cluster!.Owners.Map
+                : InitialMap.Of([.. _file])
+        )
+            .OwnerOf(new Kv.PartitionId(app, partition))
             .Value;
 
     /// <summary>Returns any other node.</summary>

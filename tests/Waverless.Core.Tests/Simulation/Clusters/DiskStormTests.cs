@@ -82,7 +82,7 @@ public sealed class DiskStormTests
         var moves = node.Node.Cluster!.Moves!;
         Assert.True(
             moves.Follower.Loss is not null
-                || node.Node.Cluster!.Homes.Map.ShardCountOf(new(id)) == 0,
+                || node.Node.Cluster!.Owners.Map.ShardCountOf(new(id)) == 0,
             $"node {id} serves data although its disk is {(isEmpty ? "empty" : "an old copy")}"
         );
         sim.Crash(id);

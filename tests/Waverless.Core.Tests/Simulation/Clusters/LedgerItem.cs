@@ -14,10 +14,10 @@ internal sealed class LedgerItem(int account, int number)
     public string Told { get; private set; } = "";
 
     /// <summary>Records a result. Null if there was none.</summary>
-    public void Take(InvocationResult? answer)
+    public void Take(InvocationResult? response)
     {
-        Told += answer is { } told ? $" {told.Status} ({told.Error})" : " nothing";
-        var now = answer?.Status switch
+        Told += response is { } told ? $" {told.Status} ({told.Error})" : " nothing";
+        var now = response?.Status switch
         {
             InvocationStatus.Completed => LedgerOutcome.Added,
             InvocationStatus.Unavailable

@@ -161,7 +161,7 @@ internal sealed class LedgerSimulation
 
     private string Describe(ClusterSimNode node) =>
         $"node {node.Id}: ready {node.Node.IsReady}, version {VersionOf(node)}, finds the metadata on "
-        + $"{node.Node.Cluster!.Homes.Coordinator}, sees "
+        + $"{node.Node.Cluster!.Owners.Coordinator}, sees "
         + string.Join(
             ", ",
             node.Node.Cluster!.Members.Current.Members.Select(member =>

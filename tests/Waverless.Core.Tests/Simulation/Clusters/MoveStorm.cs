@@ -133,7 +133,7 @@ internal sealed class MoveStorm
 
         if (hasLeft)
         {
-            Assert.DoesNotContain(node.Engine.Partitions, node.Node.Cluster!.Homes.IsLocal);
+            Assert.DoesNotContain(node.Engine.Partitions, node.Node.Cluster!.Owners.IsLocal);
         }
 
         // If it is unknown whether the node has left, a restart puts it back into service.
@@ -159,15 +159,17 @@ internal sealed class MoveStorm
 
         var target = TargetMap.Of(_sim.Workers);
         await UntilAsync(() =>
-            _sim.Nodes.Values.All(node => node.Node.Cluster!.Homes.Map.Homes.SequenceEqual(target))
+            _sim.Nodes.Values.All(node =>
+                node.Node.Cluster!.Owners.Map.Owners.SequenceEqual(target)
+            )
         );
         await UntilAsync(() =>
             _sim.Nodes.Values.All(node =>
-                node.Engine.Partitions.All(node.Node.Cluster!.Homes.IsLocal)
+                node.Engine.Partitions.All(node.Node.Cluster!.Owners.IsLocal)
             )
         );
         await _sim.DrainedAsync();
-        Epoch = _sim.Nodes[1].Node.Cluster!.Homes.Map.Epoch;
+        Epoch = _sim.Nodes[1].Node.Cluster!.Owners.Map.Epoch;
     }
 
     private async Task UntilAsync(Func<bool> condition) =>
@@ -180,17 +182,17 @@ internal sealed class MoveStorm
     private string Describe(ClusterSimNode node)
     {
         var cluster = node.Node.Cluster!;
-        var map = cluster.Homes.Map;
+        var map = cluster.Owners.Map;
         var target = TargetMap.Of(_sim.Workers);
         var wrong = Enumerable
             .Range(0, Shards.Count)
-            .Where(shard => map.Homes[shard] != target[shard])
-            .Select(shard => $"{shard}: {map.Homes[shard]} for {target[shard]}");
-        var foreign = node.Engine.Partitions.Where(partition => !cluster.Homes.IsLocal(partition));
+            .Where(shard => map.Owners[shard] != target[shard])
+            .Select(shard => $"{shard}: {map.Owners[shard]} for {target[shard]}");
+        var foreign = node.Engine.Partitions.Where(partition => !cluster.Owners.IsLocal(partition));
         return $"node {node.Id}: ready {node.Node.IsReady}, epoch {map.Epoch}, "
             + $"sees {string.Join(' ', cluster.Members.Current.Members.Select(m => $"{m.Id}{m.State}"))}, "
             + $"misplaced [{string.Join(", ", wrong)}], foreign [{string.Join(", ", foreign)}], "
-            + $"closed [{string.Join(" ", Enumerable.Range(0, Shards.Count).Where(cluster.Homes.IsClosed))}]";
+            + $"closed [{string.Join(" ", Enumerable.Range(0, Shards.Count).Where(cluster.Owners.IsClosed))}]";
     }
 
     private async Task CheckAsync()

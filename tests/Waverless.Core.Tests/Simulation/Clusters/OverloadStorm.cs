@@ -67,7 +67,7 @@ internal sealed class OverloadStorm(int seed, int queue, TimeSpan patience, bool
             var app = Enumerable
                 .Range(0, 1_000)
                 .Select(n => $"home-{n}")
-                .First(app => _sim.HomeOf(app) == i + 1);
+                .First(app => _sim.OwnerOf(app) == i + 1);
             Add(app, f => f.Rpc().Reads("k_{}"));
         }
 
@@ -127,15 +127,15 @@ internal sealed class OverloadStorm(int seed, int queue, TimeSpan patience, bool
             OpenMax = Math.Max(OpenMax, ++_open);
             var sent = _sim.Loop.Clock.Elapsed;
             var left = patience - (sent - began);
-            var answer = await node.CallAsync(
+            var response = await node.CallAsync(
                 app.Name + "/work",
                 timeout: knowsPatience ? left : null
             );
             _open--;
-            Answers[answer.Status] = Answers.GetValueOrDefault(answer.Status) + 1;
+            Answers[response.Status] = Answers.GetValueOrDefault(response.Status) + 1;
             var now = _sim.Loop.Clock.Elapsed;
             Longest = now - sent > Longest ? now - sent : Longest;
-            if (answer.IsCompleted)
+            if (response.IsCompleted)
             {
                 _good[second] += now - began <= patience ? 1 : 0;
                 return;

@@ -58,10 +58,10 @@ public sealed class ScalingFigures(ITestOutputHelper output)
     public void Placement_map_size_and_balance_are_printed_for_each_cluster_size(int nodes)
     {
         var map = InitialMap.Of([.. Enumerable.Range(1, nodes).Select(File)]);
-        var homes = Enumerable
+        var owners = Enumerable
             .Range(0, 100_000)
-            .Select(i => map.HomeOf(new PartitionId("a" + i, 0)));
-        var shares = homes.GroupBy(id => id).Select(group => group.Count()).Order().ToArray();
+            .Select(i => map.OwnerOf(new PartitionId("a" + i, 0)));
+        var shares = owners.GroupBy(id => id).Select(group => group.Count()).Order().ToArray();
         output.WriteLine(
             $"| {nodes} | {map.ToWire().CalculateSize()} | {shares.Length} "
                 + $"| {shares[^1] / (100_000.0 / nodes):F2} |"

@@ -59,8 +59,8 @@ internal sealed class SimDepot(ClusterSim sim, ClusterSimNode node) : IPackageDe
 
     public void DiscardPrepared(string app) { }
 
-    private AppRejectedException Refuse(AppPackage package, AppRejectionCode code, string why) =>
-        new(package.Manifest.Name, code, [$"Node {node.Id} {why}."]);
+    private AppRejectedException Refuse(AppPackage package, AppRejectionCode code, string reason) =>
+        new(package.Manifest.Name, code, [$"Node {node.Id} {reason}."]);
 
     public Task InstallAsync(AppPackage package, CancellationToken ct) =>
         sim.Full?.Invoke(node.Id) == true

@@ -103,7 +103,7 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
         new(loop)
         {
             Defect = defect,
-            LostAnswers = 0.01,
+            LostResponses = 0.01,
             LateOperations = 0.05,
             BrokenConnections = 0.01,
             Outage = OutageOf(seed),

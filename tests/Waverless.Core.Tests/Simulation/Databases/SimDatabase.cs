@@ -24,7 +24,7 @@ internal sealed class SimDatabase(SimLoop loop)
     public SimDatabaseDefect Defect { get; init; }
 
     /// <summary>Share of the answers that are lost after the operation took effect.</summary>
-    public double LostAnswers { get; init; }
+    public double LostResponses { get; init; }
 
     /// <summary>
     /// Share of the operations that wait for several seconds in the database before they take
@@ -129,7 +129,7 @@ internal sealed class SimDatabase(SimLoop loop)
             }
 
             result = operation();
-            var isLost = Occurs(LostAnswers);
+            var isLost = Occurs(LostResponses);
             await DelayAsync();
             if (isLost)
             {

@@ -285,9 +285,9 @@ internal sealed class FlowClusterSimulation
         var members = cluster.Members.Current.Members.Select(member =>
             $"{member.Id} {member.State}"
         );
-        var shares = cluster.Homes.Map.Homes.CountBy(home => home);
-        var closed = Enumerable.Range(0, Shards.Count).Count(cluster.Homes.IsClosed);
-        return $"node {node.Id}: ready {node.Node.IsReady}, epoch {cluster.Homes.Map.Epoch}, shards "
+        var shares = cluster.Owners.Map.Owners.CountBy(home => home);
+        var closed = Enumerable.Range(0, Shards.Count).Count(cluster.Owners.IsClosed);
+        return $"node {node.Id}: ready {node.Node.IsReady}, epoch {cluster.Owners.Map.Epoch}, shards "
             + $"{string.Join(' ', shares)}, {closed} closed, sees {string.Join(", ", members)}";
     }
 

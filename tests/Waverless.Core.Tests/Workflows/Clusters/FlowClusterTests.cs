@@ -136,7 +136,7 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
     private static SimDatabase Database(SimLoop loop, int seed) =>
         new(loop)
         {
-            LostAnswers = 0.01,
+            LostResponses = 0.01,
             LateOperations = seed % 2 == 0 ? 0.02 : 0,
             BrokenConnections = 0.01,
             Outage =

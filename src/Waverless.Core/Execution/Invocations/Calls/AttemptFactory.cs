@@ -104,10 +104,10 @@ internal sealed class AttemptFactory(FunctionRunner runner)
             Deadline = Deadline.After(runner.Time, function.Manifest.Limits.Timeout),
             Event = pending?.Record,
             EventId = pending?.Id ?? default,
-            Window =
+            Batch =
                 function.Manifest.Batch is null || pending is null
                     ? null
-                    : new EventWindow([pending]),
+                    : new EventBatch([pending]),
             Request = new InvocationRequest(entry.Function, input)
             {
                 HttpMethod = entry.Cause.Method,

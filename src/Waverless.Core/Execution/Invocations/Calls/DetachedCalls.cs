@@ -193,8 +193,8 @@ internal sealed class DetachedCalls(
     private static DetachedCall Failed(
         InvocationRequest request,
         InvocationStatus status,
-        string why
-    ) => new(default, InvocationResult.Fail(status, why).WithFunction(request.Function));
+        string reason
+    ) => new(default, InvocationResult.Fail(status, reason).WithFunction(request.Function));
 }
 
 /// <summary>The result of enqueueing a call whose caller does not wait for the response.</summary>

@@ -72,7 +72,7 @@ internal sealed class ReplayCalls(FunctionRunner runner, FunctionFinder finder, 
         Replay replay
     )
     {
-        var why =
+        var reason =
             entry.Trigger == TriggerKind.Http
             && function.IsDirect
             && function.Manifest.FindHttp(entry.Cause.Method ?? "")?.Call == CallKind.Direct
@@ -82,10 +82,10 @@ internal sealed class ReplayCalls(FunctionRunner runner, FunctionFinder finder, 
             : RecordedTarget.LacksQuery(entry)
                 ? "reads the query string, which was not fully recorded"
             : null;
-        return why is not null
+        return reason is not null
                 ? InvocationResult.Fail(
                     InvocationStatus.NotCallable,
-                    $"'{function.Address}' {why}. The invocation cannot be run again from the history."
+                    $"'{function.Address}' {reason}. The invocation cannot be run again from the history."
                 )
             : replay.Preview is null ? null
             : CommitPreview.Validate(function);

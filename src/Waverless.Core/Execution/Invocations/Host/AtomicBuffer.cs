@@ -10,8 +10,8 @@ namespace Waverless.Invocations;
 /// </summary>
 internal sealed class AtomicBuffer(FunctionCall call)
 {
-    private readonly WindowSavepoint? _savepoint = call.Invocation.Window is { } window
-        ? new WindowSavepoint(window)
+    private readonly BatchSavepoint? _savepoint = call.Invocation.Batch is { } batch
+        ? new BatchSavepoint(batch)
         : null;
 
     // Created with the first write, because most invocations write nothing.
@@ -179,14 +179,14 @@ internal sealed class AtomicBuffer(FunctionCall call)
     {
         DropFailed();
         Buffered.Ownership = call.Lane?.Inbox.Ownership;
-        if (call is { Lane: { } windowed, Invocation.Window: { } window })
+        if (call is { Lane: { } batched, Invocation.Batch: { } batch })
         {
-            for (var index = 0; index < window.Pending.Count; index++)
+            for (var index = 0; index < batch.Pending.Count; index++)
             {
-                var item = window.Pending[index];
-                if (window.Succeeded(index))
+                var item = batch.Pending[index];
+                if (batch.Succeeded(index))
                 {
-                    Buffered.Complete(windowed.Utf8Function, item.State, item.Position);
+                    Buffered.Complete(batched.Utf8Function, item.State, item.Position);
                 }
             }
         }
@@ -194,7 +194,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
         {
             Buffered.Complete(lane.Utf8Function, pending.State, pending.Position);
         }
-        else if (call.Invocation.Window?.Succeeded(0) != false)
+        else if (call.Invocation.Batch?.Succeeded(0) != false)
         {
             call.Claim?.Complete(Buffered);
         }

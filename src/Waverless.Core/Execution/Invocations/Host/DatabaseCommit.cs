@@ -40,7 +40,7 @@ internal sealed class DatabaseCommit(
         || run.Attempt.Lane is not null
         || run.Attempt.Claim is not null
         || !run.Locks.IsEmpty
-        || (run.Attempt.ResultSlot is { } answer && answer.Partition == run.Call.Home);
+        || (run.Attempt.ResultSlot is { } response && response.Partition == run.Call.Home);
 
     /// <summary>Commits the transaction and the invocation's writes together, or rolls both back.</summary>
     public async ValueTask<FunctionOutcome> FinishAsync(InvocationResult result)

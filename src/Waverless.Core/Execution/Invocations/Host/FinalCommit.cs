@@ -164,7 +164,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
     /// one by one.
     /// </summary>
     private FunctionOutcome AlreadyCompleted() =>
-        run.Call.Window is null || run.Attempt.Claim is not null
+        run.Call.Batch is null || run.Attempt.Claim is not null
             ? new FunctionOutcome(InvocationResult.Completed(), CompletionCommitted: true)
             : Failed(
                 InvocationStatus.Failed,
@@ -187,9 +187,9 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
             run.Calls?.AppendRemovals(commit);
         }
 
-        if (run.Attempt.ResultSlot is { } answer && answer.Partition == run.Call.Home)
+        if (run.Attempt.ResultSlot is { } response && response.Partition == run.Call.Home)
         {
-            answer.AppendTo(commit, result);
+            response.AppendTo(commit, result);
         }
 
         run.Locks.AppendReleases(commit, run.Call.Home);
@@ -210,9 +210,9 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
         switch (committed.Status)
         {
             case CommitStatus.Committed:
-                if (run.Attempt.ResultSlot is { } answer && answer.Partition == run.Call.Home)
+                if (run.Attempt.ResultSlot is { } response && response.Partition == run.Call.Home)
                 {
-                    answer.IsRecorded = true;
+                    response.IsRecorded = true;
                 }
 
                 run.Transaction?.Committed?.Invoke();
@@ -245,9 +245,9 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
     private FunctionOutcome Conflicted() =>
         Conflicted($"Another commit changed data that '{run.Call.Address}' had read.");
 
-    private FunctionOutcome Conflicted(string why) =>
+    private FunctionOutcome Conflicted(string reason) =>
         new(
-            InvocationResult.Fail(InvocationStatus.Conflict, why).WithFunction(run.Call.Address),
+            InvocationResult.Fail(InvocationStatus.Conflict, reason).WithFunction(run.Call.Address),
             false,
             IsConflict: true,
             Calls: run.Calls

@@ -178,9 +178,9 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
             result = run.Log.WithoutSecrets(result);
         }
 
-        if (run.Call.Window is { HasFailed: true } window)
+        if (run.Call.Batch is { HasFailed: true } batch)
         {
-            window.MaskFailures(run.Log.WithoutSecrets);
+            batch.MaskFailures(run.Log.WithoutSecrets);
         }
 
         if (

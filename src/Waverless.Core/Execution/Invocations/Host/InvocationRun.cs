@@ -133,7 +133,7 @@ internal sealed class InvocationRun : IDisposable
     /// The job that this invocation ends, or null if there is none. The job's status must be written
     /// in the same commit that completes the event.
     /// </summary>
-    public JobTag? EndedJob => Call.Window?.Succeeded(0) != false ? JobTag.Of(Call.Event) : null;
+    public JobTag? EndedJob => Call.Batch?.Succeeded(0) != false ? JobTag.Of(Call.Event) : null;
 
     /// <summary>
     /// Value of the triggering key. Null unless the key's owner sent the value with the event. The
@@ -223,7 +223,7 @@ internal sealed class InvocationRun : IDisposable
             return;
         }
 
-        foreach (var item in Call.Window?.Pending ?? [pending])
+        foreach (var item in Call.Batch?.Pending ?? [pending])
         {
             if (item.MayHaveDuplicate)
             {

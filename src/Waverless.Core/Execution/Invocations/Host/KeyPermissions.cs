@@ -31,7 +31,7 @@ internal sealed class KeyPermissions(
     private TriggerKey _ownKey = new(call.Event, call.EventId);
 
     // Index of the event that _ownKey belongs to. Used if the function processes a batch of events.
-    private int _currentEvent = EventWindow.AllEvents;
+    private int _currentEvent = EventBatch.AllEvents;
 
     /// <summary>The key that triggered the function, which needs no permission.</summary>
     public ref TriggerKey OwnKey => ref _ownKey;
@@ -73,8 +73,8 @@ internal sealed class KeyPermissions(
             reachesOther = true;
             if (function.Commit == CommitMode.Atomic)
             {
-                var why = SharedWrites.RejectionReason(commits, call, operation.Key);
-                Demand(CapabilityCheck.Denied(why));
+                var reason = SharedWrites.RejectionReason(commits, call, operation.Key);
+                Demand(CapabilityCheck.Denied(reason));
             }
         }
 
@@ -83,10 +83,10 @@ internal sealed class KeyPermissions(
 
     public void Demand(ReadOnlySpan<byte> key, KeyOperations operation)
     {
-        if (call.Window is { } window && window.Current != _currentEvent)
+        if (call.Batch is { } batch && batch.Current != _currentEvent)
         {
-            _currentEvent = window.Current;
-            var begun = window.Pending[_currentEvent];
+            _currentEvent = batch.Current;
+            var begun = batch.Pending[_currentEvent];
             _ownKey = new TriggerKey(begun.Record, begun.Id);
         }
 

@@ -280,6 +280,6 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
             || (version == EntityVersion.First && json.IndexOf("\"~version\""u8) >= 0)
         );
 
-    private CommitResult Refuse(string why) =>
-        CommitResult.Rejected(CommitRejection.Malformed, $"'{key}' was not changed. {why}");
+    private CommitResult Refuse(string reason) =>
+        CommitResult.Rejected(CommitRejection.Malformed, $"'{key}' was not changed. {reason}");
 }

@@ -154,7 +154,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
                 : null;
         }
 
-        if (StoredResponse.Decode(record) is not { } answer)
+        if (StoredResponse.Decode(record) is not { } response)
         {
             return InvocationResult.Fail(
                 InvocationStatus.StorageFailed,
@@ -163,14 +163,14 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
         }
 
         var isSame =
-            call.Fingerprint.Matches(answer.Fingerprint.Span)
+            call.Fingerprint.Matches(response.Fingerprint.Span)
             || (
                 await ReadAsync(call.Home, call.NormalizedKey) is { } meaning
                 && call.Fingerprint.Matches(meaning.Span)
             );
         return !isSame ? Reused(function)
-            : answer.IsBodyOmitted ? ResponseTooLarge(function)
-            : answer.ToResult();
+            : response.IsBodyOmitted ? ResponseTooLarge(function)
+            : response.ToResult();
     }
 
     /// <summary>Reads a key in the partition's system area. Null if the key does not exist.</summary>

@@ -154,7 +154,7 @@ internal static class PayloadJson
     public static InvocationRefusedException InvalidPayload(
         FunctionContext context,
         Type type,
-        string why
+        string reason
     )
     {
         // A GET request without a body is a common cause of this error.
@@ -166,7 +166,7 @@ internal static class PayloadJson
         return new InvocationRefusedException(
             InvocationStatus.BadPayload,
             $"The payload of '{context.Address}' cannot be read; "
-                + $"expected JSON for {TypeText.Of(type)}: {why}{hint}"
+                + $"expected JSON for {TypeText.Of(type)}: {reason}{hint}"
         );
     }
 

@@ -47,7 +47,7 @@ internal sealed record TriggerEntity(
             .Triggers.Select(trigger => trigger.Pattern)
             .FirstOrDefault(pattern => !WithoutApp(pattern).Intersects(Pattern));
         var hasDelete = manifest.Triggers.Any(trigger => trigger.Kind == KeyTriggerKind.Delete);
-        var why =
+        var reason =
             !manifest.IsStartedByKeysOnly || manifest.Timer is not null
                 ? "the function must have key triggers only"
             : manifest.Batch is not null
@@ -56,7 +56,7 @@ internal sealed record TriggerEntity(
             : hasDelete && !IsOptional && !manifest.ValueAtEvent
                 ? "a deleted entity cannot be read; make the parameter nullable, or set ValueAtEvent"
             : null;
-        return why is null ? null : $"It takes the entity {Name}, but {why}.";
+        return reason is null ? null : $"It takes the entity {Name}, but {reason}.";
     }
 
     /// <summary>

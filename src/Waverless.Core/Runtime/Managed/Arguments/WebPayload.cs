@@ -242,6 +242,6 @@ internal static class WebPayload
         }
     }
 
-    private static InvocationRefusedException Reject(FunctionContext context, string why) =>
-        new(InvocationStatus.BadPayload, $"The payload of '{context.Address}' {why}.");
+    private static InvocationRefusedException Reject(FunctionContext context, string reason) =>
+        new(InvocationStatus.BadPayload, $"The payload of '{context.Address}' {reason}.");
 }

@@ -71,11 +71,11 @@ internal static class RequestValue
             : part == RequestPart.Form ? "form"
             : part == RequestPart.Route && context.Values?.Route is not null ? "route"
             : "query string";
-        var why = WebPayload.IsRequest(context)
+        var reason = WebPayload.IsRequest(context)
             ? $"it is missing from the {place}. Expected {Expected(type)}."
             : $"this call is of kind {context.Trigger} and has no {place}. Make the parameter "
                 + "nullable to accept such calls.";
-        return Reject(name, $"'{context.Address}' needs the {Kind(part)} '{name}', but {why}");
+        return Reject(name, $"'{context.Address}' needs the {Kind(part)} '{name}', but {reason}");
     }
 
     /// <summary>Splits a header at the commas outside quotation marks, and removes those marks.</summary>
@@ -126,10 +126,10 @@ internal static class RequestValue
     private static bool HasOtherCase<T>(string text, T value) =>
         value is Enum && !Enum.TryParse(typeof(T), text, ignoreCase: false, out _);
 
-    private static InvocationRefusedException Reject(string name, string why) =>
-        new(InvocationStatus.BadPayload, why)
+    private static InvocationRefusedException Reject(string name, string reason) =>
+        new(InvocationStatus.BadPayload, reason)
         {
-            Invalid = new InvalidFields([KeyValuePair.Create(name, why)]),
+            Invalid = new InvalidFields([KeyValuePair.Create(name, reason)]),
         };
 
     private static string? Find(FunctionContext context, RequestPart part, string name) =>

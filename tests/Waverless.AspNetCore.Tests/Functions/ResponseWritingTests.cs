@@ -6,7 +6,7 @@ using Waverless.Invocations;
 
 namespace Waverless.AspNetCore.Functions;
 
-public sealed class FunctionAnswerTests
+public sealed class ResponseWritingTests
 {
     [Theory]
     [InlineData("""{"a":1}""", null, "application/json")]
@@ -28,15 +28,18 @@ public sealed class FunctionAnswerTests
         string expected
     )
     {
-        await using var node = await AnsweringAsync(
+        await using var node = await RespondingAsync(
             InvocationResult.Completed(Encoding.UTF8.GetBytes(body), named)
         );
 
-        var answer = await node.Client.GetAsync("/app/it");
+        var response = await node.Client.GetAsync("/app/it");
 
-        Assert.Equal(expected, answer.Content.Headers.ContentType!.ToString());
-        Assert.Equal(body, await answer.Content.ReadAsStringAsync());
-        Assert.Equal("nosniff", Assert.Single(answer.Headers.GetValues("X-Content-Type-Options")));
+        Assert.Equal(expected, response.Content.Headers.ContentType!.ToString());
+        Assert.Equal(body, await response.Content.ReadAsStringAsync());
+        Assert.Equal(
+            "nosniff",
+            Assert.Single(response.Headers.GetValues("X-Content-Type-Options"))
+        );
     }
 
     [Fact]
@@ -59,8 +62,8 @@ public sealed class FunctionAnswerTests
 
         foreach (var (name, type) in new[] { ("text", "html"), ("own", "csv"), ("bytes", "html") })
         {
-            using var answer = await node.Client.GetAsync($"/app/{name}");
-            Assert.Equal($"text/{type}", answer.Content.Headers.ContentType!.ToString());
+            using var response = await node.Client.GetAsync($"/app/{name}");
+            Assert.Equal($"text/{type}", response.Content.Headers.ContentType!.ToString());
         }
     }
 
@@ -75,27 +78,27 @@ public sealed class FunctionAnswerTests
     [Fact]
     public async Task An_invalid_media_type_is_replaced_by_octet_stream()
     {
-        await using var node = await AnsweringAsync(
+        await using var node = await RespondingAsync(
             InvocationResult.Completed("x"u8.ToArray(), "text/html\r\nSet-Cookie: a=b")
         );
 
-        var answer = await node.Client.GetAsync("/app/it");
+        var response = await node.Client.GetAsync("/app/it");
 
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        Assert.False(answer.Headers.Contains("Set-Cookie"));
-        Assert.Equal("application/octet-stream", answer.Content.Headers.ContentType!.ToString());
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        Assert.False(response.Headers.Contains("Set-Cookie"));
+        Assert.Equal("application/octet-stream", response.Content.Headers.ContentType!.ToString());
     }
 
     [Fact]
     public async Task An_empty_response_returns_200_without_a_media_type()
     {
-        await using var node = await AnsweringAsync(InvocationResult.Completed());
+        await using var node = await RespondingAsync(InvocationResult.Completed());
 
-        var answer = await node.Client.GetAsync("/app/it");
+        var response = await node.Client.GetAsync("/app/it");
 
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        Assert.Equal(0, answer.Content.Headers.ContentLength);
-        Assert.Null(answer.Content.Headers.ContentType);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        Assert.Equal(0, response.Content.Headers.ContentLength);
+        Assert.Null(response.Content.Headers.ContentType);
     }
 
     [Theory]
@@ -123,19 +126,19 @@ public sealed class FunctionAnswerTests
         string code
     )
     {
-        await using var node = await AnsweringAsync(
+        await using var node = await RespondingAsync(
             InvocationResult.Fail(status, "what failed and what was expected")
         );
 
-        var answer = await node.Client.GetAsync("/app/it");
+        var response = await node.Client.GetAsync("/app/it");
 
-        var problem = await answer.ProblemAsync(expected, code);
+        var problem = await response.ProblemAsync(expected, code);
         Assert.EndsWith(
             "what failed and what was expected",
             problem.Detail(),
             StringComparison.Ordinal
         );
-        Assert.Equal(expected is 409 or 429 or 503, answer.Headers.RetryAfter is not null);
+        Assert.Equal(expected is 409 or 429 or 503, response.Headers.RetryAfter is not null);
     }
 
     [Fact]
@@ -175,6 +178,6 @@ public sealed class FunctionAnswerTests
         await bad.ProblemAsync(400, "bad_payload");
     }
 
-    private static Task<WebNode> AnsweringAsync(InvocationResult result) =>
+    private static Task<WebNode> RespondingAsync(InvocationResult result) =>
         WebNode.StartAsync(w => w.AddFunction("app/it", _ => ValueTask.FromResult(result)));
 }

@@ -8,7 +8,7 @@ namespace Waverless.Events;
 /// The function starts the events in order. Each write belongs to the most recently started event.
 /// Writes made before the first event starts belong to all events.
 /// </remarks>
-internal sealed class EventWindow
+internal sealed class EventBatch
 {
     /// <summary>
     /// Special event index which indicates that a write belongs to all events of the invocation.
@@ -21,7 +21,7 @@ internal sealed class EventWindow
     private readonly bool[] _isBlocked;
     private readonly bool[] _hasWritten;
 
-    public EventWindow(IReadOnlyList<PendingEvent> pending)
+    public EventBatch(IReadOnlyList<PendingEvent> pending)
     {
         _pending = pending;
         _events = new FunctionEvent[pending.Count];
@@ -45,7 +45,7 @@ internal sealed class EventWindow
 
     /// <summary>Error of the first event that failed. Null if no event failed.</summary>
     public InvocationResult? FirstFailure =>
-        HasFailed ? Array.Find(_failures, why => why is not null)?.Result : null;
+        HasFailed ? Array.Find(_failures, reason => reason is not null)?.Result : null;
 
     /// <summary>Index of the event that was begun last. -1 if none has been begun.</summary>
     public int Current { get; private set; } = AllEvents;
@@ -125,7 +125,7 @@ internal sealed class EventWindow
         _pending[one].IsOrdered && _pending[one].OrderingKey == _pending[other].OrderingKey;
 
     private int IndexOf(FunctionEvent item) =>
-        item.Window == this
+        item.Batch == this
             ? item.Index
             : throw new InvalidOperationException("The event does not belong to this invocation.");
 

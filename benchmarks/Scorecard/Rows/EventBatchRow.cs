@@ -16,10 +16,10 @@ namespace Scorecard.Rows;
 /// a key per event, so the work of the store is the same in both cases. All events exist before the
 /// measurement starts, and one invocation runs at a time.
 /// </summary>
-internal sealed class BatchWindowRow : IRow
+internal sealed class EventBatchRow : IRow
 {
     private const int Events = 4_000;
-    private const int WindowEvents = 100;
+    private const int BatchEvents = 100;
     private const int PerCommit = 1_000;
     private const int Rounds = 31;
     private const string App = "window";
@@ -69,7 +69,7 @@ internal sealed class BatchWindowRow : IRow
                     .Reads("out_{}")
                     .Writes("out_{}")
                     .Concurrency(1)
-                    .Batch(WindowEvents, TimeSpan.FromMilliseconds(20))
+                    .Batch(BatchEvents, TimeSpan.FromMilliseconds(20))
         );
     }
 

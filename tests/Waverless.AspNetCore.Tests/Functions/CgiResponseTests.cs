@@ -6,7 +6,7 @@ using Waverless.Invocations;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>Responses that start with headers, in the format of CGI programs.</summary>
-public sealed class CgiAnswerTests
+public sealed class CgiResponseTests
 {
     [Theory]
     [InlineData("Status: 404 Not Found\nContent-Type: text/html\n\n<p>no</p>", 404, "<p>no</p>")]
@@ -15,12 +15,12 @@ public sealed class CgiAnswerTests
     [InlineData("Location: /shop\n\n", 302, "")]
     [InlineData("Location: /shop\nStatus: 201\n\n", 201, "")]
     public async Task The_response_has_the_status_and_body_that_the_program_wrote(
-        string answer,
+        string reply,
         int status,
         string body
     )
     {
-        var (response, text) = await WriteAsync(answer);
+        var (response, text) = await WriteAsync(reply);
         Assert.Equal((status, body), (response.StatusCode, text));
     }
 
@@ -45,9 +45,9 @@ public sealed class CgiAnswerTests
     [InlineData("X-A: 1\nbad name: 2\n\n")]
     [InlineData("X-A: a\0b\n\n")]
     [InlineData("")]
-    public async Task Output_without_valid_headers_returns_500_with_an_example_header(string answer)
+    public async Task Output_without_valid_headers_returns_500_with_an_example_header(string reply)
     {
-        var (response, text) = await WriteAsync(answer);
+        var (response, text) = await WriteAsync(reply);
         Assert.Equal(500, response.StatusCode);
         Assert.Contains("Content-Type: text/html", text, StringComparison.Ordinal);
         Assert.False(response.Headers.ContainsKey("X-A"));
@@ -57,13 +57,13 @@ public sealed class CgiAnswerTests
     [InlineData("Set-Cookie: a=1\nContent-Type: text/html\n\ntea", 200, "\"result\":\"tea\"")]
     [InlineData("Set-Cookie: a=1\nStatus: 404\n\nnothing", 404, "nothing")]
     public async Task A_caller_that_waits_for_the_cascade_also_gets_the_headers(
-        string answer,
+        string reply,
         int status,
         string body
     )
     {
         var (response, text) = await WriteAsync(
-            answer,
+            reply,
             new CascadeReport(1, true, 1, 0, 1, default)
         );
         Assert.Equal(status, response.StatusCode);
@@ -72,7 +72,7 @@ public sealed class CgiAnswerTests
     }
 
     private static async Task<(HttpResponse Response, string Text)> WriteAsync(
-        string answer,
+        string response,
         CascadeReport? cascade = null
     )
     {
@@ -80,7 +80,7 @@ public sealed class CgiAnswerTests
         var context = new DefaultHttpContext();
         context.Response.Body = body;
         context.Features.Set(CgiResponse.Instance);
-        var result = InvocationResult.Completed(Encoding.UTF8.GetBytes(answer)) with
+        var result = InvocationResult.Completed(Encoding.UTF8.GetBytes(response)) with
         {
             Cascade = cascade,
         };

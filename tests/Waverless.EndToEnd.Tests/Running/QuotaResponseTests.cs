@@ -7,7 +7,7 @@ using Waverless.Runtime;
 namespace Waverless.EndToEnd.Running;
 
 /// <summary>Responses when an app has reached its quota.</summary>
-public sealed class QuotaAnswerTests
+public sealed class QuotaResponseTests
 {
     private const string Guest = """
         quota: {keys: 1}

@@ -7,7 +7,7 @@ namespace Waverless.Events;
 /// is full or when its maximum delay has elapsed. Not thread-safe: callers must hold the lock of
 /// the <see cref="FunctionLane"/>.
 /// </summary>
-internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue queue) : IDisposable
+internal sealed class LaneBatch(FunctionLane lane, EventParts parts, LaneQueue queue) : IDisposable
 {
     private CatalogSnapshot? _snapshot;
     private FunctionBatch? _batch;
@@ -38,7 +38,7 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
             if (queue.ReadyCount > 0 && !_isWaiting)
             {
                 _isWaiting = true;
-                _timer ??= parts.Tasks.CreateTimer(lane.CloseWindow);
+                _timer ??= parts.Tasks.CreateTimer(lane.CloseBatch);
                 _timer.Change(batch.Within, Timeout.InfiniteTimeSpan);
             }
 
@@ -80,9 +80,9 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
             return null;
         }
 
-        var window = new List<PendingEvent>(Math.Min(batch.Events, queue.Count + 1)) { first };
-        queue.FillWindow(window, batch.Events, onlyHeld);
+        var events = new List<PendingEvent>(Math.Min(batch.Events, queue.Count + 1)) { first };
+        queue.FillBatch(events, batch.Events, onlyHeld);
         _hasElapsed = false;
-        return window;
+        return events;
     }
 }

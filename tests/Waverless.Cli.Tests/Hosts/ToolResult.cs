@@ -7,7 +7,7 @@ namespace Waverless.Cli.Hosts;
 /// <param name="Exit">Exit code.</param>
 /// <param name="Bytes">Standard output.</param>
 /// <param name="Error">Error output.</param>
-internal sealed record ToolAnswer(ExitCode Exit, byte[] Bytes, string Error)
+internal sealed record ToolResult(ExitCode Exit, byte[] Bytes, string Error)
 {
     public string Out => Encoding.UTF8.GetString(Bytes);
 
@@ -23,7 +23,7 @@ internal sealed record ToolAnswer(ExitCode Exit, byte[] Bytes, string Error)
     }
 
     /// <summary>Asserts the exit code.</summary>
-    public ToolAnswer Ends(ExitCode exit)
+    public ToolResult Ends(ExitCode exit)
     {
         Assert.True(exit == Exit, $"{Exit}, expected {exit}.\n{Out}\n{Error}");
         return this;

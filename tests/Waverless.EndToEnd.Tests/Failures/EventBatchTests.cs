@@ -6,13 +6,13 @@ using Waverless.Runtime;
 namespace Waverless.EndToEnd.Failures;
 
 /// <summary>A .NET function that processes several events at once.</summary>
-public sealed class WindowTests
+public sealed class EventBatchTests
 {
     [Fact]
     [ExpectsLog(LogId.EventFailed)]
     public async Task Events_run_in_batches_and_only_failed_events_are_retried()
     {
-        var windows = new ConcurrentQueue<int>();
+        var batches = new ConcurrentQueue<int>();
         var failedOnce = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
         await using var node = await LiveNode.StartAsync(waverless =>
         {
@@ -33,7 +33,7 @@ public sealed class WindowTests
                 "lines/index",
                 async (IReadOnlyList<FunctionEvent> events, FunctionContext context) =>
                 {
-                    windows.Enqueue(events.Count);
+                    batches.Enqueue(events.Count);
                     await context.ForEachAsync(async item =>
                     {
                         var line = item.Key.ToString()!;
@@ -70,7 +70,7 @@ public sealed class WindowTests
         await Eventually.HoldsAsync(async () => await node.TextAsync("lines/count") == "100");
 
         Assert.Equal(10, failedOnce.Count);
-        Assert.Equal(110, windows.Sum());
-        Assert.InRange(windows.Count, 3, 40);
+        Assert.Equal(110, batches.Sum());
+        Assert.InRange(batches.Count, 3, 40);
     }
 }

@@ -3,7 +3,7 @@ using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
 
-public sealed class AnswerBindingTests
+public sealed class ResponseBindingTests
 {
     public static TheoryData<string, string, string?> Answers =>
         new()

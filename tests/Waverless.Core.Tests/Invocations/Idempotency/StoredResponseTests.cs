@@ -2,7 +2,7 @@ using CsCheck;
 
 namespace Waverless.Invocations.Idempotency;
 
-public sealed class StoredAnswerTests
+public sealed class StoredResponseTests
 {
     [Fact]
     public void A_stored_response_round_trips_and_omits_an_oversized_body() =>
@@ -11,8 +11,8 @@ public sealed class StoredAnswerTests
                 (fingerprint, type, body) =>
                 {
                     var result = InvocationResult.Completed(body, type);
-                    var answer = StoredResponse.Of(fingerprint, result, bodyBytesMax: 100);
-                    var read = StoredResponse.Decode(answer.Encode())!;
+                    var response = StoredResponse.Of(fingerprint, result, bodyBytesMax: 100);
+                    var read = StoredResponse.Decode(response.Encode())!;
 
                     Assert.Equal(fingerprint, read.Fingerprint.ToArray());
                     Assert.Equal(body.Length > 100, read.IsBodyOmitted);
@@ -26,10 +26,10 @@ public sealed class StoredAnswerTests
             .Byte.Array[0, 80]
             .Sample(bytes =>
             {
-                if (StoredResponse.Decode(bytes) is { } answer)
+                if (StoredResponse.Decode(bytes) is { } response)
                 {
-                    Assert.True(answer.Body.Length <= bytes.Length);
-                    Assert.Equal(StoredResponse.FingerprintBytes, answer.Fingerprint.Length);
+                    Assert.True(response.Body.Length <= bytes.Length);
+                    Assert.Equal(StoredResponse.FingerprintBytes, response.Fingerprint.Length);
                 }
             });
 }

@@ -9,13 +9,13 @@ namespace Waverless.Events;
 /// <summary>
 /// One invocation processes several events, each of which succeeds or fails separately.
 /// </summary>
-public sealed class WindowTests
+public sealed class EventBatchTests
 {
     private readonly Sim _sim = new();
-    private readonly List<List<string>> _windows = [];
+    private readonly List<List<string>> _batches = [];
     private readonly List<int> _attempts = [];
 
-    private void App(int events, int withinMs, Func<ScriptCall, EventWindow, Task> script) =>
+    private void App(int events, int withinMs, Func<ScriptCall, EventBatch, Task> script) =>
         _sim.App("app")
             .Function(
                 "on",
@@ -26,10 +26,10 @@ public sealed class WindowTests
                         .Batch(events, TimeSpan.FromMilliseconds(withinMs)),
                 async call =>
                 {
-                    var window = call.Invocation.Window!;
-                    _windows.Add([.. window.Events.Select(item => item.Key.ToString()!)]);
-                    _attempts.AddRange(window.Events.Select(item => item.Attempt));
-                    await script(call, window);
+                    var batch = call.Invocation.Batch!;
+                    _batches.Add([.. batch.Events.Select(item => item.Key.ToString()!)]);
+                    _attempts.AddRange(batch.Events.Select(item => item.Attempt));
+                    await script(call, batch);
                 }
             );
 
@@ -50,11 +50,11 @@ public sealed class WindowTests
             var node = await _sim.BootAsync();
             var began = _sim.Time.GetUtcNow();
             await SetAllAsync(node, "in_1", "in_2", "in_3", "in_4", "in_5", "in_6");
-            await _sim.UntilAsync(() => _windows.Count == 1);
+            await _sim.UntilAsync(() => _batches.Count == 1);
             Assert.True(_sim.Time.GetUtcNow() - began < TimeSpan.FromMilliseconds(300));
             await node.DrainedAsync("app");
 
-            Assert.Equal([4, 2], _windows.Select(window => window.Count));
+            Assert.Equal([4, 2], _batches.Select(batch => batch.Count));
             Assert.Equal(0, await node.StoredEventsAsync("app"));
         });
     }
@@ -74,8 +74,8 @@ public sealed class WindowTests
 
             await node.Store("app").CommitAsync(batch);
             await node.DrainedAsync("app");
-            Assert.Equal(250, _windows.Sum(window => window.Count));
-            Assert.InRange(_windows.Count, 3, 5);
+            Assert.Equal(250, _batches.Sum(events => events.Count));
+            Assert.InRange(_batches.Count, 3, 5);
         });
     }
 
@@ -87,16 +87,16 @@ public sealed class WindowTests
         App(
             6,
             100,
-            async (call, window) =>
+            async (call, batch) =>
             {
-                foreach (var (index, item) in window.Events.Index())
+                foreach (var (index, item) in batch.Events.Index())
                 {
-                    if (!window.Succeeded(index))
+                    if (!batch.Succeeded(index))
                     {
                         continue;
                     }
 
-                    window.Begin(item);
+                    batch.Begin(item);
                     await call.SetAsync($"out_{item.Id.Revision}", item.Key.ToString()!);
                     if (!failed && item.Key.ToString() == "in_a")
                     {
@@ -111,7 +111,7 @@ public sealed class WindowTests
         {
             var node = await _sim.BootAsync();
             await SetAllAsync(node, "in_b", "in_a", "in_c", "in_a", "in_b", "in_a");
-            await _sim.UntilAsync(() => _windows.Count == 1);
+            await _sim.UntilAsync(() => _batches.Count == 1);
             await _sim.DelayAsync(20);
             Assert.Equal("in_b", await node.Store("app").GetTextAsync("out_1"));
             Assert.Null(await node.Store("app").GetTextAsync("out_2"));
@@ -121,9 +121,9 @@ public sealed class WindowTests
             Assert.Equal(3, node.Node.Backlog.Of("app"));
             await node.DrainedAsync("app");
 
-            Assert.Equal(["in_b", "in_a", "in_c", "in_a", "in_b", "in_a"], _windows[0]);
-            Assert.Equal(["in_a"], _windows[1]);
-            Assert.All(_windows.Skip(2).SelectMany(keys => keys), key => Assert.Equal("in_a", key));
+            Assert.Equal(["in_b", "in_a", "in_c", "in_a", "in_b", "in_a"], _batches[0]);
+            Assert.Equal(["in_a"], _batches[1]);
+            Assert.All(_batches.Skip(2).SelectMany(keys => keys), key => Assert.Equal("in_a", key));
             Assert.Equal([1, 1, 1, 1, 1, 1, 2, 1, 1], _attempts);
             Assert.Equal("in_a", await node.Store("app").GetTextAsync("out_6"));
             Assert.Empty(await node.DeadAsync("app", "on"));
@@ -137,17 +137,17 @@ public sealed class WindowTests
         App(
             5,
             100,
-            async (call, window) =>
+            async (call, batch) =>
             {
-                await call.SetAsync("out_sum", $"{window.Events.Count}");
-                if (window.Events.Any(item => item.Key.ToString() == "in_bad"))
+                await call.SetAsync("out_sum", $"{batch.Events.Count}");
+                if (batch.Events.Any(item => item.Key.ToString() == "in_bad"))
                 {
                     throw new InvalidOperationException("trap");
                 }
 
-                foreach (var item in window.Events)
+                foreach (var item in batch.Events)
                 {
-                    window.Begin(item);
+                    batch.Begin(item);
                     await call.SetAsync($"out_{item.Id.Revision}", "x");
                 }
             }
@@ -158,9 +158,9 @@ public sealed class WindowTests
             await SetAllAsync(node, "in_1", "in_2", "in_bad", "in_2", "in_5");
             await node.DrainedAsync("app");
 
-            Assert.Equal(5, _windows[0].Count);
-            Assert.All(_windows.Skip(1), window => Assert.Single(window));
-            Assert.Equal(1 + 4 + 5, _windows.Count);
+            Assert.Equal(5, _batches[0].Count);
+            Assert.All(_batches.Skip(1), batch => Assert.Single(batch));
+            Assert.Equal(1 + 4 + 5, _batches.Count);
             Assert.All(_attempts.Take(10), attempt => Assert.Equal(1, attempt));
             var dead = Assert.Single(await node.DeadAsync("app", "on"));
             Assert.Equal(5, dead.Attempt);
@@ -211,15 +211,15 @@ public sealed class WindowTests
                         .Batch(8, TimeSpan.FromMilliseconds(10)),
                 async call =>
                 {
-                    var window = call.Invocation.Window!;
-                    foreach (var (index, item) in window.Events.Index())
+                    var batch = call.Invocation.Batch!;
+                    foreach (var (index, item) in batch.Events.Index())
                     {
-                        if (!window.Succeeded(index))
+                        if (!batch.Succeeded(index))
                         {
                             continue;
                         }
 
-                        window.Begin(item);
+                        batch.Begin(item);
                         var sum = $"sum_{item.Key.ToString()!["in_".Length..]}";
                         var before = int.Parse(await call.GetAsync(sum) ?? "0");
                         await call.SetAsync(sum, (before + 1).ToString());
@@ -274,9 +274,9 @@ public sealed class WindowTests
                 f => f.OnSet("in_{}").Deletes("in_{}").Batch(4, TimeSpan.FromMilliseconds(50)),
                 async call =>
                 {
-                    foreach (var item in call.Invocation.Window!.Events)
+                    foreach (var item in call.Invocation.Batch!.Events)
                     {
-                        call.Invocation.Window.Begin(item);
+                        call.Invocation.Batch.Begin(item);
                         values.Add(await call.GetAsync(item.Key.ToString()!));
                         await call.DeleteAsync(item.Key.ToString()!);
                     }
@@ -306,19 +306,19 @@ public sealed class WindowTests
         App(
             3,
             100,
-            async (call, window) =>
+            async (call, batch) =>
             {
                 var rate = await call.GetAsync("out_rate");
-                if (_windows.Count == 1)
+                if (_batches.Count == 1)
                 {
                     await node!.Store("app").SetTextAsync("out_rate", "2");
                 }
 
-                foreach (var item in window.Events)
+                foreach (var item in batch.Events)
                 {
-                    window.Begin(item);
+                    batch.Begin(item);
                     await call.SetAsync($"out_{item.Id.Revision}", rate ?? "1");
-                    if (_windows.Count == 1 && item == window.Events[2])
+                    if (_batches.Count == 1 && item == batch.Events[2])
                     {
                         item.Fail("only in the run that did not count");
                     }
@@ -331,7 +331,7 @@ public sealed class WindowTests
             await SetAllAsync(node, "in_1", "in_2", "in_3");
             await node.DrainedAsync("app");
 
-            Assert.Equal([3, 3], _windows.Select(window => window.Count));
+            Assert.Equal([3, 3], _batches.Select(batch => batch.Count));
             Assert.All(_attempts, attempt => Assert.Equal(1, attempt));
             foreach (var revision in new[] { 1, 2, 3 })
             {
@@ -347,22 +347,22 @@ public sealed class WindowTests
         App(
             2,
             100,
-            async (call, window) =>
+            async (call, batch) =>
             {
-                window.Begin(window.Events[0]);
+                batch.Begin(batch.Events[0]);
                 await call.SetAsync("out_1", "x");
-                window.Begin(window.Events[1]);
+                batch.Begin(batch.Events[1]);
                 var late = Assert.Throws<InvalidOperationException>(() =>
-                    window.Events[0].Fail("late")
+                    batch.Events[0].Fail("late")
                 );
                 refused = late.Message;
-                Assert.Throws<InvalidOperationException>(() => window.Begin(window.Events[0]));
+                Assert.Throws<InvalidOperationException>(() => batch.Begin(batch.Events[0]));
                 var foreign = new FunctionEvent(
                     new EventRecord { Kind = EventKind.KeySet },
                     default
                 );
                 Assert.Throws<InvalidOperationException>(() => foreign.Fail("no window"));
-                Assert.Throws<InvalidOperationException>(() => window.Begin(foreign));
+                Assert.Throws<InvalidOperationException>(() => batch.Begin(foreign));
             }
         );
         _sim.Run(async () =>
@@ -388,14 +388,14 @@ public sealed class WindowTests
         {
             var node = await _sim.BootAsync();
             await node.Store("app").SetTextAsync("in_0", "x");
-            var answers = await Task.WhenAll(
+            var responses = await Task.WhenAll(
                 node.CallAsync("app/root", "1", cascade: true).AsTask(),
                 node.CallAsync("app/root", "2", cascade: true).AsTask()
             );
-            Assert.All(answers, answer => Assert.True(answer.Cascade!.IsFinished));
-            Assert.All(answers, answer => Assert.Equal(2, answer.Cascade!.Invocations));
+            Assert.All(responses, response => Assert.True(response.Cascade!.IsFinished));
+            Assert.All(responses, response => Assert.Equal(2, response.Cascade!.Invocations));
             await node.DrainedAsync("app");
-            Assert.All(_windows, window => Assert.Single(window));
+            Assert.All(_batches, batch => Assert.Single(batch));
         });
     }
 

@@ -9,7 +9,7 @@ using Waverless.Invocations;
 
 namespace Waverless.AspNetCore.Functions;
 
-public sealed class CascadeAnswerTests
+public sealed class CascadeResponseTests
 {
     [Fact]
     public async Task Waiting_for_a_cascade_returns_its_counts_after_all_invocations_finish()
@@ -24,10 +24,10 @@ public sealed class CascadeAnswerTests
                 )
         );
 
-        var answer = await node.Client.GetAsync("/app/first?wait=cascade");
+        var response = await node.Client.GetAsync("/app/first?wait=cascade");
 
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        var report = await answer.JsonAsync();
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        var report = await response.JsonAsync();
         Assert.Equal(1, Volatile.Read(ref ran));
         Assert.True(report.GetProperty("finished").GetBoolean());
         Assert.Equal(2, report.GetProperty("invocations").GetInt64());
@@ -61,9 +61,9 @@ public sealed class CascadeAnswerTests
             )
         );
 
-        var answer = await node.Client.PostAsync("/app/it?wait=cascade", null);
+        var response = await node.Client.PostAsync("/app/it?wait=cascade", null);
 
-        var result = (await answer.JsonAsync()).GetProperty("result");
+        var result = (await response.JsonAsync()).GetProperty("result");
         Assert.Equal(expected, result.ValueKind);
         if (expected != JsonValueKind.Null)
         {
@@ -90,12 +90,12 @@ public sealed class CascadeAnswerTests
             w.AddFunction("app/it", () => FunctionResponse.Problem(409, "It exists."))
         );
 
-        var answer = await node.Client.PostAsync("/app/it?wait=cascade", null);
+        var response = await node.Client.PostAsync("/app/it?wait=cascade", null);
 
-        Assert.Equal(HttpStatusCode.Conflict, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.Conflict, response.StatusCode);
         Assert.Equal(
             """{"status":409,"detail":"It exists."}""",
-            await answer.Content.ReadAsStringAsync()
+            await response.Content.ReadAsStringAsync()
         );
     }
 
@@ -114,13 +114,13 @@ public sealed class CascadeAnswerTests
             )
         );
 
-        var answer = await node.Client.PostAsync("/app/it?wait=cascade", null);
+        var response = await node.Client.PostAsync("/app/it?wait=cascade", null);
 
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        Assert.Equal(["a=1", "b=2"], answer.Headers.GetValues("Set-Cookie"));
-        Assert.Equal("/it/7", answer.Headers.Location!.ToString());
-        Assert.Null(answer.Headers.ETag);
-        Assert.Equal("tea", (await answer.JsonAsync()).GetProperty("result").GetString());
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        Assert.Equal(["a=1", "b=2"], response.Headers.GetValues("Set-Cookie"));
+        Assert.Equal("/it/7", response.Headers.Location!.ToString());
+        Assert.Null(response.Headers.ETag);
+        Assert.Equal("tea", (await response.JsonAsync()).GetProperty("result").GetString());
     }
 
     [Fact]
@@ -131,9 +131,9 @@ public sealed class CascadeAnswerTests
             w.AddFunction("app/it", string () => throw new InvalidOperationException("no"))
         );
 
-        var answer = await node.Client.GetAsync("/app/it?wait=cascade");
+        var response = await node.Client.GetAsync("/app/it?wait=cascade");
 
-        await answer.ProblemAsync(500, "failed");
+        await response.ProblemAsync(500, "failed");
     }
 
     [Fact]
@@ -145,11 +145,11 @@ public sealed class CascadeAnswerTests
                 .AddFunction("app/second", async () => await end.Task, f => f.OnSet("key"))
         );
 
-        var answer = await node.Client.GetAsync("/app/first?wait=cascade");
+        var response = await node.Client.GetAsync("/app/first?wait=cascade");
         end.SetResult();
 
-        Assert.Equal(HttpStatusCode.Accepted, answer.StatusCode);
-        var report = await answer.JsonAsync();
+        Assert.Equal(HttpStatusCode.Accepted, response.StatusCode);
+        var report = await response.JsonAsync();
         Assert.False(report.GetProperty("finished").GetBoolean());
         Assert.Equal(1, report.GetProperty("invocations").GetInt64());
         Assert.Equal("begun", report.GetProperty("result").GetString());
@@ -157,7 +157,7 @@ public sealed class CascadeAnswerTests
 
     private static IWaverlessBuilder Root(
         IWaverlessBuilder waverless,
-        string answer,
+        string response,
         TimeSpan? timeout = null
     ) =>
         waverless.AddFunction(
@@ -165,7 +165,7 @@ public sealed class CascadeAnswerTests
             async context =>
             {
                 await context.SetAsync("key", "value"u8);
-                return InvocationResult.Completed(Encoding.UTF8.GetBytes(answer));
+                return InvocationResult.Completed(Encoding.UTF8.GetBytes(response));
             },
             f => f.Get().Writes("key").Timeout(timeout ?? TimeSpan.FromSeconds(60))
         );

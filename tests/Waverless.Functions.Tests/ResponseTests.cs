@@ -4,7 +4,7 @@ using Waverless.Processes.Wire;
 namespace Waverless.Functions;
 
 /// <summary>Results and exceptions of functions, as sent to the node.</summary>
-public sealed partial class AnswerTests
+public sealed partial class ResponseTests
 {
     [Fact]
     public async Task Functions_return_text_bytes_JSON_or_nothing()
@@ -103,7 +103,7 @@ public sealed partial class AnswerTests
         var result = (await host.Node.ReadAsync()).Result;
 
         Assert.Equal((7ul, Severity.Error), (log.Call, log.Severity));
-        Assert.Contains(nameof(AnswerTests), log.Message);
+        Assert.Contains(nameof(ResponseTests), log.Message);
         Assert.Equal(Status.Failed, result.Status);
         Assert.Equal("The function threw InvalidOperationException: no stock", result.Error);
     }

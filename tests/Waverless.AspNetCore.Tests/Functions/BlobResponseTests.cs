@@ -9,7 +9,7 @@ using Waverless.Kv;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>Functions that return the content of a blob.</summary>
-public sealed class BlobAnswerTests
+public sealed class BlobResponseTests
 {
     private static readonly byte[] _film =
     [
@@ -62,11 +62,14 @@ public sealed class BlobAnswerTests
                 TestContext.Current.CancellationToken
             );
 
-        using var answer = await node.Client.GetAsync("/files/show");
+        using var response = await node.Client.GetAsync("/files/show");
 
-        Assert.Equal("<html>"u8.ToArray(), await answer.Content.ReadAsByteArrayAsync());
-        Assert.Equal("nosniff", Assert.Single(answer.Headers.GetValues("X-Content-Type-Options")));
-        answer.Headers.TryGetValues("Content-Security-Policy", out var policies);
+        Assert.Equal("<html>"u8.ToArray(), await response.Content.ReadAsByteArrayAsync());
+        Assert.Equal(
+            "nosniff",
+            Assert.Single(response.Headers.GetValues("X-Content-Type-Options"))
+        );
+        response.Headers.TryGetValues("Content-Security-Policy", out var policies);
         Assert.Equal(isSandboxed ? "sandbox" : null, policies?.Single());
     }
 

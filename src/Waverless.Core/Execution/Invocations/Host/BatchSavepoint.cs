@@ -8,14 +8,14 @@ namespace Waverless.Invocations;
 /// A savepoint in the buffered writes of an atomic function that processes a batch of events. If
 /// one event fails, only the writes for that event are removed. Not thread-safe.
 /// </summary>
-internal sealed class WindowSavepoint(EventWindow window)
+internal sealed class BatchSavepoint(EventBatch batch)
 {
     // Previous values of the keys that were written for the current event.
     private readonly Dictionary<KvKey, (bool WasThere, byte[]? Value)> _overwritten = [];
     private CommitMark _mark;
     private int _messages;
     private bool _isDirty;
-    private int _event = EventWindow.AllEvents;
+    private int _event = EventBatch.AllEvents;
 
     /// <summary>
     /// Call this method before adding writes. The first call for each event sets the savepoint.
@@ -23,17 +23,17 @@ internal sealed class WindowSavepoint(EventWindow window)
     /// </summary>
     public bool Begin(Commit commit, int messages)
     {
-        if (window.Current != _event)
+        if (batch.Current != _event)
         {
-            _event = window.Current;
+            _event = batch.Current;
             _mark = commit.Mark();
             _messages = messages;
             _overwritten.Clear();
         }
 
         _isDirty = true;
-        window.MarkWritten();
-        return window.Succeeded(_event);
+        batch.MarkWritten();
+        return batch.Succeeded(_event);
     }
 
     /// <summary>Saves the previous value of a key before it is written.</summary>
@@ -50,7 +50,7 @@ internal sealed class WindowSavepoint(EventWindow window)
         List<Message>? messages
     )
     {
-        if (window.Succeeded(_event) || !_isDirty)
+        if (batch.Succeeded(_event) || !_isDirty)
         {
             return;
         }

@@ -3,7 +3,7 @@ namespace Waverless.Events;
 /// <summary>
 /// Groups the events of a batch by ordering key. An event without a key forms its own group.
 /// </summary>
-internal static class WindowGroups
+internal static class BatchGroups
 {
     /// <summary>
     /// Returns the groups. Each group contains the indices of its events in order.

@@ -3,7 +3,7 @@ using System.Buffers.Text;
 namespace Scorecard.Http;
 
 /// <summary>Parses HTTP/1.1 responses, as far as the measured servers need it.</summary>
-internal static class AnswerParser
+internal static class ResponseParser
 {
     /// <summary>Returns the length of the first response. 0 if it is incomplete.</summary>
     public static int Measure(ReadOnlySpan<byte> bytes)
@@ -36,9 +36,9 @@ internal static class AnswerParser
     }
 
     /// <summary>Returns whether the response has the status 200 and the given body.</summary>
-    public static bool IsRight(ReadOnlySpan<byte> answer, ReadOnlySpan<byte> text)
+    public static bool IsRight(ReadOnlySpan<byte> response, ReadOnlySpan<byte> text)
     {
-        var body = answer[(answer.IndexOf("\r\n\r\n"u8) + 4)..];
-        return answer.StartsWith("HTTP/1.1 200"u8) && body.IndexOf(text) >= 0;
+        var body = response[(response.IndexOf("\r\n\r\n"u8) + 4)..];
+        return response.StartsWith("HTTP/1.1 200"u8) && body.IndexOf(text) >= 0;
     }
 }

@@ -9,7 +9,7 @@ using Waverless.Runtime;
 namespace Waverless.AspNetCore.Management.Api;
 
 /// <summary>Responses of the management API match the OpenAPI document.</summary>
-public sealed class AnswerTests
+public sealed class ResponseTests
 {
     private const string Root = "/_waverless/api/v1/";
 
@@ -20,7 +20,7 @@ public sealed class AnswerTests
         $"POST {Root}cluster/leave",
     ];
 
-    private readonly AnswerShapes _shapes = new();
+    private readonly ResponseShapes _shapes = new();
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
@@ -55,7 +55,7 @@ public sealed class AnswerTests
 
         Assert.Equal(
             ApiDescription
-                .Instance.Operations.Where(operation => operation.AnswersJson)
+                .Instance.Operations.Where(operation => operation.ReturnsJson)
                 .Select(operation => operation.ToString())
                 .Except(CalledElsewhere)
                 .Order(),
@@ -68,12 +68,12 @@ public sealed class AnswerTests
     [InlineData("{\"paused\":1,\"nodes\":[]}")]
     [InlineData("{\"paused\":true,\"nodes\":[],\"more\":1}")]
     public void The_shape_check_fails_for_a_response_that_differs_from_the_description(
-        string answer
+        string response
     )
     {
-        var operation = AnswerShapes.Find("GET", Root + "triggers");
+        var operation = ResponseShapes.Find("GET", Root + "triggers");
         _shapes.Check(operation, "{\"paused\":true,\"nodes\":[]}");
-        Assert.ThrowsAny<Xunit.Sdk.XunitException>(() => _shapes.Check(operation, answer));
+        Assert.ThrowsAny<Xunit.Sdk.XunitException>(() => _shapes.Check(operation, response));
     }
 
     private async Task LookAsync(HttpClient client, JsonElement entry, string letter)
@@ -238,8 +238,8 @@ public sealed class AnswerTests
         foreach (var what in (string[])["a", "bad"])
         {
             using var body = new StringContent(what);
-            using var answer = await node.Client.PostAsync("/shop/buy", body);
-            Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+            using var response = await node.Client.PostAsync("/shop/buy", body);
+            Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
         }
 
         var store = node.Services.GetRequiredKeyedService<IKvStore>("shop");
@@ -269,10 +269,10 @@ public sealed class AnswerTests
     )
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), path) { Content = body };
-        using var answer = await client.SendAsync(request);
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True(answer.IsSuccessStatusCode, $"{method} {path}: {text}");
-        _shapes.Check(AnswerShapes.Find(method, path), text);
+        using var response = await client.SendAsync(request);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, $"{method} {path}: {text}");
+        _shapes.Check(ResponseShapes.Find(method, path), text);
         return JsonDocument.Parse(text).RootElement;
     }
 }

@@ -5,7 +5,7 @@ using Json.Schema;
 namespace Waverless.AspNetCore.Management.Api;
 
 /// <summary>Validates responses against the API description, including all properties.</summary>
-internal sealed partial class AnswerShapes
+internal sealed partial class ResponseShapes
 {
     private readonly ApiSchemas _shapes = new(ApiDescription.Instance, isStrict: true);
 
@@ -24,7 +24,7 @@ internal sealed partial class AnswerShapes
             )
             .MinBy(operation => operation.Path.Count(character => character == '{'))!;
 
-    public void Check(ApiOperation operation, string answer)
+    public void Check(ApiOperation operation, string response)
     {
         var shape = _shapes.Of(operation.Answer);
         shape["$defs"] = _shapes.Named.DeepClone();
@@ -33,7 +33,7 @@ internal sealed partial class AnswerShapes
                 .ToJsonString()
                 .Replace("#/components/schemas/", "#/$defs/", StringComparison.Ordinal)
         );
-        using var json = JsonDocument.Parse(answer);
+        using var json = JsonDocument.Parse(response);
         var found = schema.Evaluate(
             json.RootElement,
             new EvaluationOptions
@@ -47,7 +47,7 @@ internal sealed partial class AnswerShapes
             .Select(detail =>
                 $"{detail.InstanceLocation}: {string.Join(", ", detail.Errors!.Values)}"
             );
-        Assert.True(found.IsValid, $"{operation}: {string.Join("\n", wrong ?? [])}\n{answer}");
+        Assert.True(found.IsValid, $"{operation}: {string.Join("\n", wrong ?? [])}\n{response}");
         Seen.Add(operation.ToString());
     }
 

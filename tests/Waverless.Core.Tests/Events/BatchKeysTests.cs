@@ -7,7 +7,7 @@ namespace Waverless.Events;
 /// <summary>
 /// Events with the same ordering key in one window, in several windows, and in failing windows.
 /// </summary>
-public sealed class WindowKeysTests
+public sealed class BatchKeysTests
 {
     private const int EventCount = 240;
     private const int KeyCount = 7;
@@ -30,13 +30,13 @@ public sealed class WindowKeysTests
                 f => f.OnSet("in_{}").Batch(9, TimeSpan.FromMilliseconds(20)),
                 async call =>
                 {
-                    var window = call.Invocation.Window!;
-                    var keys = window.Events.Select(Key).Distinct().ToList();
+                    var batch = call.Invocation.Batch!;
+                    var keys = batch.Events.Select(Key).Distinct().ToList();
                     Assert.All(keys, key => Assert.True(running.Add(key), $"Twice: {key}"));
                     try
                     {
                         await sim.DelayAsync(random.Next(3));
-                        Run(window);
+                        Run(batch);
                     }
                     finally
                     {
@@ -62,24 +62,24 @@ public sealed class WindowKeysTests
             Assert.Equal(0, node.Node.Backlog.Of("app"));
         });
 
-        void Run(EventWindow window)
+        void Run(EventBatch batch)
         {
             if (random.Next(12) == 0)
             {
                 throw new InvalidOperationException("The whole window fails.");
             }
 
-            foreach (var (index, item) in window.Events.Index())
+            foreach (var (index, item) in batch.Events.Index())
             {
-                if (item.Attempt == 1 && window.Succeeded(index) && random.Next(20) == 0)
+                if (item.Attempt == 1 && batch.Succeeded(index) && random.Next(20) == 0)
                 {
                     item.Fail("not now");
                 }
             }
 
-            foreach (var (index, item) in window.Events.Index())
+            foreach (var (index, item) in batch.Events.Index())
             {
-                if (window.Succeeded(index))
+                if (batch.Succeeded(index))
                 {
                     Of(done, Key(item)).Add(item.Revision);
                 }
