@@ -1,6 +1,5 @@
 using System.Collections;
 using Waverless.Apps;
-using Waverless.History;
 
 namespace Waverless.Testing;
 

@@ -5,7 +5,6 @@ using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Events;
-using Waverless.History;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Kv;

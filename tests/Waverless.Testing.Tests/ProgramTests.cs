@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Shop;
-using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Kv;
 

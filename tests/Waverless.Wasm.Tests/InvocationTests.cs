@@ -1,6 +1,5 @@
 using System.Buffers;
 using Waverless.Contracts.Runtime;
-using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Wasm.Support;
 

@@ -3,7 +3,6 @@ using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Waverless.Apps;
 using Waverless.Invocations;
-using Waverless.Runtime.Managed;
 
 namespace Waverless.AspNetCore.Functions;
 

@@ -1,7 +1,6 @@
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
-using Waverless.History;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;

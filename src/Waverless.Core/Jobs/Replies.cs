@@ -1,6 +1,4 @@
-using System.Globalization;
 using System.Text;
-using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
 

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Concurrency;
-using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.History;
 using Waverless.Invocations;
@@ -13,7 +12,6 @@ using Waverless.Locks;
 using Waverless.Runtime;
 using Waverless.Scheduling.Warming;
 using Waverless.Timers;
-using Waverless.Transactions;
 using Waverless.Workflows;
 
 namespace Waverless.Nodes;

@@ -1,21 +1,6 @@
-using System.Collections.Concurrent;
-using Microsoft.Extensions.Logging;
-using Waverless.Apps;
-using Waverless.Cluster;
-using Waverless.Concurrency;
-using Waverless.Diagnostics;
-using Waverless.Events;
-using Waverless.History;
-using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Locks;
-using Waverless.Runtime;
-using Waverless.Scheduling.Loads;
-using Waverless.Scheduling.Warming;
-using Waverless.Timers;
-using Waverless.Transactions;
-using Waverless.Workflows;
 
 namespace Waverless.Nodes;
 

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using Waverless.Apps;
 using Waverless.Events;
-using Waverless.History;
 using Waverless.Invocations;
 
 namespace Waverless.Testing.Records;

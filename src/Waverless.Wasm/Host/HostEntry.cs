@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
-using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Native;

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text;
 using Waverless.Apps;
-using Waverless.Invocations;
 
 namespace Waverless.History;
 

@@ -14,7 +14,7 @@ public sealed class MergedViewTests
     private static readonly AppsView Apps = new(null!, null!);
 
     [Fact]
-    public void Counts_of_the_same_app_are_added_and_the_rest_is_taken_once()
+    public void Merging_sums_the_counts_of_an_app_and_keeps_its_other_fields_once()
     {
         var merged = Merge(
             Apps,
@@ -45,7 +45,10 @@ public sealed class MergedViewTests
     [Theory]
     [InlineData("""{"apps":[{"app":"b"},{"app":"d"}]}""", "b")]
     [InlineData("{}", "c")]
-    public void A_page_ends_where_the_next_one_begins(string other, string last)
+    public void A_merged_page_stops_at_the_limit_and_returns_a_continuation(
+        string other,
+        string last
+    )
     {
         var page = Merge(Apps, "2", """{"apps":[{"app":"a"},{"app":"c"}],"next":"c"}""", other)
             .Read<AppList>();

@@ -6,7 +6,6 @@ using Waverless.Hosting;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Workflows;
-using static Waverless.Storage.Postgres.Updates.HostExtensions;
 
 namespace Waverless.Storage.Postgres.Updates;
 

@@ -4,7 +4,6 @@ using Microsoft.Extensions.Hosting;
 using Waverless.Cluster.Leases;
 using Waverless.Hosting.Cluster;
 using Waverless.Kv;
-using static Waverless.Storage.Postgres.Updates.HostExtensions;
 
 namespace Waverless.Storage.Postgres.Updates;
 

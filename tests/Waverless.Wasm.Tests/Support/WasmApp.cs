@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
 using Waverless.Contracts.Runtime;
 using Waverless.Events;
-using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
-using Waverless.Runtime.Managed;
 
 namespace Waverless.Runtime;
 

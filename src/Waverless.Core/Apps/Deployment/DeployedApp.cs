@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Concurrency;
 using Waverless.Runtime;
-using Waverless.Scheduling.Warming;
 
 namespace Waverless.Apps;
 

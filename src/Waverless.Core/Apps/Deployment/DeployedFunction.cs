@@ -1,13 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
 using Waverless.Concurrency;
-using Waverless.Diagnostics;
-using Waverless.Diagnostics.Runs;
-using Waverless.Events;
-using Waverless.History;
-using Waverless.Invocations;
-using Waverless.Scheduling;
-using Waverless.Scheduling.Characters;
 
 namespace Waverless.Apps;
 

@@ -1,5 +1,3 @@
-using Waverless.History;
-
 namespace Waverless.Apps.Reading;
 
 /// <summary>

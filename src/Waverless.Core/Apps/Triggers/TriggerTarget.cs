@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Waverless.Binary;
-using Waverless.Scheduling.Characters;
 
 namespace Waverless.Apps;
 

@@ -1,8 +1,4 @@
-using System.Diagnostics.CodeAnalysis;
-using System.Text;
-using Waverless.Apps;
 using Waverless.Concurrency;
-using Waverless.Kv;
 
 namespace Waverless.Events;
 

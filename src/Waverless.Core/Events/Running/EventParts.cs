@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Concurrency;
-using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 

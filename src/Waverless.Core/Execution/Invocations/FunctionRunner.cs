@@ -10,7 +10,6 @@ using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Locks;
-using Waverless.Runtime;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;

@@ -5,7 +5,6 @@ using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Invocations;
-using Waverless.Runtime.Managed;
 
 namespace Waverless.History;
 

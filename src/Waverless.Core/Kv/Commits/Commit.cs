@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using Waverless.Binary;
 using Waverless.Events;
 
 namespace Waverless.Kv;

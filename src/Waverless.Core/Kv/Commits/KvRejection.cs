@@ -1,6 +1,5 @@
 using System.Text;
 using Waverless.Apps;
-using Waverless.Timers;
 
 namespace Waverless.Kv;
 

@@ -1,7 +1,4 @@
-using System.Buffers.Binary;
-using System.ComponentModel;
 using Waverless.Binary;
-using Waverless.Events;
 
 namespace Waverless.Kv;
 

@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using Waverless.Concurrency;
-using Waverless.Diagnostics;
 using Waverless.Invocations;
 using Waverless.Kv;
 

@@ -1,5 +1,4 @@
 using Waverless.Concurrency;
-using Waverless.Locks;
 
 namespace Waverless.Kv;
 

@@ -1,7 +1,6 @@
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.History;
-using Waverless.Invocations;
 
 namespace Waverless.Hosting.Views;
 

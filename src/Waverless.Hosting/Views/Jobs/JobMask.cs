@@ -1,5 +1,4 @@
 using Waverless.Apps;
-using Waverless.History;
 using Waverless.Jobs;
 
 namespace Waverless.Hosting.Views;

@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Cluster.Views;
-using Waverless.History;
 using Waverless.Hosting.Api;
 using Waverless.Nodes;
 using Waverless.Workflows;

@@ -192,7 +192,7 @@ internal sealed class MoveStorm
         return $"node {node.Id}: ready {node.Node.IsReady}, epoch {map.Epoch}, "
             + $"sees {string.Join(' ', cluster.Members.Current.Members.Select(m => $"{m.Id}{m.State}"))}, "
             + $"misplaced [{string.Join(", ", wrong)}], foreign [{string.Join(", ", foreign)}], "
-            + $"closed [{string.Join(" ", Enumerable.Range(0, Shards.Count).Where(cluster.Owners.IsClosed))}]";
+            + $"closed: {string.Join(" ", Enumerable.Range(0, Shards.Count).Where(cluster.Owners.IsClosed))}";
     }
 
     private async Task CheckAsync()

@@ -1,11 +1,6 @@
-using System.Runtime.CompilerServices;
 using Waverless.Apps;
-using Waverless.Concurrency;
 using Waverless.Events;
-using Waverless.History;
 using Waverless.Invocations.Idempotency;
-using Waverless.Runtime;
-using Waverless.Transactions;
 
 namespace Waverless.Invocations;
 

@@ -1,12 +1,4 @@
-using System.Buffers;
-using System.Diagnostics;
-using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
-using System.Text;
-using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Binary;
-using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.History;
@@ -14,10 +6,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Messages;
-using Waverless.Locks;
 using Waverless.Runtime;
-using Waverless.Scheduling.Characters;
-using Waverless.Transactions;
 
 namespace Waverless.Invocations;
 
