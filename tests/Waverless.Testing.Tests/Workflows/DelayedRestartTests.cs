@@ -45,6 +45,22 @@ public sealed class DelayedRestartTests
         Assert.Equal("\"after 3\"", await flow.ResultAsync("1"));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_run_that_ends_during_the_delay_is_replaced(int secondsBetween)
+    {
+        await using var flow = await StartAsync();
+        await ScheduleAsync(flow, hours: 1);
+        await flow.AdvanceAsync(TimeSpan.FromSeconds(secondsBetween));
+        await ScheduleAsync(flow, hours: 3);
+
+        await flow.AdvanceAsync(Hour * 2);
+        Assert.Equal("\"after 1\"", await flow.ResultAsync("1"));
+        await flow.AdvanceAsync(Hour);
+        Assert.Equal("\"after 3\"", await flow.ResultAsync("1"));
+    }
+
     private static async Task ScheduleAsync(FlowHost flow, int hours)
     {
         await flow.Host.Invoke("app/schedule", hours);

@@ -14,8 +14,7 @@ internal static class TurnInputs
         turn.Input.Kind switch
         {
             WorkflowInputKind.Start => !IsOutdatedStart(turn, status),
-            WorkflowInputKind.Announce => status is null
-                || (status.HasEnded && WorkflowMessage.Restarts(turn.Input)),
+            WorkflowInputKind.Announce => status is null || WorkflowMessage.Restarts(turn.Input),
             WorkflowInputKind.Recheck => status?.State == WorkflowState.NeedsAttention,
             WorkflowInputKind.Rewind or WorkflowInputKind.Result or WorkflowInputKind.Failure =>
                 status is not null,

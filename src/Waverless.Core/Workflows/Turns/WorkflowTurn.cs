@@ -48,6 +48,16 @@ internal sealed class WorkflowTurn(
             }
 
             (journal, var loaded) = await LoadAsync(turn, status, definition.Cache, store);
+            if (
+                status is { HasEnded: false }
+                && WorkflowMessage.RestartDelayOf(turn.Input) is { } delay
+            )
+            {
+                // The current run may end during the delay, so the restart is decided when it is due.
+                turn.Outbox.SendSelf(WorkflowMessage.Restart, delay, turn.Event.Payload);
+                return await journal.CommitAsync(definition.Cache, loaded);
+            }
+
             var timers = new WorkflowTimers(turn, journal);
             var lifecycle = new WorkflowLifecycle(turn, journal, timers);
             loaded = await new WorkflowTurn(
