@@ -20,7 +20,7 @@ internal sealed class DatabaseCommit(
         run.Transaction is not null
         || run.Attempt.Lane is not null
         || run.Attempt.Claim is not null
-        || !run.Locks.IsEmpty
+        || run.Locks is { IsEmpty: false }
         || (run.Attempt.ResultSlot is { } response && response.Partition == run.Call.Home);
 
     /// <summary>Commits the transaction and the invocation's writes together, or rolls both back.</summary>

@@ -23,7 +23,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
     {
         if (run.Transaction is { IsConflicted: true } && MayRunAgain(result.Status))
         {
-            run.Locks.ReleaseAll();
+            run.ReleaseLocks();
             return new ValueTask<FunctionOutcome>(Conflicted());
         }
 
@@ -32,7 +32,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
             return CommitAtomicAsync(run.EnsureTransaction(), result);
         }
 
-        run.Locks.ReleaseAll();
+        run.ReleaseLocks();
         var named = result.IsCompleted ? result : result.WithFunction(run.Call.Address);
         return new ValueTask<FunctionOutcome>(new FunctionOutcome(named, false));
     }
@@ -94,7 +94,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
         {
             // Release the locks only after the commit, so that the next holder sees the committed
             // data.
-            run.Locks.ReleaseAll(removedIn);
+            run.ReleaseLocks(removedIn);
         }
     }
 
@@ -132,7 +132,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
 
     public FunctionOutcome Rejected(TransactionFailure failure)
     {
-        run.Locks.ReleaseAll();
+        run.ReleaseLocks();
         return failure.Status == InvocationStatus.Conflict
             ? Conflicted(failure.Reason)
             : Failed(failure.Status, failure.Reason);
@@ -176,7 +176,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
             response.AppendTo(commit, result);
         }
 
-        run.Locks.AppendReleases(commit, run.Call.Home);
+        run.Locks?.AppendReleases(commit, run.Call.Home);
     }
 
     /// <summary>

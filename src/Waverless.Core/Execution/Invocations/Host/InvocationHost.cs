@@ -116,10 +116,10 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         run.ThrowIfDryRun("takes a lock");
         run.Carried?.Drop();
         var name = new LockName(partition, new KvKey(local.Span.ToArray()));
-        return run.Locks.AcquireAsync(name, mode, run.Attempt, ct);
+        return run.EnsureLocks().AcquireAsync(name, mode, run.Attempt, ct);
     }
 
-    public bool Unlock(int lockId) => run.Locks.Release(lockId);
+    public bool Unlock(int lockId) => run.Locks?.Release(lockId) == true;
 
     public ValueTask<InvocationResult> CallAsync(
         FunctionAddress function,

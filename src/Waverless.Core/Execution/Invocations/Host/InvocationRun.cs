@@ -20,6 +20,8 @@ internal sealed class InvocationRun : IDisposable
     private HostTraffic _traffic;
     private InvocationLog? _log;
     private InvocationJob? _job;
+    private HeldLocks? _locks;
+    private bool _areLocksReleased;
 
     public InvocationRun(
         FunctionRunner runner,
@@ -36,7 +38,6 @@ internal sealed class InvocationRun : IDisposable
         Trace = trace with { Carried = Call.Carried };
         IsAtomic = function.Commit == CommitMode.Atomic;
         IsEarly = call.RunsEarly;
-        Locks = new HeldLocks(runner, IsAtomic);
         if (call.Rerun is { } rerun)
         {
             Calls = rerun.Calls;
@@ -77,7 +78,8 @@ internal sealed class InvocationRun : IDisposable
 
     public bool HasEnded { get; private set; }
 
-    public HeldLocks Locks { get; }
+    /// <summary>Null until the function requests a lock.</summary>
+    public HeldLocks? Locks => _locks;
 
     public KeyPermissions Permissions => field ??= new(_function, Call, Commits);
 
@@ -146,12 +148,32 @@ internal sealed class InvocationRun : IDisposable
             AfterMicros = MicrosSinceBegin,
             IsTransaction = IsAtomic,
             Writer = Runner.History?.IdOf(Call),
-            Guard = Locks.IsEmpty ? null : Locks,
+            Guard = Locks is { IsEmpty: false } held ? held : null,
         };
+
+    public HeldLocks EnsureLocks()
+    {
+        var locks = _locks ?? Publish(ref _locks, new HeldLocks(Runner, IsAtomic));
+
+        // A function that runs past its deadline can request its first lock after ReleaseLocks.
+        if (Volatile.Read(ref _areLocksReleased))
+        {
+            locks.ReleaseAll();
+        }
+
+        return locks;
+    }
+
+    /// <inheritdoc cref="HeldLocks.ReleaseAll"/>
+    public void ReleaseLocks(PartitionId? removedIn = null)
+    {
+        Interlocked.Exchange(ref _areLocksReleased, true);
+        _locks?.ReleaseAll(removedIn);
+    }
 
     public void ThrowIfLockLost()
     {
-        if (Locks.FindLost() is not null)
+        if (Locks?.FindLost() is not null)
         {
             throw LockLost();
         }
@@ -159,7 +181,7 @@ internal sealed class InvocationRun : IDisposable
 
     public InvocationRefusedException LockLost()
     {
-        var key = Locks.FindLost()?.Name.Key.ToString();
+        var key = Locks?.FindLost()?.Name.Key.ToString();
         return new InvocationRefusedException(
             InvocationStatus.LockLost,
             $"'{Call.Address}' lost {(key is null ? "a lock" : $"the lock of '{key}'")} before "
