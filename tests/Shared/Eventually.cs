@@ -21,7 +21,11 @@ internal static class Eventually
     )
     {
         T last = default!;
-        await HoldsAsync(async () => condition(last = await read()), () => $"{last}", expected);
+        await HoldsAsync(
+            async () => condition(last = await read()),
+            () => last is IEnumerable<object> items ? string.Join(", ", items) : $"{last}",
+            expected
+        );
         return last;
     }
 

@@ -44,9 +44,15 @@ internal sealed class LedgerBook(Tally tally)
             var node = nodes[ledger % nodes.Count];
             var asked = await ListAsync(node, ledger, "asked_");
             await UntilAsync(node, ledger, "ran_", asked.Count);
-            await UntilAsync(node, ledger + 1, "heard_", asked.Count);
+
             var ran = await ListAsync(node, ledger, "ran_");
-            var heard = await ListAsync(node, ledger + 1, "heard_");
+            var heard = await Eventually.ReadAsync(
+                () => ListAsync(node, ledger + 1, "heard_"),
+                keys =>
+                    mayLose
+                        ? keys.Except(asked).Count() + asked.Except(keys).Count() <= OnTheirWayMax
+                        : keys.Count >= asked.Count
+            );
             var expected = asked.ToHashSet(StringComparer.Ordinal);
             Assert.Equal(expected, ran.ToHashSet(StringComparer.Ordinal));
             if (mayLose)

@@ -24,12 +24,17 @@ internal sealed partial class Scrape
                 ),
         ];
 
+    public override string ToString() =>
+        string.Join(
+            '\n',
+            _series.Select(one => $"{one.Name}{string.Concat(one.Labels)} {one.Value}")
+        );
+
     public static async Task<Scrape> OfAsync(HttpClient node) =>
         new(await node.GetStringAsync("/metrics"));
 
     /// <summary>
-    /// Reads the metrics repeatedly until a condition is met, or for one minute. Returns the last
-    /// result. The exporter caches its answers for up to 300 ms.
+    /// Reads the metrics until they meet a condition. The exporter caches its responses for up to 300 ms.
     /// </summary>
     public static async Task<Scrape> UntilAsync(HttpClient node, Func<Scrape, bool> holds) =>
         await Eventually.ReadAsync(() => OfAsync(node), holds);

@@ -109,6 +109,7 @@ public abstract class TrustContract : TransportContract
         await Eventually.HoldsAsync(async () =>
         {
             using var reply = await three.SendAsync(Two.Local, Message([1]), patience.Token);
+            Assert.NotEqual(TransportErrorCode.Cancelled, reply.Error?.Code);
             return reply.Error is null;
         });
     }
