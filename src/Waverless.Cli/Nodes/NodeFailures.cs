@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json;
-using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Nodes;
 
@@ -46,15 +45,16 @@ internal static class NodeFailures
             return BadResponse(response, url);
         }
 
-        var problem = new NodeResponse<ProblemInfo>(await ReadJsonAsync(response, url, ct)).Value;
-        var code = problem.Code is "" ? "failed" : problem.Code;
+        // Not read as a record, because a gateway's problem can have members of other types.
+        var problem = await ReadJsonAsync(response, url, ct);
+        var code = problem.Member("code")?.ToString() ?? "failed";
         exit = code == "bad_request" ? ExitCode.Usage : exit;
-        var told =
-            problem.Detail
-            ?? (problem.Title is "" ? $"The node returned the error {code}." : problem.Title);
-        var message = problem is { Reasons: [_, ..] reasons, App: { } app }
-            ? ListOf($"The app '{app}' was not deployed:", reasons)
-            : told;
+        var told = ReasonOf(problem) ?? $"The node returned the error {code}.";
+        var reasons = problem.List("reasons").Select(reason => reason.ToString()).ToList();
+        var message =
+            reasons.Count > 0 && problem.Member("app") is { } app
+                ? ListOf($"The app '{app}' was not deployed:", reasons)
+                : told;
         return new ToolException(exit, code, message, HintOf(code));
     }
 
@@ -69,8 +69,7 @@ internal static class NodeFailures
         if (response.Content.Headers.ContentType?.MediaType == Problem)
         {
             var json = await ReadJsonAsync(response, response.RequestMessage!.RequestUri!, ct);
-            var problem = new NodeResponse<ProblemInfo>(json).Value;
-            return problem.Detail ?? problem.Title;
+            return ReasonOf(json) ?? "";
         }
 
         return response.ReasonPhrase ?? "";
@@ -102,6 +101,9 @@ internal static class NodeFailures
     /// <summary>Returns a heading followed by one line for each reason.</summary>
     public static string ListOf(string what, IEnumerable<string> reasons) =>
         string.Join('\n', reasons.Prepend(what)).ReplaceLineEndings("\n  ");
+
+    private static string? ReasonOf(JsonElement problem) =>
+        (problem.Member("detail") ?? problem.Member("title"))?.ToString();
 
     private static ToolException BadResponse(HttpResponseMessage response, Uri url) =>
         new(
