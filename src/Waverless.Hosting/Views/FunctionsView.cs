@@ -1,10 +1,10 @@
-using Waverless.Scheduling.Characters;
-using Waverless.Invocations;
 using System.Text.Json;
 using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
+using Waverless.Invocations;
 using Waverless.Nodes;
+using Waverless.Scheduling.Characters;
 
 namespace Waverless.Hosting.Views;
 

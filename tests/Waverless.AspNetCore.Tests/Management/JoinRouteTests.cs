@@ -44,20 +44,20 @@ public sealed class JoinRouteTests
         await using var cluster = await StartAsync(2, (WebCluster.KeepsData, "yes"));
         var (address, token) = await InviteAsync(cluster);
         await cluster.RestartAsync(1);
-        while (true)
+        await Eventually.HoldsAsync(async () =>
         {
             try
             {
                 (await cluster.JoinAsync("three", address, token)).Dispose();
-                break;
+                return true;
             }
             catch (InvalidOperationException e)
                 when (e.Message.Contains("Unreachable", StringComparison.Ordinal))
             {
                 // The port for join requests opens shortly after the start.
-                await Task.Delay(50);
+                return false;
             }
-        }
+        });
 
         await RefusedAsync(cluster, address, token, "UsedToken", "was already used");
     }

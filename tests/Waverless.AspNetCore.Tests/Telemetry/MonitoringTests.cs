@@ -21,11 +21,11 @@ public sealed partial class MonitoringTests : IDisposable
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/say", () => "hi"));
         await using var prometheus = Prometheus.Start(ConfigFor(node), _folder);
-        while (!(await prometheus.QueryAsync("waverless_invocation_count_total")).Any())
+        await Eventually.HoldsAsync(async () =>
         {
             await node.Client.GetStringAsync("/app/say");
-            await Task.Delay(200, TestContext.Current.CancellationToken);
-        }
+            return (await prometheus.QueryAsync("waverless_invocation_count_total")).Any();
+        });
 
         var known = KnownNames().ToHashSet();
         var live = (await prometheus.AskAsync("label/__name__/values")).EnumerateArray();

@@ -90,11 +90,11 @@ public sealed class WorkflowReportTests : IDisposable
         await flow.RaiseAsync(id, "go");
         await flow.RaiseAsync(id, "go");
         await flow.AdvanceAsync(TimeSpan.FromHours(3));
-        while (_measured.IsEmpty)
+        await Eventually.HoldsAsync(() =>
         {
             _listener.RecordObservableInstruments();
-            await Task.Delay(10);
-        }
+            return !_measured.IsEmpty;
+        });
 
         Assert.Contains("no longer matches the history", _log.Single(LogId.WorkflowStuck));
         Assert.Equal([$"{WaverlessTelemetry.WorkflowsStuck} app flow 1"], _measured);

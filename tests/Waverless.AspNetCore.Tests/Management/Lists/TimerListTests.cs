@@ -101,12 +101,10 @@ public sealed class TimerListTests
 
         Assert.Equal(HttpStatusCode.OK, run.StatusCode);
         Assert.False(before.TryGetProperty("last", out var last));
-        var after = before;
-        while (!after.TryGetProperty("last", out last))
-        {
-            await Task.Delay(10);
-            after = Assert.Single(Timers(await GetAsync(node, list)));
-        }
+        var after = await Eventually.ReadAsync(
+            async () => Assert.Single(Timers(await GetAsync(node, list))),
+            timer => timer.TryGetProperty("last", out last)
+        );
 
         var ran = await GetAsync(node, $"invocations/{last.GetProperty("invocation")}");
         Assert.Equal("completed", last.GetProperty("outcome").GetString());
@@ -143,11 +141,11 @@ public sealed class TimerListTests
             var timer = new NamedTimer(name, "later", FunctionTimer.Every(TimeSpan.FromDays(300)));
             await node.Timers("app").SetAsync(timer);
             await node.Timers("app").FireAsync("later", name, 0, default);
-            while (firings.Find(home, "later", name) is null)
+            await Eventually.HoldsAsync(async () =>
             {
-                await Task.Delay(10);
                 await firings.UpdateAsync();
-            }
+                return firings.Find(home, "later", name) is not null;
+            });
         }
 
         Assert.Null(firings.Find(home, "later", "first"));
