@@ -38,8 +38,7 @@ internal readonly record struct WorkflowSerializer(bool IsPlain)
     public T? ReadResponse<T>(in InvocationResult result, JsonTypeInfo<T> type) =>
         !IsPlain ? WebJson.Read(result.Body.Span, result.ContentType, type)
         : result.Body.IsEmpty ? default
-        : typeof(T) == typeof(string) && !WebJson.IsJsonString(result.Body.Span)
-            ? (T)(object)result.Text
+        : typeof(T) == typeof(string) && IsText(result) ? (T)(object)result.Text
         : Read(result.Body.Span, type);
 
     /// <summary>
@@ -52,4 +51,8 @@ internal readonly record struct WorkflowSerializer(bool IsPlain)
         && (IsPlain ? payload[0] != (byte)'"' : !WebJson.IsJsonString(payload))
             ? (T)(object)Encoding.UTF8.GetString(payload)
         : Read(payload, type);
+
+    private static bool IsText(in InvocationResult result) =>
+        result.ContentType?.StartsWith("text/", StringComparison.OrdinalIgnoreCase) == true
+        || !WebJson.IsJsonString(result.Body.Span);
 }
