@@ -69,11 +69,8 @@ internal static class JobsCommand
                     ("progress", job.Progress),
                     ("progress text", job.ProgressText),
                     ("created at", job.CreatedAt),
-                    ("due at", job.DueAt is { } due ? Timestamp.Exact(due).Text : null),
-                    (
-                        "started at",
-                        job.StartedAt is { } started ? Timestamp.Exact(started).Text : null
-                    ),
+                    ("due at", job.DueAt),
+                    ("started at", job.StartedAt),
                     ("ended at", job.EndedAt),
                     ("error", job.Error),
                     ("continued by", job.ContinuedBy),
