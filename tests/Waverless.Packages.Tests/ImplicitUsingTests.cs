@@ -44,7 +44,7 @@ public sealed class ImplicitUsingTests(Feed feed)
         }
 
         record Services(IWaverlessBuilder Builder, IJobs Jobs, ITimers Timers, WaverlessTestHost Host);
-        record Values(FunctionBuilder Function, FailedEvent Failure, EventId LogId);
+        record Values(FunctionBuilder Function, EventId LogId);
         """;
 
     [FullRunFact]
