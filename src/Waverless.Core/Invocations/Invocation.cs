@@ -31,6 +31,9 @@ public sealed class Invocation
     /// </summary>
     public required PartitionId Home { get; init; }
 
+    /// <summary>Partition key of the invocation, in normal form. Null if it has none.</summary>
+    internal string? PartitionKey { get; init; }
+
     /// <summary>Trigger that started the function.</summary>
     public required TriggerKind Trigger { get; init; }
 

@@ -55,7 +55,7 @@ internal sealed class DeployedApp
             }
         }
 
-        Partitions = new KeyPartitioner(Manifest);
+        Partitions = Declared = new KeyPartitioner(Manifest);
         QuotaPerPartition = Manifest.Quota?.PerPartition(Manifest.Partitions);
     }
 
@@ -83,7 +83,14 @@ internal sealed class DeployedApp
     /// <summary>The app's functions by name. The dictionary must not be modified.</summary>
     public Dictionary<string, DeployedFunction> Functions { get; }
 
-    public KeyPartitioner Partitions { get; }
+    /// <summary>The layout that this version declares.</summary>
+    public KeyPartitioner Declared { get; }
+
+    /// <summary>
+    /// The layout of the stored data. Differs from <see cref="Declared"/> until the data has been
+    /// repartitioned.
+    /// </summary>
+    public KeyPartitioner Partitions { get; set; }
 
     /// <summary>Finds a function by its name or by one of its former names.</summary>
     public bool TryFind(string name, [NotNullWhen(true)] out DeployedFunction? function) =>

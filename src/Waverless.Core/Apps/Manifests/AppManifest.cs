@@ -36,6 +36,15 @@ public sealed record AppManifest
     /// </summary>
     public int Partitions { get; init; } = 1;
 
+    /// <summary>
+    /// Whether the app's code declares a partition key. Invocations then pass their key on to the work
+    /// that they start, and can write only data of that key.
+    /// </summary>
+    internal bool IsKeyed { get; init; }
+
+    /// <summary>Partition rules in addition to the rules of the functions' keys.</summary>
+    internal ImmutableArray<PartitionRule> Rules { get; init; } = [];
+
     /// <summary>Storage quota of the app. Null if only the node's limits apply.</summary>
     public AppQuota? Quota { get; init; }
 

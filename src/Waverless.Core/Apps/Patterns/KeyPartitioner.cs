@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Waverless.Kv;
 
 namespace Waverless.Apps;
 
@@ -17,32 +18,60 @@ internal sealed class KeyPartitioner
     public KeyPartitioner(int count, ImmutableArray<PartitionRule> rules)
     {
         Count = count;
-        _rules = count == 1 ? [] : rules;
+        _rules = rules;
     }
 
     public KeyPartitioner(AppManifest manifest)
-        : this(manifest.Partitions, RulesOf(manifest)) { }
+        : this(manifest.Partitions, RulesOf(manifest)) =>
+        (App, IsKeyed) = (manifest.Name, manifest.IsKeyed);
+
+    public string App { get; init; } = "";
+
+    /// <inheritdoc cref="AppManifest.IsKeyed"/>
+    public bool IsKeyed { get; init; }
+
+    /// <summary>Number of the layout, which grows whenever the app is repartitioned.</summary>
+    public uint Epoch { get; init; } = 1;
+
+    /// <summary>Earlier layouts of the app, newest first.</summary>
+    public ImmutableArray<FormerLayout> Former { get; init; } = [];
 
     /// <summary>Number of partitions.</summary>
     public int Count { get; }
 
     /// <summary>Returns the partition of a key, starting at 0.</summary>
-    public int PartitionOf(ReadOnlySpan<byte> key)
+    public int PartitionOf(ReadOnlySpan<byte> key) =>
+        Count > 1 && ValueIn(key) is { IsEmpty: false } value ? PartitionOfValue(value) : 0;
+
+    /// <summary>Returns the id of a partition, with the epoch of this layout.</summary>
+    public PartitionId IdOf(int number) => new(App, number) { Epoch = Epoch };
+
+    /// <summary>Returns the partition of a key, with the epoch of this layout.</summary>
+    public PartitionId IdOf(ReadOnlySpan<byte> key) => IdOf(PartitionOf(key));
+
+    /// <summary>Returns the partition of a partition key. Partition 0 for null.</summary>
+    public PartitionId IdOfValue(string? value) =>
+        IdOf(value is null || Count == 1 ? 0 : PartitionOfValue(value));
+
+    /// <summary>Returns the partition key that a key contains. Empty if no rule matches.</summary>
+    public ReadOnlySpan<byte> ValueIn(ReadOnlySpan<byte> key)
     {
         foreach (var rule in _rules)
         {
             if (rule.Pattern.TryCapture(key, rule.Placeholder, out var value))
             {
-                return PartitionOfValue(key[value]);
+                return key[value];
             }
         }
 
-        return 0;
+        return default;
     }
 
     /// <inheritdoc cref="PartitionOfValue(ReadOnlySpan{byte})"/>
     public int PartitionOfValue(string value) =>
-        PartitionOfValue(System.Text.Encoding.UTF8.GetBytes(value));
+        PartitionOfValue(
+            System.Text.Encoding.UTF8.GetBytes(IsKeyed ? PartitionKeyText.Normalize(value) : value)
+        );
 
     /// <summary>
     /// Returns the partition of all keys in which the partitioning placeholder has the given value.
@@ -70,7 +99,8 @@ internal sealed class KeyPartitioner
                 .Select(grant => new PartitionRule(
                     grant.Pattern,
                     grant.PartitionPlaceholder!.Value
-                )),
+                ))
+                .Union(manifest.Rules),
         ];
 
     /// <summary>
@@ -85,3 +115,8 @@ internal sealed class KeyPartitioner
                 .DistinctBy(grant => (grant.Pattern, grant.PartitionPlaceholder)),
         ];
 }
+
+/// <summary>An earlier layout of an app. Its idempotency records stay where they are.</summary>
+/// <param name="Partitions">The layout, without its rules.</param>
+/// <param name="EndedMs">Time at which the next layout took effect, in Unix milliseconds.</param>
+internal readonly record struct FormerLayout(KeyPartitioner Partitions, long EndedMs);

@@ -51,7 +51,7 @@ internal sealed class CommitPipeline(
     /// <summary>Returns the partition of a key. Partition 0 if the app is not deployed.</summary>
     public PartitionId PartitionOf(string app, ReadOnlySpan<byte> key) =>
         catalog.Current.Apps.TryGetValue(app, out var deployed)
-            ? new PartitionId(app, deployed.Partitions.PartitionOf(key))
+            ? deployed.Partitions.IdOf(key)
             : new PartitionId(app, 0);
 
     /// <summary>

@@ -75,6 +75,9 @@ public sealed record EventRecord
     /// </summary>
     public ReadOnlyMemory<byte> OrderingKey { get; init; }
 
+    /// <summary>Partition key of a message or timer event. Null if it has none.</summary>
+    internal string? PartitionKey { get; init; }
+
     /// <summary>Error of the last attempt. Null if no attempt has failed.</summary>
     public string? LastError { get; init; }
 

@@ -18,6 +18,16 @@ public readonly record struct PartitionId(string App, int Number)
     internal const string MetadataApp = "_waverless";
 
     /// <summary>
+    /// Epoch of the app's layout that selected this partition. The store rejects a read or commit if
+    /// the app has been repartitioned since. 0 if no layout selected the partition. Not compared.
+    /// </summary>
+    internal uint Epoch { get; init; }
+
+    /// <summary>Returns whether both ids have the same app and number.</summary>
+    /// <param name="other">The other id.</param>
+    public bool Equals(PartitionId other) => Number == other.Number && App == other.App;
+
+    /// <summary>
     /// Returns a hash code that is the same in each process, so that a simulation enumerates partitions in
     /// the same order whenever it runs.
     /// </summary>

@@ -32,6 +32,7 @@ internal sealed class AttemptFactory(FunctionRunner runner)
             Function = function.Manifest,
             FunctionIndex = function.Index,
             Home = HomeOf(function, request.PartitionKey),
+            PartitionKey = request.PartitionKey is { } key ? PartitionKeyText.Normalize(key) : null,
             Trigger = request.Trigger,
             Payload = payload,
             Deadline = request.Exchange is null
@@ -128,10 +129,7 @@ internal sealed class AttemptFactory(FunctionRunner runner)
         && (request.Trace is not null || Activity.Current is null);
 
     public static PartitionId HomeOf(DeployedFunction function, string? partitionKey) =>
-        new(
-            function.Address.App,
-            partitionKey is null ? 0 : function.App.Partitions.PartitionOfValue(partitionKey)
-        );
+        function.App.Partitions.IdOfValue(partitionKey);
 
     /// <summary>
     /// Returns the deadline of a call. The shorter of the function's timeout and the request's

@@ -1,0 +1,32 @@
+using System.Buffers;
+using System.Text;
+using Waverless.Entities.Keys;
+
+namespace Waverless.Kv;
+
+/// <summary>Converts partition keys to the form in which the node compares and stores them.</summary>
+/// <remarks>
+/// The normal form is the text that the value has in the key of an entity, so it matches <c>{}</c>.
+/// </remarks>
+internal static class PartitionKeyText
+{
+    private static readonly SearchValues<char> Plain = SearchValues.Create(
+        "-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+    );
+
+    /// <summary>Returns the normal form of a key. A key in normal form stays unchanged.</summary>
+    public static string Normalize(string key)
+    {
+        if (key.Length is > 0 and <= KeyPart.BytesMax && !key.AsSpan().ContainsAnyExcept(Plain))
+        {
+            return key;
+        }
+
+        var buffer = new KeyBuffer();
+        KeyPart.Write(buffer, key);
+        return Encoding.ASCII.GetString(buffer.Written);
+    }
+
+    /// <summary>Returns a key as the user wrote it. A truncated key stays in normal form.</summary>
+    public static string Display(string key) => KeyPart.Read(Encoding.UTF8.GetBytes(key)) ?? key;
+}
