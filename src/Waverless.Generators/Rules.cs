@@ -225,6 +225,26 @@ internal static class Rules
         "The method '{0}' cannot be a workflow: {1}"
     );
 
+    public static readonly DiagnosticDescriptor BadPartitionKey = Error(
+        "WVL051",
+        "The function cannot get its partition key",
+        "The partition key '{0}' of '{1}' {2}"
+    );
+
+    public static readonly DiagnosticDescriptor WritesUnpartitioned = Error(
+        "WVL052",
+        "The function writes data outside its partition",
+        "'{0}' has the partition key '{1}', but writes '{2}', which has none; add the key to the pattern or "
+            + "to [Entity], or send a message to a function without a key"
+    );
+
+    public static readonly DiagnosticDescriptor MissingPartitionKey = Warning(
+        "WVL053",
+        "The function needs a partition key",
+        "'{0}' writes the partitioned entity '{1}', but its requests or timers have no partition key; add "
+            + "[PartitionBy], or send a message for each key"
+    );
+
     private static DiagnosticDescriptor Error(string id, string title, string message) =>
         new(id, title, message, "Waverless", DiagnosticSeverity.Error, isEnabledByDefault: true);
 

@@ -161,6 +161,30 @@ public static class WaverlessBuilderExtensions
         Action<FunctionBuilder>? configure = null
     ) => builder.Add(FunctionRegistration.ForContext(address, handler, configure));
 
+    /// <summary>Changes the settings of an app of .NET functions, before or after they are added.</summary>
+    /// <param name="builder">The node's builder.</param>
+    /// <param name="app">Name of the app.</param>
+    /// <param name="configure">Sets the partitions, quota, scheduler and defaults of the app.</param>
+    /// <exception cref="ArgumentException">A setting is invalid, or already has another value.</exception>
+    public static IWaverlessBuilder ConfigureApp(
+        this IWaverlessBuilder builder,
+        string app,
+        Action<AppBuilder> configure
+    )
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrEmpty(app);
+        ArgumentNullException.ThrowIfNull(configure);
+        var all = WaverlessServiceCollectionExtensions.Sources(builder.Services).Settings;
+        if (all.Find(one => one.Name == app) is not { } settings)
+        {
+            all.Add(settings = new AppBuilder(app));
+        }
+
+        configure(settings);
+        return builder;
+    }
+
     /// <summary>
     /// Shares keys of a .NET app with another app. Equivalent to <c>shares:</c> in a manifest.
     /// </summary>

@@ -47,6 +47,26 @@ public sealed class DiagnosticTests
             { "WVL012", "[Function] public void F(byte[] a, Order b) { }", "'a' and 'b'" },
             { "WVL013", "[Function] public void F(KvKey key) { }", "[KvTrigger]" },
             { "WVL013", "[KvTrigger(\"k\")] public void F(Order order) { }", "GetJsonAsync" },
+            {
+                "WVL051",
+                "[Function, PartitionBy(\"idd\")] public void F(Order o) { }",
+                "matches no"
+            },
+            {
+                "WVL051",
+                "[Timer(\"1s\"), PartitionBy(\"id\")] public void F() { }",
+                "from a timer"
+            },
+            {
+                "WVL051",
+                "[Workflow, PartitionBy(\"Id.X\")] public Task F(WorkflowContext w, Order o) => null!;",
+                "'Id.X'"
+            },
+            {
+                "WVL052",
+                "[Function, PartitionBy(\"id\"), Writes(\"total\")] public void F(Order o) { }",
+                "'total'"
+            },
             { "WVL050", "[Workflow] public Task F() => null!;", "type WorkflowContext" },
             { "WVL050", "[Function] public Task F(WorkflowContext w) => null!;", "no [Workflow]" },
             { "WVL050", "[Workflow] public int F(WorkflowContext w) => 1;", "returns a Task" },
@@ -109,6 +129,24 @@ public sealed class DiagnosticTests
                 "public or internal"
             },
             { "WVL002", "class C { [Timer(\"1s\")] public void F() { } }", "[Functions(\"app\")]" },
+            {
+                "WVL052",
+                """
+                    [Waverless.Entities.Entity("t_{Id}")] public sealed partial record T(string Id);
+                    [Functions("a"), PartitionBy("id")]
+                    public class C { [HttpTrigger("{id}"), Writes<T>] public void F() { } }
+                    """,
+                "writes 'T'"
+            },
+            {
+                "WVL053",
+                """
+                    [Waverless.Entities.Entity("t_{Id}", PartitionBy = "Id")]
+                    public sealed partial record T(string Id);
+                    [Functions("a")] public class C { [HttpTrigger, Writes<T>] public void F() { } }
+                    """,
+                "entity 'T'"
+            },
             { "WVL003", "[Functions(\"appmgmt\")] public class C { }", "reserved" },
             { "WVL003", "[Functions(\"\")] public class C { }", "is empty" },
             {

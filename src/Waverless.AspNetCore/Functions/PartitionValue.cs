@@ -35,6 +35,11 @@ internal static class PartitionValue
     )
     {
         value = null;
+        if (function.Manifest.PartitionBy is { Places: [{ Part: KeyInputPart.Claim } claim, ..] })
+        {
+            return RejectUser(context, function, claim);
+        }
+
         return function.Manifest.Home is not { } home || TryRead(home, context.Request, out value)
             ? null
             : FunctionResponder.RejectAsync(
@@ -48,6 +53,28 @@ internal static class PartitionValue
         home.Header is { } header
             ? $"the header '{header}'"
             : $"a path segment {home.RouteSegment} after the function's name";
+
+    private static Task? RejectUser(
+        HttpContext context,
+        DeployedFunction function,
+        PartitionKeyPlace claim
+    )
+    {
+        var isKnown = context.User.Identities.Any(identity => identity.IsAuthenticated);
+        var found = claim.Read(new(new() { User = context.User }, null, true), default);
+        return isKnown && found.Key is not null
+            ? null
+            : FunctionResponder.RejectAsync(
+                context,
+                isKnown ? StatusTable.AccessDenied : StatusTable.SignInRequired,
+                $"'{function.Address}' takes its partition key from {claim}, "
+                    + (
+                        isKnown
+                            ? $"which {found.Error ?? "the user lacks"}."
+                            : "but no user is signed in."
+                    )
+            );
+    }
 
     private static string? Segment(RouteValueDictionary values, int wanted)
     {

@@ -190,6 +190,7 @@ internal sealed class CallRequests(
         )
         {
             Hops = request.Hops,
+            PartitionKey = request.PartitionKey,
             App = version,
             RemoteChain = [.. wire.Callers.Select(LockWaitCodec.Decode)],
         };

@@ -14,7 +14,7 @@ internal sealed class JsonDialect
     /// <summary>Maximum number of names that are searched for in each value.</summary>
     private const int NamesMax = 32;
 
-    private static readonly JsonNamingPolicy?[] Policies =
+    public static readonly JsonNamingPolicy?[] Policies =
     [
         JsonNamingPolicy.CamelCase,
         null,

@@ -70,4 +70,12 @@ public sealed class FunctionAttribute(string? name = null) : Attribute
     /// <see cref="HistoryMode.Metadata"/> for functions that receive secrets.
     /// </value>
     public HistoryMode History { get; set; } = HistoryMode.Full;
+
+    /// <summary>Isolation of the function's reads from concurrent writes.</summary>
+    /// <value>Default: serializable.</value>
+    public IsolationMode Isolation { get; set; } = IsolationMode.Serializable;
+
+    /// <summary>Whether a call may run again on another node if its node fails during the call.</summary>
+    /// <value>Default: false.</value>
+    public bool Idempotent { get; set; }
 }

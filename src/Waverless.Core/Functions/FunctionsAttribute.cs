@@ -23,4 +23,28 @@ public sealed class FunctionsAttribute(string app) : Attribute
     /// </summary>
     /// <value>Default: null. Payloads and responses can then only be text or bytes.</value>
     public Type? Json { get; set; }
+
+    /// <summary>Number of partitions that store the app's data.</summary>
+    /// <value>1 to 256. Default: 64 if the app declares a partition key, otherwise 1.</value>
+    public int Partitions { get; set; }
+
+    /// <summary>Maximum size of the app's keys, values and blobs in bytes.</summary>
+    /// <value>Default: the node's setting.</value>
+    public long QuotaBytes { get; set; }
+
+    /// <summary>Maximum number of the app's keys.</summary>
+    /// <value>Default: the node's setting.</value>
+    public long QuotaKeys { get; set; }
+
+    /// <summary>Name of the scheduler that selects the nodes for the app's functions.</summary>
+    /// <value>Default: the cluster's scheduler.</value>
+    public string? Scheduler { get; set; }
+
+    /// <summary>Maximum number of concurrent invocations of all functions without own limits.</summary>
+    /// <value>1 to 65,536. Default: 256.</value>
+    public int Concurrency { get; set; }
+
+    /// <summary>Maximum number of waiting invocations of all functions without own limits.</summary>
+    /// <value>0 to 1,048,576. Default: 1,024.</value>
+    public int Queue { get; set; }
 }

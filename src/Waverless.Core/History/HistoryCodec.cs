@@ -57,6 +57,11 @@ internal static class HistoryCodec
             to.WriteText(line.Text, line.Category);
         }
 
+        if (entry.PartitionKey is { } partitionKey)
+        {
+            to.WriteText(partitionKey);
+        }
+
         return to.ToArray();
     }
 
@@ -72,6 +77,7 @@ internal static class HistoryCodec
         }
 
         var rest = record[HistoryRecordHeader.Bytes..];
+        string? partitionKey = null;
         if (
             !TryReadText(ref rest, out var app)
             || !TryReadText(ref rest, out var function)
@@ -83,6 +89,8 @@ internal static class HistoryCodec
             || !TryReadPayload(ref rest, out var input)
             || !TryReadPayload(ref rest, out var output)
             || !TryReadLines(ref rest, out var lines)
+            || (head.HasKey && !TryReadText(ref rest, out partitionKey))
+            || !rest.IsEmpty
         )
         {
             return null;
@@ -96,6 +104,7 @@ internal static class HistoryCodec
             Trigger = head.Trigger,
             Cause = cause,
             Partition = head.Partition,
+            PartitionKey = partitionKey,
             Attempt = head.Attempt,
             StartedMicros = head.StartedMicros,
             DurationMicros = head.DurationMicros,
@@ -200,7 +209,7 @@ internal static class HistoryCodec
             lines.Add(new HistoryLine((long)after, level, text, category));
         }
 
-        return rest.IsEmpty;
+        return true;
     }
 
     private static bool TryReadText(scoped ref ReadOnlySpan<byte> rest, out string? text)

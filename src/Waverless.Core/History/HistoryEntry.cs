@@ -76,4 +76,7 @@ internal sealed record HistoryEntry
 
     /// <summary>End time in Unix microseconds.</summary>
     public long EndedMicros => StartedMicros + DurationMicros;
+
+    /// <summary>Partition key in a keyed app. Null if there is none, or if it can be sensitive.</summary>
+    public string? PartitionKey { get; init; }
 }

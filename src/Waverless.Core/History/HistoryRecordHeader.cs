@@ -20,6 +20,9 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
     public const byte Redacted = 2;
     public const byte Masked = 4;
 
+    /// <summary>Flag of a record that ends with a partition key.</summary>
+    public const byte Keyed = 8;
+
     private readonly ReadOnlySpan<byte> _record = record;
 
     /// <summary>Whether the record has a header in a supported version.</summary>
@@ -34,6 +37,8 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
     public bool IsRedacted => (_record[3] & Redacted) != 0;
 
     public bool IsMasked => (_record[3] & Masked) != 0;
+
+    public bool HasKey => (_record[3] & Keyed) != 0;
 
     public int Attempt => BinaryPrimitives.ReadInt32LittleEndian(_record[4..]);
 
@@ -69,6 +74,7 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
                 (entry.IsCold ? Cold : 0)
                 | (entry.IsRedacted ? Redacted : 0)
                 | (entry.IsMasked ? Masked : 0)
+                | (entry.PartitionKey is null ? 0 : Keyed)
             )
         );
         to.WriteFixed(entry.Attempt);

@@ -96,6 +96,10 @@ internal sealed class HistoryRecorder(
             Trigger = call.Trigger,
             Cause = CauseOf(call, isFull, sensitive, ref isMasked),
             Partition = call.Home.Number,
+            PartitionKey =
+                isFull && sensitive is null && function.App.Declared.IsKeyed
+                    ? call.PartitionKey
+                    : null,
             Attempt = call.Attempt,
             StartedMicros = nowMicros - micros,
             DurationMicros = micros,

@@ -8,6 +8,7 @@ namespace Waverless.Invocations;
 public sealed class InvocationRequest
 {
     private readonly RareParts? _rare;
+    private string? _partitionKey;
 
     /// <summary>Creates a call.</summary>
     /// <param name="function">Address of the function.</param>
@@ -31,7 +32,7 @@ public sealed class InvocationRequest
     public FunctionAddress Function { get; }
 
     /// <summary>Payload of the call.</summary>
-    public Payload Payload { get; }
+    public Payload Payload { get; private set; }
 
     /// <summary>Origin of the call.</summary>
     /// <value>Default: <see cref="TriggerKind.Host"/>.</value>
@@ -50,8 +51,12 @@ public sealed class InvocationRequest
     /// Value that selects the home partition of the invocation. It is hashed like the placeholder
     /// of a key.
     /// </summary>
-    /// <value>Default: null, which selects partition 0.</value>
-    public string? PartitionKey { get; init; }
+    /// <value>Default: null, which selects the key that the function declares, or else partition 0.</value>
+    public string? PartitionKey
+    {
+        get => _partitionKey;
+        init => _partitionKey = value;
+    }
 
     /// <summary>
     /// Idempotency key. Calls by the same principal to the same function with the same key run only
@@ -162,6 +167,14 @@ public sealed class InvocationRequest
     /// <summary>Trace that the call continues.</summary>
     /// <value>Default: the trace of the current activity.</value>
     public ActivityContext? Trace { get; init; }
+
+    /// <summary>Returns a copy of the call with another partition key and payload.</summary>
+    internal InvocationRequest With(string? partitionKey, in Payload payload)
+    {
+        var copy = (InvocationRequest)MemberwiseClone();
+        (copy._partitionKey, copy.Payload) = (partitionKey, payload);
+        return copy;
+    }
 
     /// <summary>
     /// Parts that most calls lack. They share one field, so that those calls allocate less.

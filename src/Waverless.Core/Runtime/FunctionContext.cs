@@ -57,6 +57,18 @@ public sealed class FunctionContext
     /// <summary>Kind of trigger that started the invocation.</summary>
     public TriggerKind Trigger => Call.Trigger;
 
+    /// <summary>Partition key of the invocation. Null if it has none.</summary>
+    /// <exception cref="InvocationRefusedException">
+    /// The key is not in the function's input, and is so long that only its hash was passed on.
+    /// </exception>
+    public string? PartitionKey => CallKey.TextOf(Call);
+
+    /// <summary>
+    /// Partition key as it appears in keys, with only the characters that a placeholder matches. Null if
+    /// the invocation has none.
+    /// </summary>
+    public string? EncodedPartitionKey => Call.PartitionKey;
+
     /// <summary>
     /// Key that was written or deleted. Null if the invocation was not started by a key event.
     /// </summary>
@@ -375,7 +387,7 @@ public sealed class FunctionContext
         FunctionAddress function,
         Payload payload = default,
         string? idempotencyKey = null
-    ) => this.CallFunctionAsync(function, payload, idempotencyKey, CancellationToken.None);
+    ) => this.CallFunctionAsync(function, payload, idempotencyKey, null, CancellationToken.None);
 
     /// <summary>
     /// Locks a key. Waits in a fair queue, at most until the deadline. Later commits of the

@@ -37,4 +37,30 @@ public static class FunctionContextCallExtensions
         ArgumentNullException.ThrowIfNull(context);
         return context.CallAsync(FunctionAddress.Parse(function), payload, idempotencyKey);
     }
+
+    /// <summary>Calls a function with another partition key, and waits for its response.</summary>
+    /// <param name="context">Context of the calling function.</param>
+    /// <param name="partitionKey">Partition key of the called function.</param>
+    /// <param name="function">Address of the function, as <c>app/function</c>.</param>
+    /// <param name="payload">Input of the called function.</param>
+    /// <param name="idempotencyKey">Key that prevents duplicate calls. Null to run every call.</param>
+    /// <returns>The result of the call. A failure of the called function is reported in the result.</returns>
+    public static ValueTask<InvocationResult> CallInPartitionAsync(
+        this FunctionContext context,
+        string partitionKey,
+        string function,
+        Payload payload = default,
+        string? idempotencyKey = null
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentException.ThrowIfNullOrEmpty(partitionKey);
+        return context.CallFunctionAsync(
+            FunctionAddress.Parse(function),
+            payload,
+            idempotencyKey,
+            partitionKey,
+            CancellationToken.None
+        );
+    }
 }

@@ -26,4 +26,7 @@ internal sealed record FunctionSet(
     /// <summary>Full name of the generated class, as C# code.</summary>
     public string GeneratedType =>
         Namespace.Length == 0 ? $"global::{GeneratedName}" : $"global::{Namespace}.{GeneratedName}";
+
+    /// <summary>Calls that configure the app.</summary>
+    public EquatableArray<string> AppSettings { get; init; }
 }

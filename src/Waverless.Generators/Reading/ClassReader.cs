@@ -65,7 +65,10 @@ internal sealed class ClassReader
             json.Context,
             new EquatableArray<string>([.. json.Used]),
             new EquatableArray<FunctionMethod>([.. functions])
-        );
+        )
+        {
+            AppSettings = new([.. AppSettingsReader.Read(_type, _attribute, app)]),
+        };
         return CreateResult(set, declared);
     }
 

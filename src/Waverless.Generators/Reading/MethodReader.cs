@@ -46,7 +46,9 @@ internal sealed class MethodReader(
         if (method.Find(Names.Workflow) is not null)
         {
             var workflow = ReadWorkflow(function, placeholders, needs);
-            return findings.Count == before ? workflow : null;
+            return findings.Skip(before).All(found => found.Descriptor == Rules.MissingPartitionKey)
+                ? workflow
+                : null;
         }
 
         if (WorkflowReader.HasContext(method))
@@ -66,6 +68,7 @@ internal sealed class MethodReader(
         }
 
         var settings = declared
+            .Concat(new PartitionReader(method, findings).Read(parameters.Arguments))
             .Concat(SensitiveMembers.Read(method, json))
             .Concat(method.IsStatic ? [] : needs)
             .Concat(parameters.RequiredServices)
@@ -94,6 +97,7 @@ internal sealed class MethodReader(
             .Concat(SensitiveMembers.Read(method, json))
             .Concat(method.IsStatic ? [] : needs)
             .Concat(reader.RequiredServices)
+            .Concat(new PartitionReader(method, findings).Read(reader.Arguments))
             .Concat(method.Find(Names.Http) is null ? [] : [DeclaredBy(method)])
             .Distinct();
         return new FunctionMethod(

@@ -22,6 +22,9 @@ internal static class Names
     public const string WritesEntity = "Waverless.Functions.WritesAttribute<T>";
     public const string Entity = "Waverless.Entities.EntityAttribute";
     public const string Index = "Waverless.Entities.IndexAttribute";
+    public const string PartitionBy = "Waverless.Functions.PartitionByAttribute";
+    public const string Affinity = "Waverless.Functions.AffinityAttribute";
+    public const string Shares = "Waverless.Functions.SharesAttribute";
     public const string Sends = "Waverless.Functions.SendsAttribute";
     public const string Retry = "Waverless.Functions.RetryAttribute";
     public const string Batch = "Waverless.Functions.BatchAttribute";
@@ -83,6 +86,7 @@ internal static class Names
         Sends,
         Retry,
         Batch,
+        Affinity,
     ];
 
     /// <summary>Returns the full name of a type for generated code.</summary>

@@ -221,7 +221,13 @@ internal sealed class ParametersReader
 
     private Argument OfRequest(Parameter parameter, ParameterFacts facts)
     {
-        var value = RequestArgument.Read(parameter, _rules.PartOf(facts)!, IsHttp, out var need);
+        var isDescribed = IsHttp || PartitionReader.Find(_method) is not null;
+        var value = RequestArgument.Read(
+            parameter,
+            _rules.PartOf(facts)!,
+            isDescribed,
+            out var need
+        );
         _requiredServices.Add(need);
         return BindingRules.IsKeyPart(facts) && PartArgument.Read(parameter) is var part
             ? value with

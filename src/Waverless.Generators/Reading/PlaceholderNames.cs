@@ -55,7 +55,10 @@ internal sealed class PlaceholderNames
         {
             foreach (var name in names.OfType<string>())
             {
-                if (!method.Parameters.Any(parameter => parameter.Name == name))
+                if (
+                    !method.Parameters.Any(parameter => parameter.Name == name)
+                    && !PartitionReader.IsKey(method, name)
+                )
                 {
                     var place = Names.LocationOf(trigger, method);
                     findings.Add(Finding.At(Rules.UnboundPlaceholder, place, name, method.Name));

@@ -79,9 +79,14 @@ internal sealed class RequestArgument
     /// <summary>Creates the argument of a parameter.</summary>
     /// <param name="parameter">The parameter.</param>
     /// <param name="source">Name of the request's part.</param>
-    /// <param name="isHttp">Whether HTTP requests start the function.</param>
+    /// <param name="isDescribed">Whether the host needs a description of the parameter.</param>
     /// <param name="need">Builder call that declares what the function reads.</param>
-    public static Argument Read(Parameter parameter, string source, bool isHttp, out string need)
+    public static Argument Read(
+        Parameter parameter,
+        string source,
+        bool isDescribed,
+        out string need
+    )
     {
         var name = NameOf(parameter);
         need = source switch
@@ -90,7 +95,7 @@ internal sealed class RequestArgument
             "Form" => "",
             _ => ".ReadsQuery()",
         };
-        need += isHttp ? Describe(parameter, source) : "";
+        need += isDescribed ? Describe(parameter, source) : "";
         var type = Names.Of(parameter.Type);
         var value =
             QueryArgument.FormOf(parameter) != TextForm.None

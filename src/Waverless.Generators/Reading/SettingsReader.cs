@@ -11,7 +11,7 @@ internal static class SettingsReader
 
     public static IEnumerable<string> Read(IMethodSymbol method, List<Finding> findings)
     {
-        var settings = new List<string>();
+        var settings = new List<string>(AppSettingsReader.AffinityOf(method));
         foreach (var attribute in method.GetAttributes())
         {
             settings.AddRange(Calls(attribute));
@@ -100,6 +100,7 @@ internal static class SettingsReader
             "OnPoison" => $".OnPoison((global::Waverless.Apps.PoisonPolicy){Number(value.Value)})",
             "ValueAtEvent" => value.Value is true ? ".ValueAtEvent()" : null,
             "Concurrency" or "Queue" => $".{name}({Number(value.Value)})",
+            "Isolation" or "Idempotent" => $".{name}({AppSettingsReader.CodeOf(value)})",
             "Body" => $".Body({Number(value.Value)}L)",
             "Commit" => $".Commit((global::Waverless.Apps.CommitMode){Number(value.Value)})",
             "History" => $".History((global::Waverless.Apps.HistoryMode){Number(value.Value)})",
@@ -144,7 +145,7 @@ internal static class SettingsReader
     private static string Text(AttributeData attribute) =>
         Names.Literal(attribute.ConstructorArguments.FirstOrDefault().Value as string ?? "");
 
-    private static IEnumerable<string> Texts(AttributeData attribute) =>
+    public static IEnumerable<string> Texts(AttributeData attribute) =>
         Values(attribute).Select(value => value.Value as string ?? "");
 
     private static ImmutableArray<TypedConstant> Values(AttributeData attribute) =>

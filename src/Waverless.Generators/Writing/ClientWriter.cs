@@ -33,7 +33,13 @@ internal static class ClientWriter
             .Line()
             .Line("/// <summary>Returns a client whose calls have a user.</summary>")
             .Line("/// <param name=\"user\">User that the functions receive.</param>")
-            .Line($"public {client.Name} For({User} user) => new(_caller.For(user));");
+            .Line($"public {client.Name} For({User} user) => new(_caller.For(user));")
+            .Line()
+            .Line("/// <summary>Returns a client whose calls have a partition key.</summary>")
+            .Line("/// <param name=\"key\">Partition key of the functions.</param>")
+            .Line(
+                $"public {client.Name} InPartition(string key) => new(_caller.InPartition(key));"
+            );
         foreach (var method in client.Methods)
         {
             Write(code.Line(), method);

@@ -104,6 +104,13 @@ internal static class SetWriter
                 .Line(");");
         }
 
+        foreach (var call in set.AppSettings)
+        {
+            code.Line(
+                $"global::Microsoft.Extensions.DependencyInjection.WaverlessBuilderExtensions.{call};"
+            );
+        }
+
         code.Line("return waverless;").Close();
     }
 

@@ -32,6 +32,9 @@ internal sealed class AppSources
     /// <summary>Keys and functions that apps with .NET functions share with other apps.</summary>
     public List<(string App, AppShare Share)> Shares { get; } = [];
 
+    /// <summary>Settings of apps with .NET functions.</summary>
+    public List<AppBuilder> Settings { get; } = [];
+
     public void Add(string path) => _paths.Add(path);
 
     /// <summary>

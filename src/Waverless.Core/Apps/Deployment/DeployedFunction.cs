@@ -29,6 +29,17 @@ internal sealed class DeployedFunction
             && manifest.Kvs.IsEmpty
             && manifest.Triggers.IsEmpty
             && manifest.Sends.IsEmpty;
+        if (app.Manifest.IsKeyed && manifest.PartitionBy is null)
+        {
+            var rules = KeyPartitioner.RulesOf(app.Manifest);
+            var partitioned = manifest
+                .WrittenPatterns.Select(pattern =>
+                    rules.Any(rule => rule.Pattern.Intersects(pattern))
+                )
+                .ToList();
+            WritesUnpartitioned = partitioned.Contains(false);
+            NeedsFirstPartition = WritesUnpartitioned && !partitioned.Contains(true);
+        }
     }
 
     public DeployedApp App { get; }
@@ -68,6 +79,18 @@ internal sealed class DeployedFunction
     /// can run such a function.
     /// </summary>
     public bool IsStateless { get; }
+
+    /// <summary>
+    /// Whether the function of a keyed app writes only keys without a partition key. Such a function
+    /// inherits no key, and runs in partition 0.
+    /// </summary>
+    public bool NeedsFirstPartition { get; }
+
+    /// <summary>
+    /// Whether the function of a keyed app writes some keys without a partition key. Its invocations
+    /// without a key must run in partition 0.
+    /// </summary>
+    public bool WritesUnpartitioned { get; }
 
     /// <summary>
     /// Whether the function has requested a database transaction. Its events then run on the owner

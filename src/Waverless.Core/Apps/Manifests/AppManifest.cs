@@ -45,6 +45,9 @@ public sealed record AppManifest
     /// <summary>Partition rules in addition to the rules of the functions' keys.</summary>
     internal ImmutableArray<PartitionRule> Rules { get; init; } = [];
 
+    /// <summary>Whether the app consists of .NET functions that the host has added.</summary>
+    internal bool IsManaged { get; init; }
+
     /// <summary>Storage quota of the app. Null if only the node's limits apply.</summary>
     public AppQuota? Quota { get; init; }
 

@@ -141,6 +141,12 @@ public sealed record FunctionManifest
     /// </summary>
     public ImmutableArray<string> HttpOut { get; init; } = [];
 
+    /// <summary>Patterns of the app's own keys that the function writes, without index keys.</summary>
+    internal IEnumerable<KeyPattern> WrittenPatterns =>
+        Kvs.Where(grant => (grant.Operations & (KeyOperations.Set | KeyOperations.Delete)) != 0)
+            .Select(grant => grant.Pattern)
+            .Where(pattern => pattern.App is null && !IndexKeys.Contains(pattern.LiteralPrefix));
+
     /// <summary>Whether the function is a workflow.</summary>
     internal bool IsWorkflow { get; init; }
 

@@ -9,8 +9,8 @@ namespace Waverless.Apps.Packaging;
 /// <remarks>
 /// Existing packages must keep their hash, so newer settings are included only if they are set.
 /// <para>
-/// The text never includes <c>idempotent</c>, <c>retry</c>, <c>batch</c>, <c>history</c>,
-/// <c>quota</c>, <c>scheduler</c> or <c>answer</c>. If the app has a manifest file, these settings
+/// For an app with files, the text omits <c>idempotent</c>, <c>retry</c>, <c>batch</c>, <c>history</c>,
+/// <c>quota</c>, <c>scheduler</c> and <c>answer</c>. If the app has a manifest file, these settings
 /// still affect the hash, because the file is hashed too.
 /// </para>
 /// </remarks>
@@ -31,7 +31,40 @@ internal static class ManifestText
             Describe(text, function);
         }
 
+        if (manifest.IsManaged)
+        {
+            DescribeManaged(text, manifest);
+        }
+
         return text.ToString();
+    }
+
+    /// <summary>Adds the settings of an app that has no manifest file, if they are set.</summary>
+    private static void DescribeManaged(StringBuilder text, AppManifest manifest)
+    {
+        if (manifest is not { Quota: null, Scheduler: null, IsKeyed: false })
+        {
+            Line(
+                text,
+                $"keyed {manifest.IsKeyed} quota {manifest.Quota} scheduler {manifest.Scheduler}"
+            );
+        }
+
+        foreach (var rule in manifest.Rules)
+        {
+            Line(text, $"rule {rule.Pattern} {rule.Placeholder}");
+        }
+
+        foreach (var one in manifest.Functions)
+        {
+            if (one is not { PartitionBy: null, Idempotent: false })
+            {
+                Line(
+                    text,
+                    $"{one.Name} key {one.PartitionBy?.Declaration} idempotent {one.Idempotent}"
+                );
+            }
+        }
     }
 
     private static void Describe(StringBuilder text, FunctionManifest function)

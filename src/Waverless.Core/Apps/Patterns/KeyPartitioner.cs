@@ -39,6 +39,8 @@ internal sealed class KeyPartitioner
     /// <summary>Number of partitions.</summary>
     public int Count { get; }
 
+    public ImmutableArray<PartitionRule> Rules => _rules;
+
     /// <summary>Returns the partition of a key, starting at 0.</summary>
     public int PartitionOf(ReadOnlySpan<byte> key) =>
         Count > 1 && ValueIn(key) is { IsEmpty: false } value ? PartitionOfValue(value) : 0;

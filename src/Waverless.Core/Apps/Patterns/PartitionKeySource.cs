@@ -1,36 +1,146 @@
-using System.Text.Json;
-using Waverless.Kv;
+using System.Buffers;
+using System.Collections.Immutable;
+using System.Text;
+using Waverless.Events;
+using Waverless.Invocations;
 
 namespace Waverless.Apps;
 
 /// <summary>The value from which a .NET function takes its partition key.</summary>
-/// <param name="Name">Name of the value.</param>
-internal sealed record PartitionKeySource(string Name)
+/// <param name="name">Name of the value, or path of a payload member.</param>
+internal sealed class PartitionKeySource(string name)
 {
+    public string Name { get; } = name;
+
+    /// <summary>Name of the placeholders that contain the key.</summary>
+    public string Placeholder { get; } = name[(name.LastIndexOf('.') + 1)..];
+
+    /// <summary>The whole declaration, for the hash of the app's version.</summary>
+    public string Declaration { get; init; } = name;
+
+    /// <summary>The function's key triggers whose pattern names the key.</summary>
+    public ImmutableArray<PartitionRule> Triggers { get; init; } = [];
+
+    /// <summary>
+    /// Parts of the input that can contain the key, in order of precedence. Set when the function's
+    /// parameters are bound, before the app is deployed.
+    /// </summary>
+    public ImmutableArray<PartitionKeyPlace> Places { get; set; } =
+    [PartitionKeyPlace.OfMember(name)];
+
     /// <summary>Returns the key in a payload, in normal form. Null if the payload has none.</summary>
-    public string? InPayload(ReadOnlySpan<byte> payload)
+    public string? InPayload(ReadOnlySpan<byte> payload) => Find(default, payload).Key;
+
+    /// <summary>Returns the key in an event, in normal form. Null if the event has none.</summary>
+    public string? InEvent(EventRecord record) => Find(record).Key;
+
+    /// <summary>Searches a key change, a stored request, or the payload of another event.</summary>
+    public FoundKey Find(EventRecord record)
     {
-        try
+        if (record.Kind.IsKeyChange())
         {
-            var json = new Utf8JsonReader(payload);
-            json.Read();
-            while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
+            return new(InKey(record.Key.Span));
+        }
+
+        var input = new KeyInput(null, null, (record.Flags & EventFlags.Request) != 0);
+        var rest = record.Payload;
+        if (
+            (record.Flags & EventFlags.Values) != 0
+            && rest.Span.IndexOf((byte)'\n') is >= 0 and var end
+        )
+        {
+            input = input with
             {
-                var isKey = Name.Equals(json.GetString(), StringComparison.OrdinalIgnoreCase);
-                json.Read();
-                if (isKey && json.TokenType == JsonTokenType.String)
-                {
-                    return PartitionKeyText.Normalize(json.GetString()!);
-                }
-
-                json.Skip();
-            }
-
-            return null;
+                Values = RequestValuesJson.Read(new ReadOnlySequence<byte>(rest[..end])),
+            };
+            rest = rest[(end + 1)..];
         }
-        catch (JsonException)
+
+        if ((record.Flags & EventFlags.Query) == 0)
         {
-            return null;
+            return Find(input, rest.Span);
         }
+
+        var length = rest.Span.IndexOf((byte)'\n');
+        var query = Encoding.UTF8.GetString(length < 0 ? rest.Span : rest.Span[..length]);
+        return Find(
+            input with
+            {
+                Query = query,
+                IsQueryPayload = length < 0,
+            },
+            rest.Span[(length + 1)..]
+        );
+    }
+
+    /// <summary>Searches the input of a call.</summary>
+    public FoundKey Find(in KeyInput input, ReadOnlySpan<byte> payload)
+    {
+        foreach (var place in Places)
+        {
+            var found = place.Read(input, payload);
+
+            // A caller must not replace a missing claim or header with a value of its own choice.
+            var isFinal =
+                place.IsExclusive
+                && (
+                    input.IsRequest
+                    || (place.Part == KeyInputPart.Claim && input.Values?.User is not null)
+                );
+            if (found != default || isFinal)
+            {
+                return found;
+            }
+        }
+
+        return default;
+    }
+
+    /// <summary>Converts a key that a caller has given, using the type of the declared key.</summary>
+    public FoundKey Parse(string key) =>
+        PartitionKeyPlace.Parse(key, Places is [var first, ..] ? first.Type : typeof(string));
+
+    /// <summary>Returns the key in a trigger's data key. Null if no placeholder names the key.</summary>
+    public string? InKey(ReadOnlySpan<byte> key)
+    {
+        var isForeign = QualifiedKey.TrySplit(key, out var app, out var rest) && !app.IsEmpty;
+        var own = isForeign ? rest : key;
+        foreach (var (pattern, placeholder) in Triggers)
+        {
+            if (
+                (pattern.App is null ? !isForeign : Ascii.Equals(app, pattern.App))
+                && pattern.TryCapture(own, placeholder, out var value)
+            )
+            {
+                return Encoding.UTF8.GetString(own[value]);
+            }
+        }
+
+        return null;
     }
 }
+
+/// <summary>The input of an invocation, apart from its payload.</summary>
+/// <param name="Values">Route values, headers and user. Null if there are none.</param>
+/// <param name="Query">Query string. Null if there is none.</param>
+/// <param name="IsRequest">Whether the input comes from an HTTP request.</param>
+internal readonly record struct KeyInput(RequestValues? Values, string? Query, bool IsRequest)
+{
+    /// <summary>Whether the payload is the query string.</summary>
+    public bool IsQueryPayload { get; init; }
+
+    /// <summary>Whether the payload is a stream that has not been read.</summary>
+    public bool IsUnread { get; init; }
+}
+
+/// <summary>Result of a search for a partition key. The default means that there is no key.</summary>
+/// <param name="Key">The key in normal form. Null if there is no valid key.</param>
+/// <param name="Text">The key before it was encoded. Null if unknown.</param>
+/// <param name="Error">Phrase that completes "the partition key ...". Null if there is no error.</param>
+/// <param name="NeedsPayload">Whether the payload must be read first.</param>
+internal readonly record struct FoundKey(
+    string? Key = null,
+    string? Text = null,
+    string? Error = null,
+    bool NeedsPayload = false
+);

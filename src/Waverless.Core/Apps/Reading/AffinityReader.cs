@@ -6,8 +6,8 @@ namespace Waverless.Apps.Reading;
 /// <summary>Reads <c>affinity: {tags: [...], nodes: "*" | "3" | "1,2,3"}</c>.</summary>
 internal static class AffinityReader
 {
-    private const int TagsMax = 16;
-    private const int NodesMax = 1_024;
+    public const int TagsMax = 16;
+    public const int NodesMax = 1_024;
     private const string NodesExpected = "'*' for all, a number of nodes, or ids such as '1,2,3'";
 
     public static FunctionAffinity Read(

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Waverless.Apps;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
 
@@ -8,6 +9,8 @@ namespace Waverless.Entities.Maintenance;
 internal abstract class EntityKind
 {
     public abstract string Name { get; }
+
+    public abstract KeyPattern Pattern { get; }
 
     /// <inheritdoc cref="EntityType{T}.Version"/>
     public abstract int Version { get; }
@@ -59,6 +62,8 @@ internal sealed class EntityKind<T> : EntityKind
     public static EntityKind Instance { get; } = new EntityKind<T>();
 
     public override string Name => typeof(T).Name;
+
+    public override KeyPattern Pattern => T.Entity.Pattern;
 
     public override int Version => EntityType<T>.Version;
 

@@ -123,9 +123,18 @@ internal sealed class CallLog(Invocation caller)
     }
 
     /// <summary>Returns the hash of a call's target and payload.</summary>
-    public static byte[] HashOf(FunctionAddress callee, in Payload payload)
+    public static byte[] HashOf(
+        FunctionAddress callee,
+        in Payload payload,
+        string? partitionKey = null
+    )
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        if (partitionKey is not null)
+        {
+            hash.AppendData(Encoding.UTF8.GetBytes($"{partitionKey.Length}:{partitionKey}"));
+        }
+
         hash.AppendData(Encoding.UTF8.GetBytes($"{callee}\0{payload.ContentType}\0"));
         hash.AppendData([payload.IsPresent ? (byte)1 : (byte)0]);
         foreach (var part in payload.Bytes)

@@ -23,6 +23,7 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
         FunctionAddress callee,
         Payload payload,
         string? idempotencyKey,
+        string? partitionKey,
         TraceRef trace,
         Turn? turn,
         CancellationToken ct
@@ -36,7 +37,7 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
             return refusal;
         }
 
-        var hash = CallLog.HashOf(callee, read.Payload);
+        var hash = CallLog.HashOf(callee, read.Payload, partitionKey);
         if ((log.Find(ordinal) ?? await ReadStoredAsync(ordinal, ct)) is { } known)
         {
             log.EnsureMatches(ordinal, callee, hash, known);
@@ -52,7 +53,10 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
         turn?.Dispose();
         var slot = log.IsDurable ? SlotOf(ordinal, hash) : null;
         var result = await runner.Calls.CallAsync(
-            Caller.Of(caller),
+            Caller.Of(caller) with
+            {
+                PartitionKey = partitionKey,
+            },
             callee,
             read.Payload,
             idempotencyKey,

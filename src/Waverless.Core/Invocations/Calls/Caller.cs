@@ -22,6 +22,9 @@ internal readonly record struct Caller(
     /// <summary>Number of times the call was forwarded between nodes.</summary>
     public int Hops { get; init; }
 
+    /// <summary>Partition key for the called function. Null if the caller gives none.</summary>
+    public string? PartitionKey { get; init; }
+
     /// <summary>App version of the caller. Null if the caller runs on another node.</summary>
     public DeployedApp? App { get; init; }
 

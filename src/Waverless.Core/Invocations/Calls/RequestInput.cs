@@ -154,6 +154,32 @@ internal static class RequestInput
         return new ReadOnlySequence<byte>([.. route, .. payload.Span[end..]]);
     }
 
+    /// <summary>Separates the input of a call that has not started from its body.</summary>
+    public static (KeyInput Input, ReadOnlySequence<byte> Body) Split(InvocationRequest request)
+    {
+        var (bytes, type) = (request.Payload.Bytes, request.Payload.ContentType);
+        var input = new KeyInput(
+            request.Values,
+            request.HttpHead?.Query,
+            request.Trigger == TriggerKind.Http
+        );
+        var reader = new SequenceReader<byte>(bytes);
+        if (
+            type == ArgumentsType
+            && !input.IsRequest
+            && reader.TryReadTo(out ReadOnlySequence<byte> head, Separator)
+            && reader.TryReadTo(out ReadOnlySequence<byte> query, Separator)
+        )
+        {
+            var values = RequestValuesJson.Read(head) with { User = request.User };
+            return (new(values, Encoding.UTF8.GetString(query), false), reader.UnreadSequence);
+        }
+
+        return input.Query is null && type is null && HttpHead.HasNoBody(request)
+            ? (input with { Query = Encoding.UTF8.GetString(bytes), IsQueryPayload = true }, bytes)
+            : (input, bytes);
+    }
+
     private static ReadOnlySequence<byte> WithoutValues(Invocation call)
     {
         var bytes = call.Payload.Bytes;

@@ -103,7 +103,9 @@ internal sealed class CommitPipeline(
     )
     {
         var snapshot = catalog.Current;
-        if (Check(app, home, commit, origin, out var partition) is { } refused)
+        var invalid = Check(app, home, commit, origin, out var partition);
+        var mixed = home is null ? BatchKeys.RejectMixed(snapshot, app, commit) : null;
+        if ((mixed ?? invalid) is { } refused)
         {
             return new ValueTask<CommitResult>(refused);
         }

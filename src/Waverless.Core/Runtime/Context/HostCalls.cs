@@ -14,6 +14,7 @@ internal static class HostCalls
         FunctionAddress function,
         Payload payload,
         string? idempotencyKey,
+        string? partitionKey,
         CancellationToken ct
     )
     {
@@ -29,12 +30,16 @@ internal static class HostCalls
             {
                 // Start the call before leaving the gate. CallAsync numbers each call as it starts, and
                 // the numbers must match the order in which the function made the calls.
-                calling = context.Host.CallAsync(
-                    function,
-                    payload,
-                    idempotencyKey,
-                    linked?.Token ?? context.Resources.InterruptToken
-                );
+                var token = linked?.Token ?? context.Resources.InterruptToken;
+                calling = partitionKey is null
+                    ? context.Host.CallAsync(function, payload, idempotencyKey, token)
+                    : ((INodeHost)context.Host).CallAsync(
+                        function,
+                        payload,
+                        idempotencyKey,
+                        partitionKey,
+                        token
+                    );
             }
             finally
             {

@@ -22,6 +22,9 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
     /// <summary>User that the called functions receive. Null for an anonymous user.</summary>
     internal ClaimsPrincipal? User { get; init; }
 
+    /// <summary>Partition key of the calls. Null for the declared or inherited key.</summary>
+    internal string? PartitionKey { get; init; }
+
     /// <summary>Scope whose carried values the functions receive. Null if the caller has none.</summary>
     internal IServiceProvider? Scope { get; init; }
 
@@ -53,6 +56,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
             ? new FunctionCaller(invoker)
             {
                 User = user,
+                PartitionKey = PartitionKey,
                 Scope = Scope,
                 Services = Services,
             }
@@ -60,6 +64,21 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
                 $"'{Context.Address}' cannot call functions for a user; only host code can do so. Pass the "
                     + "user's name as a parameter."
             );
+    }
+
+    /// <summary>Returns a caller whose calls have a partition key.</summary>
+    /// <param name="partitionKey">Partition key of the called functions.</param>
+    public FunctionCaller InPartition(string partitionKey)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(partitionKey);
+        return new(invoker)
+        {
+            Context = Context,
+            User = User,
+            Scope = Scope,
+            Services = Services,
+            PartitionKey = partitionKey,
+        };
     }
 
     /// <summary>Calls a function. Used by generated code.</summary>
@@ -141,9 +160,17 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         : key is null ? services.GetRequiredService<T>()
         : services.GetRequiredKeyedService<T>(key);
 
-    /// <summary>Throws if the caller has a user, which messages, jobs and workflows cannot carry.</summary>
+    /// <summary>Throws if the caller has a user or a partition key, which apply only to calls.</summary>
     internal void EnsureAnonymous(string function)
     {
+        if (PartitionKey is not null)
+        {
+            throw new InvalidOperationException(
+                $"A message, job or workflow for '{function}' takes its partition key from its options. "
+                    + "Omit InPartition(key), and set PartitionKey there."
+            );
+        }
+
         if (User is not null)
         {
             throw new InvalidOperationException(
@@ -191,9 +218,14 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         ArgumentNullException.ThrowIfNull(input);
         var payload = input.ToPayload();
         return Context is { } context
-            ? await context.CallFunctionAsync(function, payload, null, ct)
+            ? await context.CallFunctionAsync(function, payload, null, PartitionKey, ct)
             : await invoker.InvokeAsync(
-                new InvocationRequest(function, payload) { User = User, Carried = ReadCarried() },
+                new InvocationRequest(function, payload)
+                {
+                    User = User,
+                    Carried = ReadCarried(),
+                    PartitionKey = PartitionKey,
+                },
                 ct
             );
     }

@@ -37,6 +37,15 @@ internal interface INodeHost : IInvocationHost
     /// </param>
     void Join(ISharedTransaction transaction, Func<ValueTask> release);
 
+    /// <summary>Calls a function with a partition key. Null selects the usual key.</summary>
+    ValueTask<InvocationResult> CallAsync(
+        FunctionAddress function,
+        Payload payload,
+        string? idempotencyKey,
+        string? partitionKey,
+        CancellationToken ct
+    );
+
     /// <summary>Returns the id for a new job.</summary>
     /// <param name="function">
     /// Address of the job's function, or the name of a function in the same app.

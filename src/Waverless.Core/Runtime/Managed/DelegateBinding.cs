@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Entities;
 using Waverless.Invocations;
 
@@ -128,7 +129,19 @@ internal sealed class DelegateBinding
         var endpoint = _declaration.Endpoint with { Parameters = [.. described] };
         var headers = endpoint.Parameters.Where(one => one.Part == RequestPart.Header);
         var readsUser = Array.Exists(_parameters, one => one.Type == typeof(ClaimsPrincipal));
-        return (_declaration with { Endpoint = endpoint, TriggerEntity = entity }).Bind(
+        var declaration = _declaration with
+        {
+            Endpoint = endpoint,
+            TriggerEntity = entity,
+            Json = static () => WebJson.Options,
+            Partition = _declaration.Partition is { } key
+                ? key with
+                {
+                    PayloadName = payloads.FirstOrDefault()?.Declaration.Name,
+                }
+                : null,
+        };
+        return declaration.Bind(
             handler.InvokeAsync,
             Array.Exists(all, ReadsQuery),
             new RequestNeeds([.. headers.Select(header => header.Name)], readsUser)

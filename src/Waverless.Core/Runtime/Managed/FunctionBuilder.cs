@@ -1,11 +1,13 @@
 using System.ComponentModel;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Entities;
 using Waverless.Entities.Maintenance;
 using Waverless.Events;
+using Waverless.Functions;
 
 namespace Waverless.Runtime.Managed;
 
@@ -27,6 +29,9 @@ public sealed class FunctionBuilder
 
     /// <summary>Returns the options of the function's JSON context. Null if it has none.</summary>
     internal Func<JsonSerializerOptions>? Json { get; set; }
+
+    /// <summary>Names of the methods that were called. Their settings replace the app's defaults.</summary>
+    internal List<string> Settings { get; } = [];
 
     private FunctionManifest Manifest => _declared.Manifest;
 
@@ -103,9 +108,7 @@ public sealed class FunctionBuilder
     /// <param name="pattern">Pattern of the keys, for example <c>orders_{}</c>.</param>
     public FunctionBuilder OnSet(string pattern) => On(KeyTriggerKind.Set, pattern);
 
-    /// <summary>
-    /// Adds a trigger for writes to a key that did not exist. The payload is the key.
-    /// </summary>
+    /// <summary>Adds a trigger for writes to a key that did not exist. The payload is the key.</summary>
     /// <param name="pattern">Pattern of the keys, for example <c>orders_{}</c>.</param>
     public FunctionBuilder OnNew(string pattern) => On(KeyTriggerKind.New, pattern);
 
@@ -166,12 +169,28 @@ public sealed class FunctionBuilder
     /// if the service is not registered.
     /// </summary>
     /// <typeparam name="T">Type of the service.</typeparam>
-    /// <param name="key">
-    /// Key of a keyed service. Default: null, for a service without a key.
-    /// </param>
+    /// <param name="key">Key of a keyed service. Default: null, for a service without a key.</param>
     public FunctionBuilder Needs<T>(object? key = null)
         where T : notnull =>
         With(_declared with { Needs = _declared.Needs.Add(new(typeof(T), key)) });
+
+    /// <inheritdoc cref="PartitionByAttribute" path="/summary|/remarks"/>
+    public FunctionBuilder PartitionBy(
+        string name,
+        string? header = null,
+        string? claim = null,
+        string? query = null,
+        string? member = null,
+        Type? keyType = null
+    ) => DeclaresKey(new(name, header, claim, query, member, keyType), false, null);
+
+    /// <inheritdoc cref="FunctionAffinity" path="/summary"/>
+    public FunctionBuilder Affinity(string[]? tags, int? nodesMax = null, int[]? nodeIds = null) =>
+        With(Editor.SetAffinity(tags ?? [], nodesMax, nodeIds ?? []));
+
+    /// <inheritdoc cref="FunctionManifest.Idempotent" path="/summary"/>
+    public FunctionBuilder Idempotent(bool value = true) =>
+        With(Manifest with { Idempotent = value });
 
     /// <summary>Sets the maximum duration of an invocation.</summary>
     /// <param name="timeout">Duration from 1 ms to 24 hours. Default: 30 seconds.</param>
@@ -261,18 +280,14 @@ public sealed class FunctionBuilder
     public FunctionBuilder Batch(int events, TimeSpan within) =>
         With(Editor.SetBatch(events, within));
 
-    /// <summary>
-    /// Determines which details of the function's invocations are stored in the history.
-    /// </summary>
-    /// <param name="mode">
-    /// History mode. Default: all details, up to the limits of the history.
-    /// </param>
+    /// <summary>Determines which details of the function's invocations are stored in the history.</summary>
+    /// <param name="mode">History mode. Default: all details, up to the limits of the history.</param>
     public FunctionBuilder History(HistoryMode mode) =>
         With(Manifest with { History = Editor.Defined(mode) });
 
     /// <summary>
     /// Declares fields whose values must not appear in the history, in log lines or in error
-    /// messages. Members with <see cref="Waverless.Functions.SensitiveAttribute"/> are declared
+    /// messages. Members with <see cref="SensitiveAttribute"/> are declared
     /// automatically.
     /// </summary>
     /// <param name="fields">
@@ -282,7 +297,7 @@ public sealed class FunctionBuilder
     public FunctionBuilder Sensitive(params string[] fields) => With(Editor.AddSensitive(fields));
 
     /// <summary>
-    /// Declares the members with <see cref="Waverless.Functions.SensitiveAttribute"/> in the function's
+    /// Declares the members with <see cref="SensitiveAttribute"/> in the function's
     /// JSON types. Needed only for types that are not in the function's signature.
     /// </summary>
     /// <param name="input">JSON metadata of the payload. Null to declare none.</param>
@@ -428,6 +443,11 @@ public sealed class FunctionBuilder
             ? With(_declared with { TriggerEntity = TriggerEntity.Of<T>(isOptional) })
             : throw Editor.Invalid(TriggerEntity.Several);
 
+    /// <summary>Declares the key and the name of the payload's parameter. For generated code.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public FunctionBuilder DeclaresKey(PartitionByAttribute key, bool isOfClass, string? payload) =>
+        With(_declared with { Partition = new(key, isOfClass, payload) });
+
     internal FunctionBuilder Workflow() => With(Editor.SetWorkflow());
 
     internal FunctionManifest Build() => Declare().Manifest;
@@ -442,7 +462,7 @@ public sealed class FunctionBuilder
     }
 
     private FunctionBuilder Grant(string pattern, KeyOperations operation) =>
-        With(Editor.Grant(Editor.Parse(pattern).Pattern, operation));
+        With(_declared.Grant(Editor.Parse(pattern), operation));
 
     private FunctionBuilder Grant<T>(KeyOperations operations)
         where T : class, IEntity<T>
@@ -452,14 +472,15 @@ public sealed class FunctionBuilder
         return With(_declared with { Entities = _declared.Entities.Add(EntityKind<T>.Instance) });
     }
 
-    private FunctionBuilder With(FunctionManifest value) =>
-        With(_declared with { Manifest = value });
+    private FunctionBuilder With(FunctionManifest value, [CallerMemberName] string setting = "") =>
+        With(_declared with { Manifest = value }, setting);
 
     private FunctionBuilder With(EndpointDeclaration value) =>
         With(_declared with { Endpoint = value });
 
-    private FunctionBuilder With(FunctionDeclaration value)
+    private FunctionBuilder With(FunctionDeclaration value, string setting = "")
     {
+        Settings.Add(setting);
         _declared = value;
         return this;
     }

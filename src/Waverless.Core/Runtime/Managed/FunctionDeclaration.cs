@@ -43,6 +43,29 @@ internal sealed record FunctionDeclaration(
     /// <summary>Whether all HTTP triggers ignore <c>Prefer: respond-async</c>.</summary>
     public bool IgnoresRespondAsync { get; init; }
 
+    /// <summary>The declared partition key. Null if there is none.</summary>
+    public PartitionDeclaration? Partition { get; init; }
+
+    /// <summary>Patterns of the keys that the function may use, with their placeholder names.</summary>
+    public ImmutableArray<KeyTemplate> Grants { get; init; } = [];
+
+    /// <inheritdoc cref="FunctionBuilder.Settings"/>
+    public IReadOnlyList<string> Settings { get; init; } = [];
+
+    /// <summary>Names of the partition keys that the function declares.</summary>
+    public IEnumerable<string> KeyNames => Manifest.PartitionBy is { } key ? [key.Placeholder] : [];
+
+    /// <summary>Key patterns of the entities that the function uses.</summary>
+    public IEnumerable<KeyPattern> EntityPatterns => Entities.Select(kind => kind.Pattern);
+
+    /// <summary>Allows an operation on the keys of a pattern.</summary>
+    public FunctionDeclaration Grant(KeyTemplate keys, KeyOperations operation) =>
+        this with
+        {
+            Manifest = new ManifestEditor(Address, Manifest).Grant(keys.Pattern, operation),
+            Grants = Grants.Add(keys),
+        };
+
     /// <summary>Adds the default triggers, and the values that depend on several settings.</summary>
     /// <param name="code">The user's delegate, whose attributes apply to HTTP requests.</param>
     public FunctionDeclaration Complete(Delegate? code)
@@ -96,6 +119,7 @@ internal sealed record FunctionDeclaration(
         {
             Endpoint = Endpoint,
             IgnoresPayload = IgnoresPayload,
+            Keyed = Partition is null ? null : this,
         };
 
     /// <summary>Creates the configuration of a function.</summary>
@@ -123,6 +147,7 @@ internal sealed record FunctionDeclaration(
 
         var builder = new FunctionBuilder(parsed) { Code = code };
         configure?.Invoke(builder);
-        return builder.Declare() with { Json = builder.Json };
+        var declared = builder.Declare() with { Json = builder.Json, Settings = builder.Settings };
+        return PartitionDeclaration.AddTo(declared, builder.Code);
     }
 }

@@ -26,6 +26,8 @@ internal sealed class FunctionRegistration
 
     public FunctionAddress Address => _declaration.Address;
 
+    public FunctionDeclaration Declaration => _declaration;
+
     public FunctionManifest Manifest => _declaration.Manifest;
 
     public IReadOnlyList<EntityKind> Entities => _declaration.Entities;

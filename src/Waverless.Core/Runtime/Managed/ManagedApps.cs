@@ -14,13 +14,28 @@ internal static class ManagedApps
     /// </exception>
     public static IReadOnlyList<AppPackage> ToPackages(
         IEnumerable<FunctionRegistration> registrations,
-        IReadOnlyCollection<(string App, AppShare Share)>? shares = null
+        IReadOnlyCollection<(string App, AppShare Share)>? shares = null,
+        IReadOnlyCollection<AppBuilder>? settings = null
     )
     {
         var all = registrations.ToList();
         CheckUnique(all);
         CheckFormerNames(all);
         CheckShares(all, shares ?? []);
+        if (
+            settings?.FirstOrDefault(app => !all.Exists(f => f.Address.App == app.Name)) is
+            { } empty
+        )
+        {
+            throw new AppRejectedException(
+                empty.Name,
+                AppRejectionCode.ManifestInvalid,
+                [
+                    $"No functions were added to '{empty.Name}'. Add one, or correct the name in ConfigureApp.",
+                ]
+            );
+        }
+
         return
         [
             .. all.GroupBy(
@@ -28,7 +43,8 @@ internal static class ManagedApps
                 (app, functions) =>
                     ToPackage(
                         app,
-                        [.. functions.Select(f => f.Manifest)],
+                        [.. functions.Select(f => f.Declaration)],
+                        settings?.FirstOrDefault(one => one.Name == app),
                         [.. (shares ?? []).Where(item => item.App == app).Select(i => i.Share)]
                     ),
                 StringComparer.Ordinal
@@ -102,10 +118,12 @@ internal static class ManagedApps
 
     private static AppPackage ToPackage(
         string app,
-        List<FunctionManifest> functions,
+        List<FunctionDeclaration> declared,
+        AppBuilder? settings,
         ImmutableArray<AppShare> shares
     )
     {
+        var functions = declared.ConvertAll(one => settings?.WithDefaults(one) ?? one.Manifest);
         if (functions.Count > AppManifest.FunctionsMax)
         {
             throw new AppRejectedException(
@@ -134,10 +152,12 @@ internal static class ManagedApps
         var manifest = new AppManifest
         {
             Name = app,
+            IsManaged = true,
             Functions = [.. functions],
             Limits = limits,
             Shares = shares,
         };
-        return AppPackage.Create(manifest);
+        manifest = KeyedApps.IsKeyed(manifest) ? KeyedApps.Complete(manifest, declared) : manifest;
+        return AppPackage.Create(settings?.ApplyTo(manifest) ?? manifest);
     }
 }

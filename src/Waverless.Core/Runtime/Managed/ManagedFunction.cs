@@ -28,4 +28,7 @@ internal sealed record ManagedFunction(
 
     /// <summary>Whether the function reads its payload while the payload arrives.</summary>
     public bool ReadsStream => Endpoint.Parameters.Any(parameter => parameter.IsStream);
+
+    /// <summary>The declaration with its bound parameters. Null if it has no partition key.</summary>
+    public FunctionDeclaration? Keyed { get; init; }
 }

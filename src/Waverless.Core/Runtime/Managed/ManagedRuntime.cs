@@ -80,6 +80,11 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
             try
             {
                 bound[i] = registration.Bind(_knownServices);
+                if (bound[i].Keyed is { } keyed && functions[i].PartitionBy is { } key)
+                {
+                    var policy = _environment.Json.Options?.PropertyNamingPolicy;
+                    key.Places = new PartitionKeyBinding(keyed, policy).Bind();
+                }
             }
             catch (SignatureException e)
             {

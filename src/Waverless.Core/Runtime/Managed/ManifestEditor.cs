@@ -125,6 +125,38 @@ internal readonly struct ManifestEditor(FunctionAddress address, FunctionManifes
             );
     }
 
+    public FunctionManifest SetAffinity(string[] tags, int? nodesMax, int[] nodeIds)
+    {
+        CheckRange("number of tags", tags.Length, 0, AffinityReader.TagsMax);
+        CheckRange(
+            "number of nodes",
+            nodesMax ?? Math.Max(1, nodeIds.Length),
+            1,
+            AffinityReader.NodesMax
+        );
+        if (Array.Find(tags, tag => NameRules.RefuseFunction(tag) is not null) is { } invalid)
+        {
+            throw Invalid($"The tag '{invalid}' is not valid; expected {NameRules.Expected}.");
+        }
+
+        if (nodeIds.Length > 0 && (nodesMax is not null || nodeIds.Min() < 0))
+        {
+            throw Invalid(
+                "Its affinity is not valid; expected either a number of nodes or their ids."
+            );
+        }
+
+        return manifest with
+        {
+            Affinity = new()
+            {
+                Tags = [.. tags.Distinct()],
+                NodesMax = nodesMax,
+                NodeIds = [.. nodeIds.Distinct()],
+            },
+        };
+    }
+
     public FunctionManifest SetTimeout(TimeSpan timeout)
     {
         if (timeout < FunctionLimits.TimeoutMin || timeout > FunctionLimits.TimeoutMax)

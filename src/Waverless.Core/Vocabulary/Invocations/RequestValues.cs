@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Net;
 using System.Security.Claims;
 
 namespace Waverless.Invocations;
@@ -33,5 +34,27 @@ internal sealed record RequestValues
         }
 
         return null;
+    }
+
+    // By default, a name without '=' is not a parameter, because the query string can be a payload.
+    public static List<string> FindInQuery(string query, string name, bool isStrict)
+    {
+        var values = new List<string>(1);
+        foreach (var range in query.AsSpan().Split('&'))
+        {
+            var part = query[range];
+            var equals = part.IndexOf('=', StringComparison.Ordinal);
+            if (
+                (equals > 0 || (equals < 0 && isStrict))
+                && WebUtility
+                    .UrlDecode(equals < 0 ? part : part[..equals])
+                    .Equals(name, StringComparison.OrdinalIgnoreCase)
+            )
+            {
+                values.Add(equals < 0 ? "" : WebUtility.UrlDecode(part[(equals + 1)..]));
+            }
+        }
+
+        return values;
     }
 }

@@ -15,9 +15,15 @@ internal static class PartitionKeyText
     );
 
     /// <summary>Returns the normal form of a key. A key in normal form stays unchanged.</summary>
-    public static string Normalize(string key)
+    public static string Normalize(string key) => IsNormal(key) ? key : Encode(key);
+
+    /// <summary>
+    /// Returns the normal form of a key from a user or a request. Different keys have different results,
+    /// even if one key looks like the normal form of the other.
+    /// </summary>
+    public static string Encode(string key)
     {
-        if (key.Length is > 0 and <= KeyPart.BytesMax && !key.AsSpan().ContainsAnyExcept(Plain))
+        if (IsNormal(key) && !key.StartsWith("--", StringComparison.Ordinal))
         {
             return key;
         }
@@ -29,4 +35,7 @@ internal static class PartitionKeyText
 
     /// <summary>Returns a key as the user wrote it. A truncated key stays in normal form.</summary>
     public static string Display(string key) => KeyPart.Read(Encoding.UTF8.GetBytes(key)) ?? key;
+
+    private static bool IsNormal(string key) =>
+        key.Length is > 0 and <= KeyPart.BytesMax && !key.AsSpan().ContainsAnyExcept(Plain);
 }

@@ -74,7 +74,7 @@ internal sealed class WorkflowReader(
             : null;
     }
 
-    private static bool IsImmediate(TypedConstant mode) =>
+    public static bool IsImmediate(TypedConstant mode) =>
         mode.Type?.GetMembers("Immediate").FirstOrDefault() is IFieldSymbol immediate
         && Equals(immediate.ConstantValue, mode.Value);
 

@@ -61,7 +61,8 @@ internal sealed class AttemptFactory(FunctionRunner runner)
             App = function.App,
             Function = function.Manifest,
             FunctionIndex = function.Index,
-            Home = HomeOf(function, null),
+            Home = HomeOf(function, caller.PartitionKey),
+            PartitionKey = caller.PartitionKey is { } key ? PartitionKeyText.Normalize(key) : null,
             Trigger = TriggerKind.Rpc,
             Payload = payload,
             Deadline = Deadline
@@ -82,14 +83,15 @@ internal sealed class AttemptFactory(FunctionRunner runner)
         DeployedFunction function,
         HistoryEntry entry,
         Payload input,
-        Replay replay
+        Replay replay,
+        string? partitionKey
     )
     {
         // The app may have fewer partitions now than when the invocation was recorded.
         var home =
-            entry.Partition < function.App.Partitions.Count
-                ? new PartitionId(entry.Function.App, entry.Partition)
-                : HomeOf(function, null);
+            !function.App.Declared.IsKeyed && entry.Partition < function.App.Partitions.Count
+                ? function.App.Partitions.IdOf(entry.Partition)
+                : HomeOf(function, partitionKey);
         var (path, head) = RecordedTarget.Read(entry.Cause.Path);
         var pending = ReplayedEvent.Of(entry, input, home);
         return new Invocation
@@ -100,6 +102,7 @@ internal sealed class AttemptFactory(FunctionRunner runner)
             Function = function.Manifest,
             FunctionIndex = function.Index,
             Home = home,
+            PartitionKey = partitionKey,
             Trigger = entry.Trigger,
             Payload = input,
             Deadline = Deadline.After(runner.Time, function.Manifest.Limits.Timeout),

@@ -16,6 +16,40 @@ internal sealed class CallAdmission(
 {
     private readonly AttemptFactory _attempts = new(runner);
 
+    public PayloadBudget Budget => runner.Budget;
+
+    /// <summary>Counts a call that does not start, and returns its result.</summary>
+    public InvocationResult Reject(DeployedFunction function, in InvocationResult rejection) =>
+        runner.Listeners.Rejected(function, rejection);
+
+    /// <summary>Reads a payload before its call is admitted, because it selects the call's node.</summary>
+    public async ValueTask<PayloadReader.Outcome> ReceiveAsync(
+        DeployedFunction function,
+        InvocationRequest request,
+        PayloadBudget.Lease lease,
+        CancellationToken ct
+    )
+    {
+        var deadline = _attempts.DeadlineOf(function, request, runner.Time.GetTimestamp());
+        using var wait = WaitCancellation.Of(deadline, runner.Time, ct);
+        try
+        {
+            var bodyMax = function.Manifest.Limits.Body;
+            var read = await PayloadReader.ReadAsync(request.Payload, bodyMax, lease, wait.Token);
+            return read with { Rejection = read.Rejection?.WithFunction(function.Address) };
+        }
+        catch (OperationCanceledException)
+        {
+            var late = $"The body for '{function.Address}' did not arrive before the deadline.";
+            return new(
+                default,
+                ct.IsCancellationRequested
+                    ? CallRejection.Cancelled(function.Address)
+                    : InvocationResult.Fail(InvocationStatus.TimedOut, late)
+            );
+        }
+    }
+
     /// <summary>Returns whether a call may start or wait. If not, also returns its result.</summary>
     public bool Accepts(
         DeployedFunction function,

@@ -72,6 +72,17 @@ internal sealed class DetachedCalls(
             return new DetachedCall(default, refusal.WithFunction(address));
         }
 
+        if (function.App.Declared.IsKeyed)
+        {
+            var key = CallKey.Of(function, request.With(request.PartitionKey, read.Payload));
+            if (key.Rejection is not null)
+            {
+                return new DetachedCall(default, key.Rejection);
+            }
+
+            request = request.With(key.Key, read.Payload);
+        }
+
         var payload = RequestInput.ToMessage(request, BodyOf(read.Payload));
         if (payload.Length > bytesMax)
         {
@@ -79,10 +90,7 @@ internal sealed class DetachedCalls(
             return new DetachedCall(default, tooLarge.WithFunction(address));
         }
 
-        var home = new PartitionId(
-            address.App,
-            request.PartitionKey is { } value ? function.App.Partitions.PartitionOfValue(value) : 0
-        );
+        var home = AttemptFactory.HomeOf(function, request.PartitionKey);
         if (
             request.IdempotencyKey is not null
             && IdempotencyRequest.Of(function, request, home, read.Payload).Validate(function)

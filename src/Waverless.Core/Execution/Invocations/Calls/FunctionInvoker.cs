@@ -57,13 +57,70 @@ internal sealed class FunctionInvoker(
             return new ValueTask<InvocationResult>(refused);
         }
 
+        return function!.App.Declared.IsKeyed
+            ? RunKeyedAsync(function, request, ct)
+            : RunAsync(function, request, ct);
+    }
+
+    /// <summary>Finds the partition key of a call, and then runs the call.</summary>
+    private ValueTask<InvocationResult> RunKeyedAsync(
+        DeployedFunction function,
+        InvocationRequest request,
+        CancellationToken ct
+    ) =>
+        CallKey.Of(function, request) switch
+        {
+            { NeedsPayload: true } => ReadAndRunAsync(function, request, ct),
+            { Rejection: { } rejection } => new(Reject(function, rejection)),
+            { Key: var key } => RunAsync(
+                function,
+                key == request.PartitionKey ? request : request.With(key, request.Payload),
+                ct
+            ),
+        };
+
+    private async ValueTask<InvocationResult> ReadAndRunAsync(
+        DeployedFunction function,
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
+        using var lease = admission.Budget.Open();
+        PayloadReader.Outcome read;
+        try
+        {
+            read = await admission.ReceiveAsync(function, request, lease, ct);
+        }
+        catch
+        {
+            FunctionFinder.Leave(function, hasSlot: false);
+            throw;
+        }
+
+        return read.Rejection is { } rejection
+            ? Reject(function, rejection)
+            : await RunKeyedAsync(function, request.With(request.PartitionKey, read.Payload), ct);
+    }
+
+    private InvocationResult Reject(DeployedFunction function, in InvocationResult rejection)
+    {
+        FunctionFinder.Leave(function, hasSlot: false);
+        return admission.Reject(function, rejection);
+    }
+
+    private ValueTask<InvocationResult> RunAsync(
+        DeployedFunction function,
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
         // Whether a .NET function uses a database transaction is known only when the function runs.
         return
             router is not null
-            && function!.App.Loaded.Traits.Kind == InstanceKind.Managed
+            && function.App.Loaded.Traits.Kind == InstanceKind.Managed
             && request.Payload.Reader is null
             ? RunWithRedirectsAsync(function, request, ct)
-            : PlaceAsync(function!, request, ct);
+            : PlaceAsync(function, request, ct);
     }
 
     private async ValueTask<InvocationResult> InvokeWhenReadyAsync(

@@ -50,11 +50,34 @@ internal sealed class NestedCalls(
             return refused;
         }
 
+        PayloadBudget.Lease? lease = null;
         try
         {
+            var key = KeyOf(caller, function!, payload);
+            if (key.NeedsPayload)
+            {
+                lease = runner.Budget.Open();
+                var read = await PayloadReader.ReadAsync(
+                    payload,
+                    function!.Manifest.Limits.Body,
+                    lease,
+                    ct
+                );
+                payload = read.Payload;
+                key = read.Rejection is { } unread
+                    ? new(null, unread.WithFunction(callee))
+                    : KeyOf(caller, function, payload);
+            }
+
+            if (key.Rejection is { } rejection)
+            {
+                return rejection;
+            }
+
+            caller = caller with { PartitionKey = key.Key };
             var route = new CallRoute(
                 TriggerKind.Rpc,
-                null,
+                caller.PartitionKey,
                 idempotencyKey is not null,
                 caller.Hops
             );
@@ -65,6 +88,7 @@ internal sealed class NestedCalls(
                 var request = new InvocationRequest(callee, payload)
                 {
                     Trigger = TriggerKind.Rpc,
+                    PartitionKey = caller.PartitionKey,
                     IdempotencyKey = idempotencyKey,
                     Hops = caller.Hops,
                     Trace = trace.ToContext(),
@@ -83,9 +107,23 @@ internal sealed class NestedCalls(
         }
         finally
         {
+            lease?.Dispose();
             function!.App.Leave();
         }
     }
+
+    private static CallKey KeyOf(in Caller caller, DeployedFunction function, in Payload payload) =>
+        function.App.Declared.IsKeyed
+            ? CallKey.Of(
+                function,
+                new(function.Address, payload)
+                {
+                    PartitionKey = caller.PartitionKey,
+                    Hops = caller.Hops,
+                },
+                caller.Address.App == function.Address.App ? caller.Invocation?.PartitionKey : null
+            )
+            : new(caller.PartitionKey);
 
     private async ValueTask<InvocationResult> CallLocalAsync(
         Caller caller,

@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.History;
@@ -36,13 +38,23 @@ internal sealed class ReplayCalls(FunctionRunner runner, FunctionFinder finder, 
                 return invalid;
             }
 
-            hasSlot = await function!.Gate.EnterAsync(ct);
+            var key = function!.App.Declared.IsKeyed ? KeyOf(function, entry, input) : null;
+            if (key is null && function.Manifest.PartitionBy is { } source)
+            {
+                return InvocationResult.Fail(
+                    InvocationStatus.NotCallable,
+                    $"The partition key '{source.Name}' of '{function.Address}' was not recorded. Call the "
+                        + "function with its key instead."
+                );
+            }
+
+            hasSlot = await function.Gate.EnterAsync(ct);
             if (!hasSlot)
             {
                 return CallRejection.QueueFull(function);
             }
 
-            var again = new AttemptFactory(runner).ForReplay(function, entry, input, replay);
+            var again = new AttemptFactory(runner).ForReplay(function, entry, input, replay, key);
             return await runner.Starter.RunAsync(
                 function,
                 again,
@@ -59,6 +71,37 @@ internal sealed class ReplayCalls(FunctionRunner runner, FunctionFinder finder, 
         {
             FunctionFinder.Leave(function!, hasSlot);
         }
+    }
+
+    /// <summary>Returns the key in the input, which the user can edit, or else the recorded key.</summary>
+    private static string? KeyOf(DeployedFunction function, HistoryEntry entry, in Payload input)
+    {
+        var source = function.Manifest.PartitionBy;
+        if (entry.Trigger.IsKeyTrigger())
+        {
+            var key = input.Bytes.ToArray();
+            return function.NeedsFirstPartition ? null
+                : function.App.Declared.ValueIn(key) is { IsEmpty: false } value
+                    ? Encoding.UTF8.GetString(value)
+                : source?.InKey(key) ?? entry.PartitionKey;
+        }
+
+        // The history has neither headers nor claims.
+        if (
+            source
+            is not { Places: [{ Part: not (KeyInputPart.Header or KeyInputPart.Claim) }, ..] }
+        )
+        {
+            return entry.PartitionKey;
+        }
+
+        var request = new InvocationRequest(entry.Function, input)
+        {
+            Trigger = entry.Trigger,
+            HttpMethod = entry.Cause.Method,
+            HttpHead = RecordedTarget.Read(entry.Cause.Path).Head,
+        };
+        return CallKey.Find(source, request).Key ?? entry.PartitionKey;
     }
 
     private static InvocationResult? ValidateReplay(

@@ -43,6 +43,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
     public void Check(Commit batch, CommitPipeline commits)
     {
         DropFailed();
+        call.Invocation.DemandOwn(batch);
         var home = call.Invocation.Home;
         var reader = batch.Read();
         while (reader.TryRead(out var operation))

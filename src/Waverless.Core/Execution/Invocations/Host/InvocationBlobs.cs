@@ -26,7 +26,7 @@ internal sealed class InvocationBlobs(InvocationRun run)
         try
         {
             var reader =
-                run.IsAtomic && partition == run.Call.Home
+                run.IsAtomic && partition == run.Call.Home && run.Call.Owns(local.Span)
                     ? await OpenOwnBlobAsync(local, ct)
                     : await Blobs.OpenReadAsync(partition, local, ct);
             if (reader is not null)
@@ -53,6 +53,11 @@ internal sealed class InvocationBlobs(InvocationRun run)
         }
 
         run.ThrowIfDryRun("writes a blob");
+        if (run.IsAtomic)
+        {
+            run.Call.DemandOwn(key.Span, "writes");
+        }
+
         var partition = run.Commits.PartitionOf(function.Address.App, key.Span);
         if (run.IsAtomic && partition != run.Call.Home)
         {

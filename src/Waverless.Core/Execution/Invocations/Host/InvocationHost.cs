@@ -104,6 +104,11 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         var needed = mode == LockMode.Write ? KeyOperations.Set : KeyOperations.Get;
         run.Permissions.Demand(key.Span, needed);
         var (partition, local) = run.Commits.Locate(function.Address.App, key);
+        if (run.IsAtomic && partition.App == function.Address.App)
+        {
+            run.Call.DemandOwn(local.Span, "locks");
+        }
+
         if (run.IsAtomic && partition != run.Call.Home)
         {
             throw new InvocationRefusedException(
@@ -126,6 +131,14 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         Payload payload,
         string? idempotencyKey,
         CancellationToken ct
+    ) => CallAsync(function, payload, idempotencyKey, null, ct);
+
+    public ValueTask<InvocationResult> CallAsync(
+        FunctionAddress function,
+        Payload payload,
+        string? idempotencyKey,
+        string? partitionKey,
+        CancellationToken ct
     )
     {
         run.ThrowIfDryRun("calls another function");
@@ -136,8 +149,8 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         );
         run.Carried?.Drop();
         return run.IsEarly
-            ? CallConfirmedAsync(function, payload, idempotencyKey, ct)
-            : CallNowAsync(function, payload, idempotencyKey, ct);
+            ? CallConfirmedAsync(function, payload, idempotencyKey, partitionKey, ct)
+            : CallNowAsync(function, payload, idempotencyKey, partitionKey, ct);
     }
 
     public T Wait<T>(ValueTask<T> call)
@@ -222,25 +235,30 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         FunctionAddress function,
         Payload payload,
         string? idempotencyKey,
+        string? partitionKey,
         CancellationToken ct
     )
     {
         await run.ConfirmAsync(ct);
         run.ThrowIfEnded();
-        return await CallNowAsync(function, payload, idempotencyKey, ct);
+        return await CallNowAsync(function, payload, idempotencyKey, partitionKey, ct);
     }
 
     private ValueTask<InvocationResult> CallNowAsync(
         FunctionAddress function,
         Payload payload,
         string? idempotencyKey,
+        string? partitionKey,
         CancellationToken ct
     )
     {
         if (!run.IsAtomic)
         {
             return run.Runner.Calls.CallAsync(
-                Caller.Of(run.Call),
+                Caller.Of(run.Call) with
+                {
+                    PartitionKey = partitionKey,
+                },
                 function,
                 payload,
                 idempotencyKey,
@@ -256,6 +274,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
             function,
             payload,
             idempotencyKey,
+            partitionKey,
             run.Trace,
             run.Attempt.Rerun?.Turn,
             ct

@@ -15,7 +15,7 @@ internal readonly struct InvocationReads(InvocationRun run)
         var commits = run.Commits;
         var began = commits.Metrics.Begin();
         var (partition, local) = commits.Locate(function.Address.App, key);
-        if (run.IsAtomic && partition == run.Call.Home)
+        if (run.IsAtomic && partition == run.Call.Home && run.Call.Owns(local.Span))
         {
             return GetLaterAsync(run.EnsureTransaction().GetAsync(local, into, ct), key, began);
         }
@@ -50,18 +50,15 @@ internal readonly struct InvocationReads(InvocationRun run)
 
         var began = run.Commits.Metrics.Begin();
         var scan = new QualifiedScan(run.Commits, run.Call.Home, range);
-        var isOfHome = scan.Partition == run.Call.Home;
+        var keyed = KeyedScan.Find(run, scan);
+        var source = keyed?.Partition ?? scan.Partition;
+        var isOfHome = source == run.Call.Home && (keyed is null || run.Call.HasKey(keyed.Key));
         var transaction = run.IsAtomic && isOfHome ? run.EnsureTransaction() : null;
         KvPage page;
         try
         {
             page = transaction is null
-                ? await run.Commits.Engine.ScanAsync(
-                    scan.Partition,
-                    scan.Range,
-                    ReadOptionsFor(scan.Partition),
-                    ct
-                )
+                ? await run.Commits.Engine.ScanAsync(source, scan.Range, ReadOptionsFor(source), ct)
                 : await transaction.ScanAsync(scan.Range, ct);
         }
         catch (StorageException failure)
@@ -71,7 +68,7 @@ internal readonly struct InvocationReads(InvocationRun run)
 
         run.Traffic.RecordRead(page);
         run.Commits.Metrics.RecordScan(function.Address.App, began, page);
-        page = scan.Qualify(page);
+        page = scan.Qualify(keyed?.Filter(page) ?? page);
         var permissions = run.Permissions;
         var entries = page.Entries.Where(entry => permissions.MayRead(entry)).ToList();
         return transaction?.Writes.Merge(entries, range, page.Next)

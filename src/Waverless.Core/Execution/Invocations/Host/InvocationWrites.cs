@@ -20,6 +20,12 @@ internal readonly struct InvocationWrites(InvocationRun run)
             return BufferAsync(run.EnsureTransaction(), batch, ct);
         }
 
+        if (batch.Timers is { Count: > 0 })
+        {
+            // Timers are stored in the invocation's partition.
+            run.Call.DemandOwn(batch.Commit);
+        }
+
         return run.IsEarly && MayLeaveHome(function, batch, reachesOther)
             ? CommitConfirmedAsync(function, batch, reachesOther, ct)
             : CommitNow(function, batch, reachesOther, ct);
@@ -211,5 +217,5 @@ internal readonly struct InvocationWrites(InvocationRun run)
     /// one in which the function runs.
     /// </summary>
     private static bool MayLeaveHome(DeployedFunction function, KvBatch batch, bool reachesOther) =>
-        reachesOther || batch.Messages is { Count: > 0 } || function.App.Manifest.Partitions > 1;
+        reachesOther || batch.Messages is { Count: > 0 } || function.App.Partitions.Count > 1;
 }

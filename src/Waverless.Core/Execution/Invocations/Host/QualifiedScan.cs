@@ -29,7 +29,7 @@ internal readonly struct QualifiedScan
         var to = asked.To.Span.StartsWith(_prefix) ? asked.To.Utf8[_prefix.Length..] : default;
         var key = new KvKey(asked.From.Utf8[_prefix.Length..]);
         Partition = commits.PartitionOf(Encoding.ASCII.GetString(app), from);
-        Range = new KvRange(key, new KvKey(to), asked.Limit);
+        Range = asked with { From = key, To = new KvKey(to) };
     }
 
     /// <summary>Partition that contains the keys.</summary>

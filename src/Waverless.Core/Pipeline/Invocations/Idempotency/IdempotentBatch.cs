@@ -34,6 +34,11 @@ internal static class IdempotentBatch
         }
 
         var commit = batch.Commit;
+        if (BatchKeys.RejectMixed(commits.Catalog, app, commit) is { } mixed)
+        {
+            return mixed;
+        }
+
         var conditions = commit.ConditionCount;
         var home = commits.HomeOf(app, commit, batch.Messages, batch.Timers);
         var fingerprint = FingerprintOf(batch);

@@ -14,6 +14,8 @@ internal sealed class KeyPlaceholders(
 {
     public static KeyPlaceholders None { get; } = new([]);
 
+    public IEnumerable<KeyTemplate> Templates => triggers.Select(trigger => trigger.Template);
+
     public KeyPlaceholders Add(KeyTriggerKind kind, KeyTemplate template) =>
         new(triggers.Add((kind, template)));
 

@@ -48,6 +48,9 @@ internal sealed class KeyTemplate
         return true;
     }
 
+    /// <summary>Returns the index of a placeholder, ignoring case. -1 if there is none.</summary>
+    public int IndexOf(string name) => Names.IndexOf(name, 0, StringComparer.OrdinalIgnoreCase);
+
     /// <summary>Finds the value of a placeholder in a key.</summary>
     /// <param name="key">The key. A key of another app has the form <c>@app/key</c>.</param>
     /// <param name="name">Name of the placeholder.</param>

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -163,7 +162,7 @@ internal static class WebPayload
     /// <summary>Returns all values of a query parameter, in their order.</summary>
     public static IEnumerable<string> QueryValuesOf(FunctionContext context, string name) =>
         (context.Query ?? (IsQuery(context) ? TextOf(context) : null)) is { } query
-            ? QueryValuesOf(query, name, context.IsStrict)
+            ? RequestValues.FindInQuery(query, name, context.IsStrict)
             : Array.Empty<string>();
 
     /// <summary>
@@ -203,28 +202,6 @@ internal static class WebPayload
 
     private static bool Has(FunctionContext context, EventFlags flag) =>
         context.Call.Event is { } cause && (cause.Flags & flag) != 0;
-
-    // By default, a name without '=' is not a parameter, because the query string can be a payload.
-    private static List<string> QueryValuesOf(string query, string name, bool isStrict)
-    {
-        var values = new List<string>(1);
-        foreach (var range in query.AsSpan().Split('&'))
-        {
-            var part = query[range];
-            var equals = part.IndexOf('=', StringComparison.Ordinal);
-            if (
-                (equals > 0 || (equals < 0 && isStrict))
-                && WebUtility
-                    .UrlDecode(equals < 0 ? part : part[..equals])
-                    .Equals(name, StringComparison.OrdinalIgnoreCase)
-            )
-            {
-                values.Add(equals < 0 ? "" : WebUtility.UrlDecode(part[(equals + 1)..]));
-            }
-        }
-
-        return values;
-    }
 
     /// <summary>
     /// Parses a JSON string. Returns null if the text is not a valid JSON string.

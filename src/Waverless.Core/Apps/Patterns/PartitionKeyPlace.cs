@@ -1,0 +1,222 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using Waverless.Binary;
+using Waverless.Invocations;
+using Waverless.Kv;
+
+namespace Waverless.Apps;
+
+/// <summary>A part of a function's input.</summary>
+internal enum KeyInputPart
+{
+    Route,
+    Query,
+    Header,
+    Claim,
+    Payload,
+}
+
+/// <summary>A value in a function's input that contains the partition key.</summary>
+/// <param name="Part">Part of the input.</param>
+/// <param name="Name">Name of the value.</param>
+/// <param name="Type">Type of the value.</param>
+internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Type)
+{
+    /// <summary>Path of a payload that is the key itself.</summary>
+    public const string WholePayload = "$";
+
+    private static readonly FoundKey Twice = new(
+        Error: "is given more than once; expected one value"
+    );
+
+    /// <summary>The JSON names of each member on the way to the key. Empty for the whole payload.</summary>
+    public ImmutableArray<string[]> Path { get; init; } = [];
+
+    /// <summary>Whether HTTP requests can supply the key only in this place.</summary>
+    public bool IsExclusive { get; init; }
+
+    /// <summary>Returns the place of a member in a payload of an unknown type.</summary>
+    public static PartitionKeyPlace OfMember(string path) =>
+        new(KeyInputPart.Payload, path, typeof(string))
+        {
+            Path = path == WholePayload ? [] : [.. path.Split('.').Select(name => new[] { name })],
+        };
+
+    public static bool Supports(Type type) =>
+        type == typeof(string)
+        || type == typeof(Guid)
+        || type == typeof(DateOnly)
+        || Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.UInt64;
+
+    /// <summary>Converts any spelling of a value to the value's key.</summary>
+    public static FoundKey Parse(string text, Type type)
+    {
+        if (text.Length == 0)
+        {
+            return new(Error: "is empty; expected a value");
+        }
+
+        return Format(text, type) is { } value
+            ? new(PartitionKeyText.Encode(value), value)
+            : new(Error: $"is not valid; expected a value of type {type.Name}");
+    }
+
+    public FoundKey Read(in KeyInput input, ReadOnlySpan<byte> payload) =>
+        Part switch
+        {
+            KeyInputPart.Route when input.Values?.Route is { } route => Parse(
+                RequestValues.Find(route, Name)
+            ),
+
+            // Calls that have no route pass route values in the query string.
+            KeyInputPart.Route or KeyInputPart.Query => ParseOnly(
+                RequestValues.FindInQuery(input.Query ?? "", Name, isStrict: false)
+            ),
+            KeyInputPart.Header => ParseOnly(
+                RequestValues.Find(input.Values?.Headers ?? [], Name)?.Split(',') ?? []
+            ),
+            KeyInputPart.Claim => ParseOnly([
+                .. input.Values?.User?.FindAll(Name).Select(claim => claim.Value).Distinct() ?? [],
+            ]),
+            _ when input.IsUnread => new(NeedsPayload: true),
+            _ when payload.IsEmpty || (input.IsQueryPayload && payload.Contains((byte)'=')) =>
+                default,
+            _ => InPayload(payload.StartsWith("\uFEFF"u8) ? payload[3..] : payload),
+        };
+
+    public override string ToString() =>
+        Part switch
+        {
+            KeyInputPart.Route => $"the route value '{Name}'",
+            KeyInputPart.Query => $"the query parameter '{Name}'",
+            KeyInputPart.Header => $"the header '{Name}'",
+            KeyInputPart.Claim => $"the claim '{Name}'",
+            _ => Path.IsEmpty ? "the payload" : $"the payload member '{Name}'",
+        };
+
+    private static string? Format(string text, Type type)
+    {
+        var culture = CultureInfo.InvariantCulture;
+        if (type == typeof(string))
+        {
+            return text;
+        }
+
+        if (type == typeof(Guid))
+        {
+            return Guid.TryParse(text, out var id) ? id.ToString("D") : null;
+        }
+
+        if (type == typeof(DateOnly))
+        {
+            return DateOnly.TryParse(text, culture, out var day)
+                ? day.ToString("O", culture)
+                : null;
+        }
+
+        if (!type.IsEnum)
+        {
+            return Int128.TryParse(text, culture, out var number) ? number.ToString(culture) : null;
+        }
+
+        // A naming policy can separate the words of a member's name.
+        return
+            Enum.TryParse(type, text, ignoreCase: true, out var member)
+            || Enum.TryParse(
+                type,
+                string.Concat(text.Split('_', '-')),
+                ignoreCase: true,
+                out member
+            )
+            ? member.ToString()
+            : null;
+    }
+
+    private FoundKey Parse(string? text) => text is null ? default : Parse(text, Type);
+
+    private FoundKey ParseOnly(IReadOnlyList<string> values) =>
+        values switch
+        {
+            [] => default,
+            [var only] => Parse(only),
+            _ => Twice,
+        };
+
+    private FoundKey InPayload(ReadOnlySpan<byte> payload)
+    {
+        if (Path.IsEmpty && !(payload.Contains((byte)'"') && WebJson.IsJsonString(payload)))
+        {
+            return Parse(Encoding.UTF8.GetString(payload));
+        }
+
+        try
+        {
+            // The function's own options decide whether the payload is acceptable.
+            var json = new Utf8JsonReader(
+                payload,
+                new JsonReaderOptions
+                {
+                    AllowTrailingCommas = true,
+                    CommentHandling = JsonCommentHandling.Skip,
+                    MaxDepth = int.MaxValue,
+                }
+            );
+            json.Read();
+            return InValue(ref json, 0);
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            return new(Error: "cannot be read, because the payload is not valid JSON");
+        }
+    }
+
+    private FoundKey InValue(ref Utf8JsonReader json, int depth)
+    {
+        if (depth == Path.Length)
+        {
+            return json.TokenType switch
+            {
+                JsonTokenType.Null => default,
+                JsonTokenType.String => Parse(json.GetString()),
+                JsonTokenType.Number => Parse(Encoding.UTF8.GetString(json.ValueSpan)),
+                _ => new(Error: "is not valid; expected a JSON string or number"),
+            };
+        }
+
+        FoundKey? found = null;
+        var isObject = json.TokenType == JsonTokenType.StartObject;
+        while (isObject && json.Read() && json.TokenType == JsonTokenType.PropertyName)
+        {
+            var isOnPath = HasName(ref json, Path[depth]);
+            json.Read();
+            if (isOnPath)
+            {
+                found = found is null ? InValue(ref json, depth + 1) : Twice;
+            }
+
+            json.Skip();
+        }
+
+        return found ?? default;
+    }
+
+    private static bool HasName(ref Utf8JsonReader json, string[] names)
+    {
+        var decoded =
+            json.ValueIsEscaped || !Ascii.IsValid(json.ValueSpan) ? json.GetString() : null;
+        foreach (var name in names)
+        {
+            if (
+                decoded?.Equals(name, StringComparison.OrdinalIgnoreCase)
+                ?? Ascii.EqualsIgnoreCase(json.ValueSpan, name)
+            )
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+}

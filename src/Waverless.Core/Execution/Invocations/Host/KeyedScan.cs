@@ -1,0 +1,176 @@
+using Waverless.Apps;
+using Waverless.Kv;
+
+namespace Waverless.Invocations;
+
+/// <summary>A function's scan of a keyed app, which reads the data of one partition key.</summary>
+/// <param name="App">App that has the keys.</param>
+/// <param name="Partition">Partition that has the keys.</param>
+/// <param name="Key">The partition key. Empty for unpartitioned keys.</param>
+internal sealed record KeyedScan(DeployedApp App, PartitionId Partition, byte[] Key)
+{
+    /// <summary>Finds the partition key that a range fixes. Null if the app is not keyed.</summary>
+    /// <exception cref="InvocationRefusedException">The range spans partition keys.</exception>
+    public static KeyedScan? Find(InvocationRun run, in QualifiedScan scan)
+    {
+        var app =
+            scan.Partition.App == run.Call.Address.App
+                ? run.Function.App
+                : run.Commits.Catalog.Apps.GetValueOrDefault(scan.Partition.App);
+        return app is { Declared.IsKeyed: true } && !IndexKeys.Contains(scan.Range.From.Span)
+            ? Of(run.Function, app, scan.Range)
+            : null;
+    }
+
+    private static KeyedScan Of(DeployedFunction function, DeployedApp app, KvRange range)
+    {
+        var owner = app == function.App ? null : app.Manifest.Name;
+        var prefix = PrefixOf(range);
+        var readable = function
+            .Manifest.Kvs.Where(grant => (grant.Operations & KeyOperations.Get) != 0)
+            .Select(grant => grant.Pattern)
+            .Where(pattern =>
+                pattern.App == owner && Overlaps(new(pattern, -1), range, prefix, out _)
+            )
+            .Select(pattern =>
+                owner is null ? pattern : KeyPattern.Parse(pattern.Text[(owner.Length + 2)..])
+            )
+            .ToList();
+        var key =
+            KeyOf(app.Declared, readable, range, prefix)
+            ?? throw new InvocationRefusedException(
+                InvocationStatus.PermissionDenied,
+                $"'{function.Address}' scans from {KeyText.Format(range.From.Span)}, a range with the data "
+                    + "of several partition keys. Scan a prefix that includes one key and the separator "
+                    + "after it, or query entities across partitions."
+            );
+        var layout = app.Partitions;
+        var stored =
+            (
+                layout.Count == 1 || layout == app.Declared
+                    ? key
+                    : KeyOf(layout, readable, range, prefix)
+            )
+            ?? throw new InvocationRefusedException(
+                InvocationStatus.Unavailable,
+                $"The keys from {KeyText.Format(range.From.Span)} are in several partitions until "
+                    + $"'{app.Manifest.Name}' has been repartitioned; try again later."
+            );
+        return new(app, layout.IdOf(stored is [] ? 0 : layout.PartitionOfValue(stored)), key);
+    }
+
+    /// <summary>Removes the keys that only happen to be in the same partition.</summary>
+    public KvPage Filter(KvPage page) =>
+        new(
+            [
+                .. page.Entries.Where(entry =>
+                    App.Declared.ValueIn(entry.Key.Span).SequenceEqual(Key)
+                ),
+            ],
+            page.Next
+        );
+
+    /// <summary>Returns the partition key of all readable keys in a range. Null if they differ.</summary>
+    private static byte[]? KeyOf(
+        KeyPartitioner layout,
+        List<KeyPattern> readable,
+        KvRange range,
+        byte[] prefix
+    )
+    {
+        var keys = new List<byte[]?>();
+        foreach (var pattern in readable)
+        {
+            var before = keys.Count;
+            foreach (var rule in layout.Rules)
+            {
+                if (
+                    Overlaps(rule, range, prefix, out var key)
+                    && (rule.Pattern.Equals(pattern) || rule.Pattern.Intersects(pattern))
+                )
+                {
+                    keys.Add(key);
+                }
+            }
+
+            if (keys.Count == before)
+            {
+                keys.Add([]);
+            }
+        }
+
+        return keys.TrueForAll(key => key is not null && key.AsSpan().SequenceEqual(keys[0]))
+            ? keys.FirstOrDefault([])
+            : null;
+    }
+
+    /// <summary>Returns the longest prefix of all keys in a range.</summary>
+    private static byte[] PrefixOf(KvRange range)
+    {
+        var prefix = range.From.Span;
+        while (!KeyPrefix.Covers(prefix, range.From.Span, range.To.Span))
+        {
+            prefix = prefix[..^1];
+        }
+
+        return prefix.ToArray();
+    }
+
+    /// <summary>Returns whether a range can have keys of a pattern.</summary>
+    /// <param name="rule">The pattern, and the placeholder to read.</param>
+    /// <param name="range">The range.</param>
+    /// <param name="prefix">Prefix of all keys in the range.</param>
+    /// <param name="value">Value of the placeholder. Null unless the prefix determines it.</param>
+    private static bool Overlaps(
+        PartitionRule rule,
+        KvRange range,
+        ReadOnlySpan<byte> prefix,
+        out byte[]? value
+    )
+    {
+        value = null;
+        var start = rule.Pattern.LiteralPrefix;
+        if (
+            (!range.To.Span.IsEmpty && range.To.Span.SequenceCompareTo(start) <= 0)
+            || (!range.From.Span.StartsWith(start) && range.From.Span.SequenceCompareTo(start) > 0)
+        )
+        {
+            return false;
+        }
+
+        var (tokens, placeholder) = (rule.Pattern.Tokens, 0);
+        for (var at = 0; at < tokens.Length; at++)
+        {
+            var (kind, literal) = tokens[at];
+            var length = literal.Length;
+            if (kind != PatternTokenKind.Literal)
+            {
+                while (length < prefix.Length && PatternToken.IsSegmentByte(prefix[length]))
+                {
+                    length++;
+                }
+
+                if (kind == PatternTokenKind.Rest || length == prefix.Length)
+                {
+                    return true;
+                }
+
+                length -= at + 1 < tokens.Length ? tokens[at + 1].SegmentPrefixLength : 0;
+                if (length <= 0)
+                {
+                    return false;
+                }
+
+                value = placeholder++ == rule.Placeholder ? prefix[..length].ToArray() : value;
+            }
+            else if (!prefix.StartsWith(literal))
+            {
+                return literal.AsSpan().StartsWith(prefix);
+            }
+
+            prefix = prefix[length..];
+        }
+
+        return prefix.IsEmpty;
+    }
+}

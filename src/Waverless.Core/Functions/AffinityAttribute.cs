@@ -1,0 +1,21 @@
+namespace Waverless.Functions;
+
+/// <summary>
+/// Restricts the nodes on which a function may run. On a class, the attribute applies to the methods
+/// that have none of their own.
+/// </summary>
+/// <param name="tags">Tags that a node must have, at most 16.</param>
+[AttributeUsage(AttributeTargets.Method | AttributeTargets.Class, Inherited = false)]
+public sealed class AffinityAttribute(params string[] tags) : Attribute
+{
+    /// <summary>Tags that a node must have.</summary>
+    public IReadOnlyList<string> Tags { get; } = tags;
+
+    /// <summary>Maximum number of nodes.</summary>
+    /// <value>1 to 1,024. Default: unlimited.</value>
+    public int NodesMax { get; set; }
+
+    /// <summary>Ids of the allowed nodes. Cannot be combined with <see cref="NodesMax"/>.</summary>
+    /// <value>Default: all nodes.</value>
+    public int[] NodeIds { get; set; } = [];
+}

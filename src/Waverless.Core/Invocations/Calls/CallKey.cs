@@ -1,0 +1,143 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Kv;
+
+namespace Waverless.Invocations;
+
+/// <summary>The partition key of a call to a keyed app.</summary>
+/// <param name="Key">The key in normal form. Null if the call has none.</param>
+/// <param name="Rejection">Result of a call without a valid key. Null if the call can run.</param>
+/// <param name="NeedsPayload">Whether the key is unknown until the payload has been read.</param>
+internal readonly record struct CallKey(
+    string? Key,
+    InvocationResult? Rejection = null,
+    bool NeedsPayload = false
+)
+{
+    /// <summary>Selects the caller's explicit key, the declared key or the inherited key.</summary>
+    /// <param name="function">Function that is called.</param>
+    /// <param name="request">The call.</param>
+    /// <param name="inherited">Key of the calling function in the same app. Null if there is none.</param>
+    public static CallKey Of(
+        DeployedFunction function,
+        InvocationRequest request,
+        string? inherited = null
+    )
+    {
+        var text = request.PartitionKey;
+        if (text is not null && request.Hops > 0)
+        {
+            // The node that forwarded the call has already selected the key.
+            return new(PartitionKeyText.Normalize(text));
+        }
+
+        if (function.Manifest.PartitionBy is not { } source)
+        {
+            return new(
+                text is not null ? PartitionKeyText.Encode(text)
+                : function.NeedsFirstPartition ? null
+                : inherited
+            );
+        }
+
+        var given = text is null ? default : source.Parse(text);
+        var found = Find(source, request);
+        if (found.NeedsPayload)
+        {
+            return new(null, NeedsPayload: true);
+        }
+
+        var key = given.Key ?? found.Key ?? inherited;
+        var error =
+            given.Error
+            ?? found.Error
+            ?? (
+                key is null ? $"is missing; expected {Expected(source, request)}"
+                : (found.Key ?? key) != key
+                    ? $"is '{found.Text}' in the input, but the caller gave '{given.Text}'; expected one key"
+                : null
+            );
+        return error is null
+            ? new(key)
+            : new(
+                null,
+                InvocationResult.Fail(
+                    InvocationStatus.BadPayload,
+                    $"The partition key '{source.Name}' of '{function.Address}' {error}."
+                )
+            );
+    }
+
+    /// <summary>Returns the key of an invocation as its caller wrote it. Null if it has none.</summary>
+    /// <exception cref="InvocationRefusedException">Only the hash of the key is known.</exception>
+    public static string? TextOf(Invocation call)
+    {
+        if (call.PartitionKey is not { } key)
+        {
+            return null;
+        }
+
+        if (Entities.Keys.KeyPart.Read(Encoding.UTF8.GetBytes(key)) is { } text)
+        {
+            return text;
+        }
+
+        var found =
+            call.Function.PartitionBy is not { } source ? default
+            : call.Event is { } record ? source.Find(record)
+            : Find(source, call.Request ?? new(call.Address, call.Payload));
+        return found.Key == key && found.Text is not null
+            ? found.Text
+            : throw new InvocationRefusedException(
+                InvocationStatus.BadPayload,
+                $"The partition key of '{call.Address}' is the hash of a long string. Pass the string in "
+                    + "the payload, or use EncodedPartitionKey."
+            );
+    }
+
+    /// <summary>Searches the input of a call for the declared key.</summary>
+    public static FoundKey Find(PartitionKeySource source, InvocationRequest request)
+    {
+        try
+        {
+            var (input, bytes) = RequestInput.Split(request);
+            var found = source.Find(input with { IsUnread = true }, default);
+            if (!found.NeedsPayload || request.Payload.Reader is not null)
+            {
+                return found;
+            }
+
+            var body = bytes.IsSingleSegment ? bytes.FirstSpan : bytes.ToArray();
+            return
+                input.IsRequest
+                && Charset.Of(request.Payload.ContentType, out _) is { } other and not UTF8Encoding
+                ? source.Find(input, Encoding.UTF8.GetBytes(other.GetString(body)))
+                : source.Find(input, body);
+        }
+        catch (Exception e)
+            when (e
+                    is DecoderFallbackException
+                        or JsonException
+                        or InvalidOperationException
+                        or FormatException
+                        or IOException
+            )
+        {
+            return new(Error: "cannot be read, because the payload does not match its media type");
+        }
+    }
+
+    private static string Expected(PartitionKeySource source, InvocationRequest request)
+    {
+        var places = source.Places.Select(place => place.ToString());
+        return string.Join(
+            " or ",
+            request.Trigger != TriggerKind.Http ? places.Append("a partition key from the caller")
+                : source.Places is [{ IsExclusive: true }, ..] ? places.Take(1)
+                : places
+        );
+    }
+}

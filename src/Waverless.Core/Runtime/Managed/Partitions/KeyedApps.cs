@@ -1,0 +1,204 @@
+using System.Collections.Immutable;
+using Waverless.Apps;
+
+namespace Waverless.Runtime.Managed;
+
+/// <summary>Derives the partition rules of a .NET app from its functions, and checks them.</summary>
+internal static class KeyedApps
+{
+    /// <summary>Number of partitions of an app that declares a key but no number.</summary>
+    public const int PartitionsDefault = 64;
+
+    /// <summary>Maximum number of partitioned patterns. All pairs of patterns are compared.</summary>
+    public const int RulesMax = 256;
+
+    /// <summary>Returns whether an app declares a partition key.</summary>
+    public static bool IsKeyed(AppManifest app) =>
+        !app.Rules.IsEmpty
+        || app.Functions.Any(function =>
+            function.PartitionBy is not null
+            || function.Kvs.Any(grant => grant.PartitionPlaceholder is not null)
+        );
+
+    /// <summary>Adds the rules of named placeholders to an app that declares a partition key.</summary>
+    /// <param name="app">The app.</param>
+    /// <param name="functions">Declarations of the app's functions, in the same order.</param>
+    /// <exception cref="AppRejectedException">The declarations contradict each other.</exception>
+    public static AppManifest Complete(
+        AppManifest app,
+        IReadOnlyList<FunctionDeclaration> functions
+    )
+    {
+        var errors = new List<string>();
+        var ofEntities = KeyPartitioner.RulesOf(app);
+        var named = NamedRules(functions, ofEntities, errors).Except(ofEntities).ToList();
+        var rules = ofEntities
+            .Concat(named)
+            .Where(rule => !IndexKeys.Contains(rule.Pattern.LiteralPrefix))
+            .ToImmutableArray();
+        if (rules.Length > RulesMax)
+        {
+            throw new AppRejectedException(
+                app.Name,
+                AppRejectionCode.LimitExceeded,
+                [$"It has {rules.Length} partitioned key patterns; expected at most {RulesMax}."]
+            );
+        }
+
+        errors.AddRange(FindOverlaps(rules));
+        errors.AddRange(
+            from entity in functions.SelectMany(function => function.EntityPatterns).Distinct()
+            where !ofEntities.Any(rule => rule.Pattern.Equals(entity))
+            from rule in named
+            where rule.Pattern.Intersects(entity)
+            select $"The pattern {Describe(rule)} partitions the entities '{entity}', whose type has no "
+                + "partition key. Set PartitionBy in [Entity], or rename the placeholder."
+        );
+        app = app with
+        {
+            IsKeyed = true,
+            Partitions = PartitionsDefault,
+            Rules =
+            [
+                .. app.Rules,
+                .. named.OrderBy(rule => rule.Pattern.Text, StringComparer.Ordinal),
+            ],
+            Functions =
+            [
+                .. app.Functions.Zip(
+                    functions,
+                    (one, declared) => Check(one, declared, rules, errors)
+                ),
+            ],
+        };
+        return errors.Count == 0
+            ? app
+            : throw new AppRejectedException(app.Name, AppRejectionCode.ManifestInvalid, errors);
+    }
+
+    private static IEnumerable<PartitionRule> NamedRules(
+        IReadOnlyList<FunctionDeclaration> functions,
+        ImmutableArray<PartitionRule> ofEntities,
+        List<string> errors
+    )
+    {
+        var names = functions
+            .SelectMany(function => function.KeyNames)
+            .Distinct(StringComparer.OrdinalIgnoreCase)
+            .ToList();
+        foreach (var function in functions)
+        {
+            var templates = function.Grants.Concat(function.Placeholders.Templates);
+            foreach (var template in templates.Where(one => one.Pattern.App is null))
+            {
+                // The function's own key wins over the keys of other functions.
+                var pattern = template.Pattern;
+                List<int> found =
+                    function.Manifest.PartitionBy is { } key
+                    && template.IndexOf(key.Placeholder) is >= 0 and var own
+                        ? [own]
+                    : ofEntities.Any(rule => rule.Pattern.Equals(pattern)) ? []
+                    : [.. names.Select(template.IndexOf).Where(index => index >= 0)];
+                var isRest =
+                    pattern.Tokens[^1].Kind == PatternTokenKind.Rest
+                    && found.Contains(pattern.PlaceholderCount - 1);
+                if (found.Count > 1 || isRest)
+                {
+                    errors.Add(
+                        $"The pattern '{pattern}' of '{function.Address}' has "
+                            + (isRest ? "a partition key in '{*}'" : "several partition keys")
+                            + $"; expected one placeholder such as '{{{template.Names[found[0]]}}}'."
+                    );
+                }
+                else if (found is [var placeholder])
+                {
+                    yield return new(pattern, placeholder);
+                }
+            }
+        }
+    }
+
+    private static IEnumerable<string> FindOverlaps(ImmutableArray<PartitionRule> rules) =>
+        rules.SelectMany(
+            (rule, index) =>
+                from other in rules.Take(index)
+                where HeadOf(rule) != HeadOf(other) && rule.Pattern.Intersects(other.Pattern)
+                select $"A key can match both {Describe(other)} and {Describe(rule)}, which give it "
+                    + "different partition keys. Change a pattern, or rename its placeholder."
+        );
+
+    /// <summary>
+    /// Returns a pattern up to the separator after its partition key. Rules with the same head find the
+    /// same partition key.
+    /// </summary>
+    private static string HeadOf(PartitionRule rule)
+    {
+        var (before, after) = Split(rule);
+        return before
+            + "{}"
+            + string.Concat(after.TakeWhile(c => char.IsAsciiLetterOrDigit(c) || c == '-'));
+    }
+
+    private static string Describe(PartitionRule rule)
+    {
+        var (before, after) = Split(rule);
+        return $"'{before}{{key}}{after}'";
+    }
+
+    private static (string Before, string After) Split(PartitionRule rule)
+    {
+        var parts = rule.Pattern.Text.Split("{}", rule.Placeholder + 2);
+        return (string.Join("{}", parts[..^1]), parts[^1]);
+    }
+
+    /// <summary>Checks that a function with a key can get that key, and can write its data.</summary>
+    private static FunctionManifest Check(
+        FunctionManifest function,
+        FunctionDeclaration declared,
+        ImmutableArray<PartitionRule> rules,
+        List<string> errors
+    )
+    {
+        if (function.PartitionBy is not { } key)
+        {
+            return function;
+        }
+
+        bool IsPartitioned(KeyPattern pattern) =>
+            pattern.App is null && rules.Any(rule => rule.Pattern.Intersects(pattern));
+        var keyless = function.Triggers.FirstOrDefault(trigger =>
+            !IsPartitioned(trigger.Pattern)
+            && !key.Triggers.Any(one => one.Pattern.Equals(trigger.Pattern))
+        );
+        var written =
+            function.Commit == CommitMode.Immediate ? [] : function.WrittenPatterns.ToList();
+        var reason =
+            function.Timer is not null
+                ? "its timer supplies none. Let a function without a key send a message for each key"
+            : keyless is not null
+                ? $"its trigger '{keyless.Pattern}' supplies none. Add '{{{key.Placeholder}}}' to the pattern"
+            : written.Find(pattern => !IsPartitioned(pattern)) is { } shared
+                ? $"it writes '{shared}', which has none. Add '{{{key.Placeholder}}}' to the pattern or "
+                    + "PartitionBy to the entity, or send a message to a function without a key"
+            : null;
+        if (reason is null)
+        {
+            return function;
+        }
+
+        // The key of a class does not apply to background work on data that has no key.
+        if (
+            !declared.Partition!.IsOfClass
+            || !function.Http.IsEmpty
+            || written.Exists(IsPartitioned)
+        )
+        {
+            errors.Add($"'{declared.Address}' has the partition key '{key.Name}', but {reason}.");
+        }
+
+        return function with
+        {
+            PartitionBy = null,
+        };
+    }
+}

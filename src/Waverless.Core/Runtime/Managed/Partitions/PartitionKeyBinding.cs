@@ -1,0 +1,215 @@
+using System.Collections.Immutable;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Functions;
+
+namespace Waverless.Runtime.Managed;
+
+/// <summary>Finds the values of a function's input that its partition key names.</summary>
+/// <param name="function">The function, with its bound parameters.</param>
+/// <param name="hostPolicy">Naming policy of the host's HTTP requests. Null if it has none.</param>
+internal sealed class PartitionKeyBinding(
+    FunctionDeclaration function,
+    JsonNamingPolicy? hostPolicy
+)
+{
+    private readonly PartitionByAttribute _key = function.Partition!.Key;
+
+    private Type? Body => TypeOf(null, "");
+
+    /// <summary>Returns the places of the key, in order of precedence.</summary>
+    /// <exception cref="SignatureException">A trigger of the function cannot supply the key.</exception>
+    public ImmutableArray<PartitionKeyPlace> Bind()
+    {
+        var places = _key.Member is { } path ? [OfMember(path)] : FindByName().ToList();
+        var type = places is [var first, ..] ? first.Type : typeof(string);
+        PartitionKeyPlace? exclusive = _key switch
+        {
+            { Header: { } name } => new(
+                KeyInputPart.Header,
+                name,
+                TypeOf(RequestPart.Header, name) ?? type
+            ),
+            { Query: { } name } => new(
+                KeyInputPart.Query,
+                name,
+                TypeOf(RequestPart.Query, name) ?? type
+            ),
+            { Claim: { } name } => new(KeyInputPart.Claim, name, type),
+            _ => null,
+        };
+        if (exclusive is not null)
+        {
+            places.Insert(0, exclusive with { IsExclusive = true });
+        }
+
+        places = places.ConvertAll(one => one with { Type = _key.KeyType ?? one.Type });
+        return Validate(places) is { } reason
+            ? throw new SignatureException($"Its partition key '{_key.Name}' {reason}.")
+            : [.. places];
+    }
+
+    private string? Validate(List<PartitionKeyPlace> places)
+    {
+        var manifest = function.Manifest;
+        if (places.Find(one => !PartitionKeyPlace.Supports(one.Type)) is { } other)
+        {
+            return $"is {other} of type {other.Type.Name}; expected a string, an integer, a Guid, a "
+                + "DateOnly or an enum. If its text is one of these, set the key type";
+        }
+
+        var mayInherit =
+            manifest.Http.IsEmpty && (function.Partition!.IsOfClass || !manifest.Triggers.IsEmpty);
+        if (places.Count == 0 && !mayInherit)
+        {
+            return "matches no route value, parameter or payload member; correct the name, or name the "
+                + "header, claim, query parameter or member that contains the key";
+        }
+
+        var lacking = manifest.Http.FirstOrDefault(http =>
+            http.Route is not null
+            && !places.Exists(one =>
+                one.Part switch
+                {
+                    KeyInputPart.Route => HasKey(http.Route),
+                    KeyInputPart.Payload => http.Verb != HttpVerb.Get || HasBody(http.Route),
+                    _ => true,
+                }
+            )
+        );
+        return lacking is null
+            ? null
+            : $"is missing from {lacking.Method} '{lacking.Route}'; add '{{{_key.Name}}}' to the route";
+    }
+
+    // A trigger without a list of methods has both GET and POST.
+    private bool HasBody(string route) =>
+        function.Manifest.Http.Any(http => http.Route == route && http.Verb != HttpVerb.Get);
+
+    private IEnumerable<PartitionKeyPlace> FindByName()
+    {
+        var name = _key.Name;
+        var payload = IsSame(function.Partition!.PayloadName, name)
+            ? OfMember(PartitionKeyPlace.WholePayload)
+            : null;
+        payload = FindMember(name) ?? payload;
+        if (function.Manifest.Http.Select(http => http.Route).FirstOrDefault(HasKey) is { } route)
+        {
+            var type = TypeOf(RequestPart.Route, name) ?? ConstraintIn(route) ?? payload?.Type;
+            yield return new(KeyInputPart.Route, name, type ?? typeof(string));
+        }
+
+        if (TypeOf(RequestPart.Header, name) is { } header)
+        {
+            yield return new(KeyInputPart.Header, name, header);
+        }
+
+        if (TypeOf(RequestPart.Query, name) is { } query)
+        {
+            yield return new(KeyInputPart.Query, name, query);
+        }
+        else if (payload is { Path.IsEmpty: true } && !function.Manifest.IsWorkflow)
+        {
+            // A payload parameter of type string prefers the query parameter with its name.
+            yield return new(KeyInputPart.Query, name, payload.Type);
+        }
+
+        if (payload is not null && !function.Manifest.IsStartedByKeysOnly)
+        {
+            yield return payload;
+        }
+    }
+
+    private PartitionKeyPlace OfMember(string path)
+    {
+        if (path == PartitionKeyPlace.WholePayload)
+        {
+            var type = Body ?? TypeOf(RequestPart.Query, function.Partition!.PayloadName);
+            return new(
+                KeyInputPart.Payload,
+                path,
+                type is null || PayloadArgument.IsPlain(type) ? typeof(string) : type
+            );
+        }
+
+        return ContractOf(Body) is null
+            ? PartitionKeyPlace.OfMember(path)
+            : FindMember(path)
+                ?? throw new SignatureException(
+                    $"Its partition key '{path}' is not a member of {Body!.Name}; correct the name."
+                );
+    }
+
+    private PartitionKeyPlace? FindMember(string path)
+    {
+        var (type, names) = (Body, new List<string[]>());
+        foreach (var step in path.Split('.'))
+        {
+            var members =
+                ContractOf(type)?.Properties.Where(one => one.Get is not null).ToList() ?? [];
+            var member =
+                members.Find(one => IsSame(NameOf(one), step))
+                ?? members.Find(one => IsSame(one.Name, step));
+            if (member is null)
+            {
+                return null;
+            }
+
+            var others = members.Where(one => one != member).Select(one => one.Name);
+            names.Add([.. JsonNamesOf(member).Except(others, StringComparer.OrdinalIgnoreCase)]);
+            type = Nullable.GetUnderlyingType(member.PropertyType) ?? member.PropertyType;
+        }
+
+        return new(KeyInputPart.Payload, path, type!) { Path = [.. names] };
+    }
+
+    /// <summary>Returns the names under which requests and messages can contain a member.</summary>
+    private IEnumerable<string> JsonNamesOf(JsonPropertyInfo member) =>
+        NameOf(member) is { } name
+        && member.Name == (member.Options.PropertyNamingPolicy?.ConvertName(name) ?? name)
+            ? JsonDialect
+                .Policies.Append(hostPolicy)
+                .Select(policy => policy?.ConvertName(name) ?? name)
+                .Prepend(member.Name)
+            : [member.Name];
+
+    private JsonTypeInfo? ContractOf(Type? type) =>
+        type is not null
+        && EndpointParameter.OfBody(type, isOptional: false).IsJson
+        && function.Json?.Invoke() is { } options
+        && options.TryGetTypeInfo(type, out var contract)
+        && contract.Kind == JsonTypeInfoKind.Object
+            ? contract
+            : null;
+
+    private Type? TypeOf(RequestPart? part, string? name) =>
+        function
+            .Endpoint.Parameters.FirstOrDefault(one => one.Part == part && IsSame(one.Name, name))
+            ?.Type
+            is { } type
+            ? Nullable.GetUnderlyingType(type) ?? type
+            : null;
+
+    private Type? ConstraintIn(string route)
+    {
+        bool Has(string constraint) =>
+            route.Contains($"{{{_key.Name}:{constraint}", StringComparison.OrdinalIgnoreCase);
+        return Has("guid") ? typeof(Guid)
+            : Has("int") || Has("long") ? typeof(long)
+            : null;
+    }
+
+    private bool HasKey(string? route) =>
+        route is not null
+        && RouteSyntax.Read(route, out var names) is null
+        && names.Exists(name => IsSame(name, _key.Name));
+
+    private static string? NameOf(JsonPropertyInfo member) =>
+        (member.AttributeProvider as MemberInfo)?.Name;
+
+    private static bool IsSame(string? one, string? other) =>
+        string.Equals(one, other, StringComparison.OrdinalIgnoreCase);
+}

@@ -1,0 +1,193 @@
+using Microsoft.CodeAnalysis;
+using Waverless.Generators.Models;
+
+namespace Waverless.Generators.Reading;
+
+/// <summary>Reads the partition key of a method, and reports the mistakes that one method shows.</summary>
+/// <remarks>The host checks the rest when it starts, with the key patterns of the whole app.</remarks>
+internal sealed class PartitionReader(IMethodSymbol method, List<Finding> findings)
+{
+    private bool IsHttp =>
+        method.Find(Names.Http) is not null
+        || Names.TriggerAttributes.All(name => name == Names.Function || method.Find(name) is null);
+
+    /// <summary>Returns the attribute of a method, or else of its class. Null if both have none.</summary>
+    public static AttributeData? Find(IMethodSymbol method) =>
+        method.Find(Names.PartitionBy) ?? method.ContainingType.Find(Names.PartitionBy);
+
+    /// <summary>Returns whether a placeholder has the name of a method's partition key.</summary>
+    public static bool IsKey(IMethodSymbol method, string placeholder) =>
+        Find(method) is { } key && IsSame(NameOf(key).Split('.').Last(), placeholder);
+
+    /// <summary>Returns the builder calls that declare the key.</summary>
+    /// <param name="arguments">Arguments for the method's parameters.</param>
+    public IEnumerable<string> Read(IEnumerable<Argument> arguments)
+    {
+        if (Find(method) is not { } key)
+        {
+            CheckKeyless();
+            return [];
+        }
+
+        var inputs = method
+            .Parameters.Select(Parameter.Of)
+            .Zip(
+                arguments,
+                (one, value) =>
+                    one.IsGroup
+                        ? one.Members.Zip(
+                            value.Members,
+                            (member, part) => (Parameter: member, part.Source)
+                        )
+                        : [(Parameter: one, value.Source)]
+            )
+            .SelectMany(group => group)
+            .Where(one => one.Source is not (null or Argument.Form))
+            .ToList();
+        var payload = inputs.Find(one => one.Source == Argument.Payload).Parameter;
+        var isOfClass = method.Find(Names.PartitionBy) is null;
+        if (!isOfClass || IsHttp)
+        {
+            Check(key, inputs.Select(one => one.Parameter), payload);
+        }
+
+        var values = key.NamedArguments.Select(one =>
+            $"{one.Key} = {AppSettingsReader.CodeOf(one.Value)}"
+        );
+        return
+        [
+            $".DeclaresKey(new({Names.Literal(NameOf(key))}) {{ {string.Join(", ", values)} }}, "
+                + $"{(isOfClass ? "true" : "false")}, {Names.Literal(payload?.Name ?? "")})",
+        ];
+    }
+
+    private void Check(AttributeData key, IEnumerable<Parameter> inputs, Parameter? payload)
+    {
+        var name = NameOf(key);
+        var places = key.NamedArguments.Count(one => one.Value.Value is string);
+        var isFound =
+            places > 0
+            || (!IsHttp && method.Find(Names.Kv) is not null)
+            || RequestArgument.Of(method, []).RouteNames?.Any(one => IsSame(one, name)) == true
+            || inputs.Any(one => IsSame(RequestArgument.FactsOf(one).ValueName, name))
+            || name.Split('.').Aggregate(payload?.Type, MemberOf) is not null;
+        var reason =
+            places > 1 ? "has several sources; set only one of Header, Claim, Query and Member"
+            : method.Find(Names.Timer) is not null
+                ? "cannot come from a timer; let a function without a key send a message for each key"
+            : isFound ? null
+            : "matches no route value, parameter or payload member; correct the name, or set Header, "
+                + "Claim, Query or Member";
+        if (reason is not null)
+        {
+            findings.Add(
+                Finding.At(
+                    Rules.BadPartitionKey,
+                    method.Locations.FirstOrDefault(),
+                    name,
+                    method.Name,
+                    reason
+                )
+            );
+        }
+
+        foreach (var (attribute, data, _) in AtomicWrites().Where(one => !one.IsPartitioned))
+        {
+            findings.Add(
+                Finding.At(
+                    Rules.WritesUnpartitioned,
+                    Names.LocationOf(attribute, method),
+                    method.Name,
+                    name,
+                    data
+                )
+            );
+        }
+    }
+
+    /// <summary>Requests and scheduled timers cannot inherit a key.</summary>
+    private void CheckKeyless()
+    {
+        var writes = AtomicWrites().ToList();
+        if (
+            (method.Find(Names.Http) ?? method.Find(Names.Timer)) is not null
+            && writes.Find(one => one.IsPartitioned) is ({ } attribute, var data, _)
+        )
+        {
+            findings.Add(
+                Finding.At(
+                    Rules.MissingPartitionKey,
+                    Names.LocationOf(attribute, method),
+                    method.Name,
+                    data
+                )
+            );
+        }
+    }
+
+    /// <summary>Returns the written entities and single keys. Other patterns depend on the app.</summary>
+    private IEnumerable<(AttributeData Attribute, string Data, bool IsPartitioned)> AtomicWrites()
+    {
+        var settings = method.Find(Names.Function)?.NamedArguments ?? [];
+        if (settings.Any(one => one.Key == "Commit" && WorkflowReader.IsImmediate(one.Value)))
+        {
+            yield break;
+        }
+
+        foreach (var attribute in method.GetAttributes())
+        {
+            if (
+                attribute.Is(Names.WritesEntity)
+                && attribute.AttributeClass!.TypeArguments[0] is var type
+                && type.Find(Names.Entity) is { } entity
+            )
+            {
+                yield return (
+                    attribute,
+                    type.Name,
+                    entity.NamedArguments.Any(one =>
+                        one is { Key: "PartitionBy", Value.IsNull: false }
+                    )
+                );
+            }
+            else if (attribute.Is(Names.Writes) || attribute.Is(Names.Deletes))
+            {
+                foreach (
+                    var key in SettingsReader.Texts(attribute).Where(one => !one.Contains('{'))
+                )
+                {
+                    yield return (attribute, key, false);
+                }
+            }
+        }
+    }
+
+    /// <summary>Returns the type of the member with a C# or JSON name. Null if there is none.</summary>
+    private static ITypeSymbol? MemberOf(ITypeSymbol? type, string name)
+    {
+        const string JsonName = "System.Text.Json.Serialization.JsonPropertyNameAttribute";
+        if (type is null)
+        {
+            return null;
+        }
+
+        type = ParameterShape.Underlying(type) ?? type;
+        var member = type.GetMembers()
+            .Concat(type.AllInterfaces.SelectMany(one => one.GetMembers()))
+            .Where(one => one is IPropertySymbol or IFieldSymbol)
+            .FirstOrDefault(one =>
+                IsSame(one.Name, name)
+                || IsSame(one.Name, string.Concat(name.Split('_', '-')))
+                || (one.Find(JsonName) is { } json && IsSame(NameOf(json), name))
+            );
+        return (member as IPropertySymbol)?.Type
+            ?? (member as IFieldSymbol)?.Type
+            ?? MemberOf(type.BaseType, name);
+    }
+
+    private static string NameOf(AttributeData attribute) =>
+        attribute.ConstructorArguments.FirstOrDefault().Value as string ?? "";
+
+    private static bool IsSame(string? one, string other) =>
+        string.Equals(one, other, StringComparison.OrdinalIgnoreCase);
+}
