@@ -139,16 +139,10 @@ internal sealed class PartitionReader(IMethodSymbol method, List<Finding> findin
             if (
                 attribute.Is(Names.WritesEntity)
                 && attribute.AttributeClass!.TypeArguments[0] is var type
-                && type.Find(Names.Entity) is { } entity
+                && type.Find(Names.Entity) is not null
             )
             {
-                yield return (
-                    attribute,
-                    type.Name,
-                    entity.NamedArguments.Any(one =>
-                        one is { Key: "PartitionBy", Value.IsNull: false }
-                    )
-                );
+                yield return (attribute, type.Name, HasKey(type));
             }
             else if (attribute.Is(Names.Writes) || attribute.Is(Names.Deletes))
             {
@@ -161,6 +155,16 @@ internal sealed class PartitionReader(IMethodSymbol method, List<Finding> findin
             }
         }
     }
+
+    private static bool HasKey(ITypeSymbol? entity) =>
+        entity is not null
+        && (
+            entity
+                .Find(Names.Entity)
+                ?.NamedArguments.Any(one => one is { Key: "PartitionBy", Value.IsNull: false })
+                == true
+            || HasKey(entity.BaseType)
+        );
 
     /// <summary>Returns the type of the member with a C# or JSON name. Null if there is none.</summary>
     private static ITypeSymbol? MemberOf(ITypeSymbol? type, string name)
