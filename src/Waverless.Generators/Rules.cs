@@ -109,6 +109,25 @@ internal static class Rules
         "The type '{0}' cannot be an entity: {1}"
     );
 
+    public static readonly DiagnosticDescriptor BadEntityPartition = Error(
+        "WVL060",
+        "The partition key of an entity is invalid",
+        "The entity '{0}' cannot be partitioned by {1}"
+    );
+
+    public static readonly DiagnosticDescriptor UniqueAcrossPartitions = Error(
+        "WVL061",
+        "A unique index lacks the partition key",
+        "The index '{0}' of '{1}' can be unique only for each '{2}'; declare it as [Index({3}, IsUnique = "
+            + "true)] on the type, or keep the unique values in an entity without PartitionBy"
+    );
+
+    public static readonly DiagnosticDescriptor IndexOfSubtype = Warning(
+        "WVL062",
+        "An index of a subtype has no effect",
+        "The index '{0}' of '{1}' {2}"
+    );
+
     public static readonly DiagnosticDescriptor EntityNeedsContext = Warning(
         "WVL040",
         "The entity needs a JSON context",

@@ -3,6 +3,7 @@ using Waverless.Entities.Maintenance;
 using Waverless.Hosting.Entities;
 using Waverless.Kv;
 using Waverless.Maintenance;
+using Waverless.Nodes;
 using Waverless.Storage;
 
 namespace Waverless.Hosting;
@@ -14,7 +15,8 @@ internal sealed class NodeMaintenance(
     IStorageEngine engine,
     NodeFolders folders,
     AppInstaller installer,
-    EntityCatalog entities
+    EntityCatalog entities,
+    Node node
 ) : IStoreMaintenance
 {
     private const string Uploads = "packages";
@@ -37,7 +39,7 @@ internal sealed class NodeMaintenance(
     public Task<IntegrityReport> VerifyAsync(CancellationToken ct = default)
     {
         using var outside = CallerContext.Suspend();
-        return IndexIntegrity.AddToAsync(Store.VerifyAsync(ct), engine, entities, ct);
+        return IndexIntegrity.AddToAsync(Store.VerifyAsync(ct), engine, entities, node.Catalog, ct);
     }
 
     public Task<StoreStatistics> GetStatisticsAsync(CancellationToken ct = default)

@@ -232,7 +232,7 @@ public static class WaverlessBuilderExtensions
     /// <summary>
     /// Adds existing entities to newly declared indexes. This runs in the background after the host starts.
     /// Until it completes, queries of these indexes read all entities. Without this call, the first such
-    /// query starts the build.
+    /// query starts the build. A type with a partition key is also added to the partitioning of the app.
     /// </summary>
     /// <typeparam name="T">Type of the entities.</typeparam>
     /// <param name="builder">The node's builder.</param>
@@ -243,6 +243,13 @@ public static class WaverlessBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(app);
         builder.Services.AddSingleton(new RegisteredEntity(app, EntityKind<T>.Instance));
+        if (T.Entity.Partition is { } partition)
+        {
+            WaverlessServiceCollectionExtensions
+                .Sources(builder.Services)
+                .Rules.Add((app, partition.Rule));
+        }
+
         return builder;
     }
 

@@ -129,4 +129,75 @@ public sealed class EntityTests
         Assert.Equal(DiagnosticSeverity.Error, error.Severity);
         Assert.Contains("A.Name has no index. Add [Index]", error.GetMessage());
     }
+
+    [Theory]
+    [InlineData("WVL060", "Id", "int Id, string T", "add '{T}' to the key")]
+    [InlineData(
+        "WVL060",
+        "T",
+        "[property: Index(IgnoreCase = true)] string T",
+        "remove IgnoreCase"
+    )]
+    [InlineData(
+        "WVL061",
+        "T",
+        "int T, [property: Index(IsUnique = true)] int N",
+        "[Index(nameof(T), nameof(N), IsUnique = true)]"
+    )]
+    public void A_wrong_partition_key_is_an_error(
+        string id,
+        string part,
+        string members,
+        string fix
+    )
+    {
+        var compiled = Compiled.Of(
+            $"{Usings}[Entity(\"a_{{{part}}}\", PartitionBy = \"T\")] partial record A({members});"
+        );
+
+        var finding = Assert.Single(compiled.Findings);
+        Assert.Equal(id, finding.Id);
+        Assert.Contains(fix, finding.GetMessage(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", 0)]
+    [InlineData(", PartitionBy = null", 1)]
+    public void An_entity_inherits_the_partition_key_of_its_base_type(string setting, int errors)
+    {
+        var compiled = Compiled.Of(
+            Usings
+                + $$"""
+                [Entity("a_{T}", PartitionBy = nameof(T))] partial record A(Guid T);
+                [Entity("b_{Id}_{T}"{{setting}})] partial record B(Guid T, int Id) : A(T);
+                class C { object M(EntityQuery<B> query) => query.Where(B.By.T == Guid.Empty); }
+                """
+        );
+
+        Assert.Empty(compiled.Findings);
+        Assert.Equal(
+            errors,
+            compiled.Complaints.Count(one => one.Severity == DiagnosticSeverity.Error)
+        );
+    }
+
+    [Fact]
+    public void An_index_of_a_subtype_causes_a_warning()
+    {
+        var compiled = Compiled.Of(
+            Usings
+                + """
+                [Entity("a_{Id}"), System.Text.Json.Serialization.JsonDerivedType(typeof(B), "b")]
+                partial record A(int Id);
+                record B(int Id, [property: Index] int N) : A(Id);
+                class C { object M() => A.KeyOf(1); }
+                """
+        );
+
+        Assert.Equal(
+            DiagnosticSeverity.Warning,
+            Assert.Single(compiled.Findings, one => one.Id == "WVL062").Severity
+        );
+        Assert.Empty(compiled.Complaints);
+    }
 }

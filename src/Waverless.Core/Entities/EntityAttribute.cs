@@ -20,4 +20,11 @@ public sealed class EntityAttribute(string key) : Attribute
     /// </summary>
     /// <value>Default: null.</value>
     public Type? Json { get; set; }
+
+    /// <summary>
+    /// Name of the property that is the partition key. The property must be part of the key. Entities with
+    /// the same value can be changed and queried together. Null if the type is not partitioned.
+    /// </summary>
+    /// <value>Default: the setting of the nearest base type that has one, or else null.</value>
+    public string? PartitionBy { get; set; }
 }

@@ -23,7 +23,8 @@ public static class EntityBulkExtensions
     /// <returns>Number of saved entities.</returns>
     /// <exception cref="KvWriteException">
     /// An entity has the unique values of another one or is too large, or the store is full or failed.
-    /// The message names the first entity that was not saved.
+    /// The message names the first entity that was not saved. Later entities of other partition keys
+    /// may have been saved.
     /// </exception>
     public static async ValueTask<long> ImportAsync<T>(
         this IKvStore store,

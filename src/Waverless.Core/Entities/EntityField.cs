@@ -130,6 +130,9 @@ public sealed class EntityField<T, TValue>(string name) : EntityField<T>(name)
             IndexValue.Write(encoded, value);
         }
 
-        return new EntityFilter<T>(field.Name, comparison, encoded.Written.ToArray());
+        return new EntityFilter<T>(field.Name, comparison, encoded.Written.ToArray())
+        {
+            Operand = value,
+        };
     }
 }

@@ -23,4 +23,7 @@ public sealed class EntityFilter<T>
 
     /// <summary>The encoded value.</summary>
     internal byte[] Value { get; }
+
+    /// <summary>The value of a comparison before it was encoded.</summary>
+    internal object? Operand { get; init; }
 }

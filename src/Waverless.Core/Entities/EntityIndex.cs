@@ -45,6 +45,9 @@ public sealed class EntityIndex<T>
     /// <summary>Whether the migration of the type copies all properties of the index unchanged.</summary>
     public bool IsCopiedByMigration { get; init; }
 
+    /// <summary>Whether the generator added the index for queries with a partition key.</summary>
+    public bool IsImplicit { get; init; }
+
     internal int PrefixLength => PrefixBytes.Length;
 
     internal IndexEncoding Encoding => field ??= IndexEncoding.Of(Name, _types);

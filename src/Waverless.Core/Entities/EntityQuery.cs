@@ -1,5 +1,4 @@
 using System.Buffers.Text;
-using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Concurrency;
 using Waverless.Entities.Queries;
@@ -11,39 +10,35 @@ namespace Waverless.Entities;
 /// <summary>An immutable query for entities of one type.</summary>
 /// <remarks>
 /// An index must support the filters and the sort order. Otherwise, executing the query throws an
-/// exception that names the missing index.
+/// exception that names the missing index. A query of a partitioned type also needs a partition key, or
+/// <see cref="AcrossPartitions"/>.
 /// </remarks>
 /// <typeparam name="T">Type of the entity.</typeparam>
 public sealed class EntityQuery<T>
     where T : class, IEntity<T>
 {
-    private readonly IEntityStore _store;
-    private readonly ImmutableArray<EntityFilter<T>> _filters;
-    private readonly ImmutableArray<string> _order;
-    private readonly bool _isDescending;
+    private readonly IEntitySource _source;
+    private readonly QueryDefinition<T> _query;
 
-    internal EntityQuery(IEntityStore store)
-        : this(store, [], [], false) { }
+    internal EntityQuery(IEntitySource source)
+        : this(source, new([], [])) { }
 
-    private EntityQuery(
-        IEntityStore store,
-        ImmutableArray<EntityFilter<T>> filters,
-        ImmutableArray<string> order,
-        bool isDescending
-    )
-    {
-        _store = store;
-        _filters = filters;
-        _order = order;
-        _isDescending = isDescending;
-    }
+    private EntityQuery(IEntitySource source, QueryDefinition<T> query) =>
+        (_source, _query) = (source, query);
+
+    /// <summary>Selects the entities of all partition keys, merged in the order of the query.</summary>
+    /// <remarks>
+    /// The result is not a snapshot. In a function, the query reads committed data outside the
+    /// transaction. Has no effect on a type that is not partitioned.
+    /// </remarks>
+    public EntityQuery<T> AcrossPartitions() => new(_source, _query with { IsAcross = true });
 
     /// <summary>Selects the entities that also meet a condition.</summary>
     /// <param name="filter">The condition, for example <c>Booking.By.Room == "2"</c>.</param>
     public EntityQuery<T> Where(EntityFilter<T> filter)
     {
         ArgumentNullException.ThrowIfNull(filter);
-        return new EntityQuery<T>(_store, _filters.Add(filter), _order, _isDescending);
+        return new EntityQuery<T>(_source, _query with { Filters = _query.Filters.Add(filter) });
     }
 
     /// <summary>
@@ -65,9 +60,9 @@ public sealed class EntityQuery<T>
     public EntityQuery<T> ThenBy([AllowNull] EntityField<T> field)
     {
         ArgumentNullException.ThrowIfNull(field);
-        return _order.IsEmpty
+        return _query.Order.IsEmpty
             ? throw new InvalidOperationException("Call OrderBy before ThenBy.")
-            : new EntityQuery<T>(_store, _filters, _order.Add(field.Name), _isDescending);
+            : new EntityQuery<T>(_source, _query with { Order = _query.Order.Add(field.Name) });
     }
 
     /// <summary>
@@ -84,7 +79,7 @@ public sealed class EntityQuery<T>
         ArgumentOutOfRangeException.ThrowIfGreaterThan(size, 1_000);
         var skipped = (number - 1L) * size;
         var items = new List<T>(size);
-        var scan = Scan(skipped + size + 1);
+        var scan = await _query.OpenAsync(_source, skipped + size + 1);
         while (await scan.ReadAsync() is { } entries)
         {
             foreach (var entry in entries)
@@ -122,12 +117,7 @@ public sealed class EntityQuery<T>
         CallerContext.Leave();
         ArgumentOutOfRangeException.ThrowIfLessThan(size, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(size, 1_000);
-        var plan = QueryPlan<T>.Create(_filters, _order, _isDescending);
-        var scan = new EntityScan<T>(
-            _store,
-            string.IsNullOrEmpty(cursor) ? plan : plan.After(cursor),
-            size + 1
-        );
+        var scan = await _query.OpenAsync(_source, size + 1, cursor);
         var items = new List<T>(size);
         var last = default(KvKey);
         while (await scan.ReadAsync() is { } entries)
@@ -161,7 +151,8 @@ public sealed class EntityQuery<T>
     public async ValueTask<long> CountAsync()
     {
         CallerContext.Leave();
-        return await Scan(long.MaxValue).CountAsync();
+        var scan = await _query.OpenAsync(_source, long.MaxValue);
+        return await scan.CountAsync();
     }
 
     /// <summary>Reads all matching entities, using several scans.</summary>
@@ -174,7 +165,7 @@ public sealed class EntityQuery<T>
     public async IAsyncEnumerable<T> AllAsync()
     {
         CallerContext.Leave();
-        var scan = Scan(long.MaxValue);
+        var scan = await _query.OpenAsync(_source, long.MaxValue);
         while (await scan.ReadUnseenAsync() is { } entries)
         {
             foreach (var entry in entries)
@@ -188,13 +179,17 @@ public sealed class EntityQuery<T>
     private EntityQuery<T> Sort(EntityField<T>? field, bool isDescending)
     {
         ArgumentNullException.ThrowIfNull(field);
-        return _order.IsEmpty
-            ? new EntityQuery<T>(_store, _filters, [field.Name], isDescending)
+        return _query.Order.IsEmpty
+            ? new EntityQuery<T>(
+                _source,
+                _query with
+                {
+                    Order = [field.Name],
+                    IsDescending = isDescending,
+                }
+            )
             : throw new InvalidOperationException(
-                $"The query is already sorted by {_order[0]}. Use ThenBy to add a sort key."
+                $"The query is already sorted by {_query.Order[0]}. Use ThenBy to add a sort key."
             );
     }
-
-    private EntityScan<T> Scan(long count) =>
-        new(_store, QueryPlan<T>.Create(_filters, _order, _isDescending), count);
 }

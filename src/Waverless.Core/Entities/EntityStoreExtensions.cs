@@ -121,7 +121,10 @@ public static class EntityStoreExtensions
         return HostEntityStore.For<T>(store, ct).DeleteAsync(key);
     }
 
-    /// <summary>Starts a query of all entities of a type in partition 0 of the app.</summary>
+    /// <summary>
+    /// Starts a query of the entities of a type. For a partitioned type, the query must compare the
+    /// partition key with <c>==</c>, or call <see cref="EntityQuery{T}.AcrossPartitions"/>.
+    /// </summary>
     /// <typeparam name="T">Type of the entities.</typeparam>
     /// <param name="store">Store of the app.</param>
     /// <param name="ct">Cancels the reads of the query.</param>

@@ -49,6 +49,9 @@ public sealed class EntityType<T>
         }
     }
 
+    /// <summary>The partition key. Null if the type is not partitioned.</summary>
+    public EntityPartition<T>? Partition { get; init; }
+
     internal KeyPattern Pattern { get; }
 
     /// <summary>

@@ -10,9 +10,17 @@ public sealed record KvScan
     public required KvRange Range { get; init; }
 
     /// <summary>
-    /// Number of the partition. An app has only partition 0 unless its manifest declares more.
+    /// Number of the partition. If it is not set, the scan reads all partitions of an app with partition
+    /// keys, and partition 0 of other apps.
     /// </summary>
-    public int Partition { get; init; }
+    public int Partition
+    {
+        get => NamedPartition ?? 0;
+        init => NamedPartition = value;
+    }
+
+    /// <summary>The partition that the caller has set. Null if the caller has set none.</summary>
+    internal int? NamedPartition { get; private init; }
 
     /// <summary>
     /// The <see cref="KvScanPage.Continuation"/> value of the previous page. App, partition, range

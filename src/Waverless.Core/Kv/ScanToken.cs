@@ -87,7 +87,10 @@ internal sealed class ScanToken(
             )
         )
         {
-            throw Invalid($"it was not created for this scan of partition {partition}");
+            throw Invalid(
+                "it was not created for this scan of "
+                    + (partition.Number < 0 ? $"app '{partition.App}'" : $"partition {partition}")
+            );
         }
 
         return range.Reverse
@@ -132,6 +135,13 @@ internal sealed class ScanToken(
         Append(hash, range.From.Span);
         Append(hash, range.To.Span);
         Append(hash, last);
+        if (partition.Epoch > 1)
+        {
+            // After repartitioning, a partition with the same number contains other keys.
+            BinaryPrimitives.WriteUInt32LittleEndian(numbers, partition.Epoch);
+            hash.AppendData(numbers);
+        }
+
         return hash.GetHashAndReset();
     }
 

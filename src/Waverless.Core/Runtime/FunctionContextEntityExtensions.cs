@@ -1,8 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json;
-using Microsoft.Extensions.DependencyInjection;
 using Waverless.Entities;
-using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -105,7 +103,10 @@ public static class FunctionContextEntityExtensions
     )
         where T : class, IEntity<T> => Open(context).DeleteAsync(key);
 
-    /// <summary>Starts a query of all entities of a type in partition 0 of the app.</summary>
+    /// <summary>
+    /// Starts a query of the entities of a type. For a partitioned type, the query returns the entities of
+    /// the function's partition key, unless it names another key or runs across partitions.
+    /// </summary>
     /// <typeparam name="T">Type of the entities.</typeparam>
     /// <param name="context">Context of the invocation.</param>
     public static EntityQuery<T> Query<T>(this FunctionContext context)
@@ -130,23 +131,4 @@ public static class FunctionContextEntityExtensions
         ArgumentNullException.ThrowIfNull(context);
         return new FunctionEntityStore(context);
     }
-}
-
-/// <summary>Access to entities from a function.</summary>
-internal sealed class FunctionEntityStore(FunctionContext context) : IEntityStore
-{
-    public ValueTask<KvEntry?> GetAsync(KvKey key) => context.GetAsync(key);
-
-    public async ValueTask<bool> ContainsAsync(KvKey key) =>
-        (
-            context.Services.GetKeyedService<IKvStore>(context.Address.App) is { } committed
-            && await committed.GetAsync(key) is not null
-        ) || await GetAsync(key) is not null;
-
-    public ValueTask<KvPage> ScanAsync(KvRange range) => context.ScanAsync(range);
-
-    public ValueTask<CommitResult> CommitAsync(KvBatch batch) => context.CommitAsync(batch);
-
-    public void RequestBuild(EntityKind kind) =>
-        context.Services.GetService<EntityCatalog>()?.Of(context.Address.App).RequestBuild(kind);
 }

@@ -29,6 +29,12 @@ internal sealed record EntityModel(
     EntityShape? Json
 )
 {
+    /// <summary>Name of the property that is the partition key. Null if there is none.</summary>
+    public string? PartitionBy { get; init; }
+
+    /// <summary>Number of declared indexes. The indexes for queries with a partition key follow.</summary>
+    public int DeclaredIndexes { get; init; }
+
     /// <summary>Full name of the type, as C# code.</summary>
     public string Type => Namespace.Length == 0 ? $"global::{Name}" : $"global::{Namespace}.{Name}";
 }

@@ -75,6 +75,7 @@ internal static class EntityWriter
             );
             var flags =
                 (entity.Unique.Contains(at) ? " IsUnique = true," : "")
+                + (at >= entity.DeclaredIndexes ? " IsImplicit = true," : "")
                 + (index.All(entity.Copied.Contains) ? " IsCopiedByMigration = true," : "");
             var initializer = flags.Length > 0 ? $" {{{flags.TrimEnd(',')} }}" : "";
             code.Line($", new {Namespace}.EntityIndex<{entity.Type}>(")
@@ -83,7 +84,16 @@ internal static class EntityWriter
                 .Line($"    static (entity, key) => key{values}){initializer}");
         }
 
-        code.Indent(-1).Line(");");
+        var parts = entity.Key.Where(piece => piece.Type is not null).ToList();
+        var position = parts.FindIndex(part => part.Text == entity.PartitionBy);
+        code.Indent(-1)
+            .Line(
+                position < 0
+                    ? ");"
+                    : $") {{ Partition = new({Names.Literal(parts[position].Text)}, "
+                        + $"typeof({parts[position].Type}), {position}, "
+                        + $"static entity => entity.@{entity.PartitionBy}) }};"
+            );
     }
 
     private static void WriteKey(CodeText code, EntityModel entity)

@@ -35,6 +35,9 @@ internal sealed class AppSources
     /// <summary>Settings of apps with .NET functions.</summary>
     public List<AppBuilder> Settings { get; } = [];
 
+    /// <summary>Partition rules of the entity types that the host has registered.</summary>
+    public List<(string App, PartitionRule Rule)> Rules { get; } = [];
+
     public void Add(string path) => _paths.Add(path);
 
     /// <summary>

@@ -20,6 +20,10 @@ internal sealed class IndexBuilder(
 )
 {
     private const int EntitiesPerMessage = 100_000;
+
+    /// <summary>Consecutive attempts that may find a partition unavailable before the build warns.</summary>
+    private const int InterruptionsMax = 40;
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan HandoverDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan OwnerPollInterval = TimeSpan.FromMilliseconds(250);
@@ -28,6 +32,7 @@ internal sealed class IndexBuilder(
     private readonly BackgroundHealth _health = services.GetRequiredService<BackgroundHealth>();
     private (long Read, long Converted)? _progress;
     private long _reported;
+    private int _interruptions;
 
     private string Subject => $"{entity.Kind.Name} in app '{entity.App}'";
 
@@ -39,7 +44,11 @@ internal sealed class IndexBuilder(
             await WaitForOwnerAsync(stopping);
             while (!await TryBuildAsync(stopping))
             {
-                await Task.Delay(RetryDelay, time, stopping);
+                await Task.Delay(
+                    _interruptions is > 0 and <= InterruptionsMax ? OwnerPollInterval : RetryDelay,
+                    time,
+                    stopping
+                );
             }
 
             return true;
@@ -77,9 +86,9 @@ internal sealed class IndexBuilder(
     private async Task<bool> TryBuildAsync(CancellationToken stopping)
     {
         var (app, kind) = entity;
+        var store = services.GetRequiredKeyedService<IKvStore>(app);
         try
         {
-            var store = services.GetRequiredKeyedService<IKvStore>(app);
             await kind.BuildAsync(store, isMigration, Report, stopping);
         }
         catch (Exception failure)
@@ -87,6 +96,18 @@ internal sealed class IndexBuilder(
                 && !stopping.IsCancellationRequested
             )
         {
+            // Partitions are briefly unavailable while they move or the app is repartitioned.
+            var isInterrupted =
+                store is IPartitionedStore { Layouts.IsKeyed: true }
+                && failure
+                    is StorageException { Error: StorageError.Unavailable }
+                        or KvWriteException { Result.Rejection: CommitRejection.Unavailable };
+            _interruptions = isInterrupted ? _interruptions + 1 : 0;
+            if (_interruptions is > 0 and <= InterruptionsMax)
+            {
+                return false;
+            }
+
             Log.IndexNotBuilt(_logger, failure, kind.Name, app);
             _health.Fail(WorkKind.IndexBuild, Subject, failure.Message);
             return false;
@@ -105,7 +126,7 @@ internal sealed class IndexBuilder(
 
     private void Report(long read, long converted)
     {
-        _progress = (read, converted);
+        (_progress, _interruptions) = ((read, converted), 0);
         if (read - _reported >= EntitiesPerMessage)
         {
             _reported = read;

@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Entities.Maintenance;
 using Waverless.Kv;
 using Waverless.Maintenance;
@@ -11,12 +12,13 @@ internal static class IndexIntegrity
         Task<IntegrityReport> checking,
         IStorageEngine engine,
         EntityCatalog catalog,
+        AppCatalog apps,
         CancellationToken ct
     )
     {
         var report = await checking;
         var (count, defects) = (report.DefectCount, report.Defects.ToList());
-        foreach (var partition in engine.Partitions.Where(one => one.Number == 0).ToList())
+        foreach (var partition in engine.Partitions.ToList())
         {
             void Add(string defect)
             {
@@ -29,8 +31,22 @@ internal static class IndexIntegrity
 
             try
             {
-                using var snapshot = await engine.SnapshotAsync(partition, default, ct);
-                await new IndexAudit(snapshot, catalog.Of(partition.App), Add, ct).RunAsync();
+                var layout = AppLayouts.Of(apps.Current, partition.App).Stored;
+                using var snapshot = await engine.SnapshotAsync(
+                    partition with
+                    {
+                        Epoch = layout.Epoch,
+                    },
+                    default,
+                    ct
+                );
+                await new IndexAudit(
+                    snapshot,
+                    (layout, partition.Number),
+                    catalog.Of(partition.App),
+                    Add,
+                    ct
+                ).RunAsync();
             }
             catch (StorageException failure) when (failure.Error == StorageError.Unavailable)
             {

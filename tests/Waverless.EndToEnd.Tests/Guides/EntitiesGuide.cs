@@ -89,6 +89,20 @@ public sealed class EntitiesGuide
         var bookings = store.Query<Booking>().Where(Booking.By.Room == "2");
         Assert.Equal("Ann", (await bookings.FirstOrDefaultAsync())!.Guest);
     }
+
+    [Fact]
+    public async Task Partitioned_entities_are_queried_by_key_or_across_partitions()
+    {
+        await using var host = await GuideHost.StartAsync();
+        var store = host.Store("desk");
+        await store.SaveManyAsync([new Ticket("acme", 1, 2, "x"), new("zeta", 1, 1, "x")]);
+
+        var acme = store.Query<Ticket>().Where(Ticket.By.Tenant == "acme").OrderBy(Ticket.By.Rank);
+        var ofAll = store.Query<Ticket>().AcrossPartitions().OrderBy(Ticket.By.Rank);
+
+        Assert.Equal(1, await acme.CountAsync());
+        Assert.Equal("zeta", (await ofAll.FirstOrDefaultAsync())?.Tenant);
+    }
 }
 
 [Entity("booking_{Id}")]
@@ -143,3 +157,7 @@ public static class HotelFunctions
         await context.SetTextAsync($"answer_{room}", other?.Guest ?? guest!);
     }
 }
+
+[Entity("ticket_{Tenant}_{Id}", PartitionBy = nameof(Tenant))]
+[Index(nameof(Tenant), nameof(Code), IsUnique = true)]
+public sealed partial record Ticket(string Tenant, int Id, [property: Index] int Rank, string Code);

@@ -35,4 +35,50 @@ internal static class IndexKeys
     /// </summary>
     public static bool AreHiddenFrom(KeyPattern pattern, ReadOnlySpan<byte> key) =>
         Contains(key) && !Contains(pattern.LiteralPrefix);
+
+    /// <summary>
+    /// Returns whether a key exists once in each partition: the state, the build progress or a guard of
+    /// the indexes in that partition.
+    /// </summary>
+    public static bool IsPerPartition(ReadOnlySpan<byte> key) =>
+        Contains(key)
+        && (
+            key.EndsWith("/.ready"u8)
+            || key.EndsWith("/.build"u8)
+            || key.TrimEnd("0123456789"u8).EndsWith("/.unique/"u8)
+        )
+        && key.Contains((byte)'*')
+        && EntityOf(key).IsEmpty;
+
+    /// <summary>Returns the key of the entity that an index entry belongs to. Empty for other keys.</summary>
+    /// <remarks>
+    /// An entry is <c>~index/PATTERN/NAME/</c>, followed by the values and the entity's key. Each value
+    /// is <c>-!</c>, or begins with <c>=</c> and ends with its only <c>!</c>.
+    /// </remarks>
+    public static ReadOnlySpan<byte> EntityOf(ReadOnlySpan<byte> key)
+    {
+        var rest =
+            Contains(key) && key.IndexOf((byte)'*') is > 0 and var star ? key[star..] : default;
+        while (rest.IndexOf((byte)'/') is >= 0 and var slash)
+        {
+            rest = rest[(slash + 1)..];
+            if (rest.StartsWith((byte)'=') || rest.StartsWith("-!"u8))
+            {
+                // The entity's key contains as many '!' as its pattern.
+                var end = rest.Length;
+                for (
+                    var marks = key[..^rest.Length].Count((byte)'!');
+                    marks >= 0 && end >= 0;
+                    marks--
+                )
+                {
+                    end = rest[..end].LastIndexOf((byte)'!');
+                }
+
+                return end < 0 ? default : rest[(end + 1)..];
+            }
+        }
+
+        return default;
+    }
 }

@@ -36,6 +36,9 @@ internal sealed class KeyPartitioner
     /// <summary>Earlier layouts of the app, newest first.</summary>
     public ImmutableArray<FormerLayout> Former { get; init; } = [];
 
+    /// <summary>Patterns that select a partition.</summary>
+    public ImmutableArray<PartitionRule> Rules => _rules;
+
     /// <summary>Number of partitions.</summary>
     public int Count { get; }
 
@@ -56,8 +59,17 @@ internal sealed class KeyPartitioner
         IdOf(value is null || Count == 1 ? 0 : PartitionOfValue(value));
 
     /// <summary>Returns the partition key that a key contains. Empty if no rule matches.</summary>
+    /// <remarks>An index entry has the partition key of its entity.</remarks>
     public ReadOnlySpan<byte> ValueIn(ReadOnlySpan<byte> key)
     {
+        if (!_rules.IsEmpty && IndexKeys.Contains(key))
+        {
+            key =
+                IndexKeys.EntityOf(key) is { IsEmpty: false } entity ? entity
+                : IndexKeys.IsPerPartition(key) ? default
+                : key;
+        }
+
         foreach (var rule in _rules)
         {
             if (rule.Pattern.TryCapture(key, rule.Placeholder, out var value))

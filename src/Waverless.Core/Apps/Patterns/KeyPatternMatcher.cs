@@ -59,7 +59,8 @@ internal static class KeyPatternMatcher
         return at == key.Length;
     }
 
-    private static int SegmentLength(ReadOnlySpan<byte> key, PatternToken next)
+    /// <summary>Returns how many bytes <c>{}</c> takes from the start of a key.</summary>
+    public static int SegmentLength(ReadOnlySpan<byte> key, PatternToken next)
     {
         var run = 0;
         while (run < key.Length && PatternToken.IsSegmentByte(key[run]))

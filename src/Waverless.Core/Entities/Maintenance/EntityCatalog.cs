@@ -23,6 +23,8 @@ internal sealed class AppEntities(string app, EntityCatalog catalog)
 {
     private ImmutableArray<EntityKind> _kinds = [];
 
+    public ImmutableArray<EntityKind> Kinds => _kinds;
+
     public void Add(EntityKind kind)
     {
         if (!_kinds.Contains(kind))

@@ -18,6 +18,9 @@ internal abstract class EntityKind
     /// <inheritdoc cref="EntityType{T}.Area"/>
     public abstract string Area { get; }
 
+    /// <summary>Partition rule of the type. Null if the type is not partitioned.</summary>
+    public abstract PartitionRule? Rule { get; }
+
     /// <summary>Encodings of the declared indexes, in their order.</summary>
     public abstract IReadOnlyList<IndexEncoding> Indexes { get; }
 
@@ -42,7 +45,7 @@ internal abstract class EntityKind
         KvKey[] after
     );
 
-    /// <summary>Builds the missing indexes.</summary>
+    /// <summary>Builds the missing indexes in each partition.</summary>
     /// <param name="store">Store of the app.</param>
     /// <param name="isMigration">Whether to convert entities of earlier versions too.</param>
     /// <param name="stepped">Receives the numbers of read and converted entities after each step.</param>
@@ -68,6 +71,8 @@ internal sealed class EntityKind<T> : EntityKind
     public override int Version => EntityType<T>.Version;
 
     public override string Area => T.Entity.Area;
+
+    public override PartitionRule? Rule => T.Entity.Partition?.Rule;
 
     public override IReadOnlyList<IndexEncoding> Indexes =>
         [.. T.Entity.Indexes.Select(index => index.Encoding)];
@@ -119,16 +124,42 @@ internal sealed class EntityKind<T> : EntityKind
         CancellationToken ct
     )
     {
-        var build = new IndexBuild<T>(HostEntityStore.For<T>(store, ct), isMigration);
-        while (await build.StepAsync() is { } result)
+        var source = HostEntityStore.For<T>(store, ct);
+        var (read, converted) = (0L, 0L);
+        KeyPartitioner layout;
+        do
         {
-            ct.ThrowIfCancellationRequested();
-            if (result.Status is CommitStatus.Rejected or CommitStatus.Unknown)
+            layout = (await source.GetLayoutsAsync()).Stored;
+            try
             {
-                throw new KvWriteException(result);
+                foreach (
+                    var number in layout.Spreads(T.Entity.Pattern) ? layout.AllPartitions() : [0]
+                )
+                {
+                    await RunAsync(new IndexBuild<T>(source.Open(layout, number), isMigration));
+                }
             }
+            catch (Exception failure)
+                when (failure is KvWriteException or StorageException && source.IsReplaced(layout))
+            {
+                // The build starts again in the partitions of the new layout.
+            }
+        } while (source.IsReplaced(layout));
 
-            stepped?.Invoke(build.Read, build.Converted);
+        async ValueTask RunAsync(IndexBuild<T> build)
+        {
+            var before = (read, converted);
+            while (!source.IsReplaced(layout) && await build.StepAsync() is { } result)
+            {
+                ct.ThrowIfCancellationRequested();
+                if (result.Status is CommitStatus.Rejected or CommitStatus.Unknown)
+                {
+                    throw new KvWriteException(result);
+                }
+
+                (read, converted) = (before.read + build.Read, before.converted + build.Converted);
+                stepped?.Invoke(read, converted);
+            }
         }
     }
 }

@@ -75,7 +75,8 @@ internal sealed class IndexArea
         return key[..(end + 1)];
     }
 
-    private static IndexArea? GetOrAdd(List<IndexArea> areas, string prefix)
+    /// <summary>Returns the area with a prefix. Null if the prefix contains no valid pattern.</summary>
+    public static IndexArea? GetOrAdd(List<IndexArea> areas, string prefix)
     {
         var area = areas.Find(known => known.Prefix == prefix);
         var text = prefix[IndexKeys.Prefix.Length..^1].Replace("*", "{}", StringComparison.Ordinal);

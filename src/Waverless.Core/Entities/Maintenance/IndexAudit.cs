@@ -11,17 +11,21 @@ namespace Waverless.Entities.Maintenance;
 /// Without the entity type, the audit finds surplus and outdated entries, and counts missing ones. With
 /// the type, it also checks the position of each entry and names the entities that lack one.
 /// </remarks>
-/// <param name="snapshot">Snapshot of partition 0.</param>
+/// <param name="snapshot">Snapshot of a partition.</param>
+/// <param name="place">Layout of the app, and number of the partition.</param>
 /// <param name="kinds">The entity types of the app.</param>
 /// <param name="report">Receives the description of each defect.</param>
 /// <param name="ct">Cancels the audit.</param>
 internal sealed class IndexAudit(
     IReadSnapshot snapshot,
+    (KeyPartitioner Layout, int Number) place,
     AppEntities kinds,
     Action<string> report,
     CancellationToken ct
 ) : IEntityStore
 {
+    public (KeyPartitioner Layout, int Number) Place => place;
+
     public async ValueTask RunAsync()
     {
         foreach (var area in await IndexArea.FindAsync(this, KvRange.Prefix(IndexKeys.Prefix)))
@@ -46,7 +50,11 @@ internal sealed class IndexAudit(
     public ValueTask<KvPage> ScanAsync(KvRange range)
     {
         ct.ThrowIfCancellationRequested();
-        return snapshot.ScanAsync(range, KeyArea.Data, ct);
+        return new OwnedScan(
+            place.Layout,
+            place.Number,
+            page => snapshot.ScanAsync(page, KeyArea.Data, ct)
+        ).ReadAsync(range);
     }
 
     public ValueTask<CommitResult> CommitAsync(KvBatch batch) =>

@@ -9,6 +9,7 @@ internal sealed class ComputedPage
     public const int BytesMax = 32 * 1024 * 1024;
 
     private readonly int _limit;
+    private readonly int _bytesMax;
     private readonly Comparer<KvKey> _lastFirst;
     private readonly PriorityQueue<KvEntry, KvKey> _entries;
     private long _bytes;
@@ -16,10 +17,10 @@ internal sealed class ComputedPage
     // The first key that does not fit into the page.
     private KvKey? _next;
 
-    public ComputedPage(int limit, bool isReversed)
+    public ComputedPage(int limit, bool isReversed, int bytesMax = BytesMax)
     {
         var sign = isReversed ? 1 : -1;
-        _limit = limit;
+        (_limit, _bytesMax) = (limit, bytesMax);
         _lastFirst = Comparer<KvKey>.Create(
             (left, right) => sign * KeyOrder.Instance.Compare(left, right)
         );
@@ -36,7 +37,7 @@ internal sealed class ComputedPage
         // The value can be a slice that would keep a whole scanned page in memory.
         _entries.Enqueue(entry with { Value = entry.Value.ToArray() }, entry.Key);
         _bytes += SizeOf(entry);
-        while (_entries.Count > _limit || (_bytes > BytesMax && _entries.Count > 1))
+        while (_entries.Count > _limit || (_bytes > _bytesMax && _entries.Count > 1))
         {
             var last = _entries.Dequeue();
             _bytes -= SizeOf(last);

@@ -1,21 +1,23 @@
+using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
 
 namespace Waverless.Entities.Queries;
 
-/// <summary>
-/// Reads the index entries of a query in pages. If the index is incomplete or has another encoding, reads
-/// all entities and computes their index entries instead.
-/// </summary>
-/// <param name="store">Store of the entities.</param>
+/// <summary>Reads the entries of a query in pages, from all partitions that can contain them.</summary>
+/// <remarks>If the app is repartitioned between two pages, the scan continues in the new layout.</remarks>
+/// <param name="source">Source of the entities.</param>
 /// <param name="plan">Index and range of the query.</param>
 /// <param name="count">Maximum number of entries that the query needs.</param>
-internal sealed class EntityScan<T>(IEntityStore store, QueryPlan<T> plan, long count)
+internal sealed class EntityScan<T>(IEntitySource source, QueryPlan<T> plan, long count)
     where T : class, IEntity<T>
 {
     private KvRange? _remaining = plan.Range;
-    private bool _isComputed;
     private HashSet<KvKey>? _seen;
+    private uint? _epoch;
+    private PartitionScan<T>[] _partitions = [];
+    private MergedScan? _merged;
 
     /// <summary>Returns the next entries. Null after the last one.</summary>
     public async ValueTask<IReadOnlyList<KvEntry>?> ReadAsync()
@@ -25,17 +27,14 @@ internal sealed class EntityScan<T>(IEntityStore store, QueryPlan<T> plan, long 
             return null;
         }
 
-        // Check before each page, because a rebuild deletes the entries.
-        _isComputed = _isComputed || !await CanScanAsync();
+        Open(await source.GetLayoutsAsync());
         var limited = range with { Limit = (int)Math.Min(count, int.MaxValue) };
-        var page = _isComputed ? await ComputeAsync(limited) : await store.ScanAsync(limited);
+        var page = _partitions is [var only]
+            ? await only.ReadAsync(limited)
+            : await (_merged ??= Merge(limited)).ReadAsync(limited.Limit);
         _remaining = page.Next is { } next ? range.ContinueAt(next) : null;
-
-        var entries = plan.Index is null
-            ? [.. page.Entries.Where(T.Entity.IsEntity)]
-            : page.Entries;
-        count -= entries.Count;
-        return entries;
+        count -= page.Entries.Count;
+        return page.Entries;
     }
 
     /// <summary>
@@ -45,7 +44,8 @@ internal sealed class EntityScan<T>(IEntityStore store, QueryPlan<T> plan, long 
     public async ValueTask<IReadOnlyList<KvEntry>?> ReadUnseenAsync()
     {
         var entries = await ReadAsync();
-        if (entries is null || plan.Index is not { } index || (_seen is null && _remaining is null))
+        var isOneSnapshot = _seen is null && _remaining is null && _merged is null;
+        if (entries is null || plan.Index is not { } index || isOneSnapshot)
         {
             return entries;
         }
@@ -59,50 +59,65 @@ internal sealed class EntityScan<T>(IEntityStore store, QueryPlan<T> plan, long 
 
     public async ValueTask<long> CountAsync()
     {
-        if (!await CanScanAsync())
-        {
-            return await EntriesAsync(plan.Range).LongCountAsync();
-        }
-
+        Open(await source.GetLayoutsAsync());
         var counted = 0L;
-        while (await ReadAsync() is { } entries)
-        {
-            counted += entries.Count;
-        }
-
+        await Concurrently.ForEachAsync(
+            _partitions,
+            async partition =>
+            {
+                var entries = await partition.CountAsync();
+                Interlocked.Add(ref counted, entries);
+            }
+        );
         return counted;
     }
 
-    private ValueTask<bool> CanScanAsync() =>
-        plan.Index is { } index ? IndexCheck.CanReadAsync(store, index) : new ValueTask<bool>(true);
+    private MergedScan Merge(KvRange range) =>
+        new(
+            range,
+            Array.ConvertAll<PartitionScan<T>, Func<KvRange, ValueTask<KvPage>>>(
+                _partitions,
+                partition => partition.ReadAsync
+            )
+        );
 
-    private async ValueTask<KvPage> ComputeAsync(KvRange range)
+    private void Open(AppLayouts layouts)
     {
-        var page = new ComputedPage(range.Limit, range.Reverse);
-        await foreach (var entry in EntriesAsync(range))
+        var (type, layout) = (T.Entity, layouts.Stored);
+        if (layout.Epoch == _epoch)
         {
-            page.Add(entry);
+            return;
         }
 
-        return page.Finish();
-    }
-
-    /// <summary>Computes the index entries in a range, in the order of the entities' keys.</summary>
-    private async IAsyncEnumerable<KvEntry> EntriesAsync(KvRange range)
-    {
-        await foreach (var entry in store.AllAsync<T>())
+        var isPartitioned = layouts.Declared.HasRuleFor(type.Pattern);
+        if (isPartitioned && layouts.Declared.IsKeyed && type.Partition is null && !plan.IsAcross)
         {
-            var key = plan.Index!.KeyOf(T.Entity.Decode(entry), entry.Key);
-            if (
-                KeyOrder.Instance.Compare(key, range.From) >= 0
-                && KeyOrder.Instance.Compare(key, range.To) < 0
-            )
-            {
-                yield return entry with
-                {
-                    Key = key,
-                };
-            }
+            throw new InvalidOperationException(
+                $"The keys '{type.Pattern}' have a partition key, but {typeof(T).Name} does not name it. "
+                    + "Set PartitionBy in [Entity], or add AcrossPartitions() to the query."
+            );
+        }
+
+        // The data of other partition keys is outside the transaction, also if it is in the same partition.
+        var isDetached =
+            (plan.IsAcross && (isPartitioned || type.Partition is not null))
+            || (
+                layout.IsKeyed && (isPartitioned ? plan.PartitionKey : null) != source.PartitionKey
+            );
+        int[] numbers =
+            !layout.Spreads(type.Pattern) ? [0]
+            : plan.PartitionKey is { } key && layout.Rules.Contains(type.Partition!.Rule)
+                ? [layout.PartitionOfValue(key)]
+            : layout.AllPartitions();
+        (_epoch, _merged, _partitions) = (layout.Epoch, null, new PartitionScan<T>[numbers.Length]);
+        for (var at = 0; at < numbers.Length; at++)
+        {
+            _partitions[at] = new(
+                source.Open(layout, numbers[at], isDetached),
+                plan,
+                count,
+                ComputedPage.BytesMax / numbers.Length
+            );
         }
     }
 }

@@ -9,9 +9,17 @@ namespace Waverless.Entities.Queries;
 /// <summary>The index that serves a query, and the range of its entries.</summary>
 /// <param name="Index">The index. Null if the query returns all entities in any order.</param>
 /// <param name="Range">Range of the index entries.</param>
-internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
+/// <param name="PartitionKey">Partition key of all selected entities. Null if the query has none.</param>
+internal sealed record QueryPlan<T>(
+    EntityIndex<T>? Index,
+    KvRange Range,
+    string? PartitionKey = null
+)
     where T : class, IEntity<T>
 {
+    /// <summary>Whether the query ignores the partition key of the function.</summary>
+    public bool IsAcross { get; init; }
+
     /// <summary>Finds the index for a query.</summary>
     /// <exception cref="InvalidOperationException">
     /// No index serves the query. The message names the missing index.
@@ -19,7 +27,8 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
     public static QueryPlan<T> Create(
         ImmutableArray<EntityFilter<T>> filters,
         ImmutableArray<string> order,
-        bool isDescending
+        bool isDescending,
+        string? partitionKey
     )
     {
         var type = T.Entity;
@@ -53,16 +62,33 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
             );
         }
 
-        var index =
-            type.Indexes.FirstOrDefault(index => Serves(index, fixedNames, sorted))
-            ?? throw MissingIndex([.. fixedNames, .. sorted]);
-        return new QueryPlan<T>(
-            index,
-            RangeOf(index, equal, limits) with
-            {
-                Reverse = isDescending,
-            }
-        );
+        var index = type.Indexes.FirstOrDefault(index => Serves(index, fixedNames, sorted));
+        var hasOnlyKey = partitionKey is not null && filters.Length == 1 && sorted.Count == 0;
+        if (hasOnlyKey && index is not { IsImplicit: false } && type.Partition!.IsFirst)
+        {
+            return new(
+                null,
+                type.Partition.RangeOf(partitionKey!) with
+                {
+                    Reverse = isDescending,
+                },
+                partitionKey
+            );
+        }
+
+        return index is null
+            ? throw MissingIndex([
+                .. fixedNames.OrderBy(name => name != type.Partition?.Property),
+                .. sorted,
+            ])
+            : new(
+                index,
+                RangeOf(index, equal, limits) with
+                {
+                    Reverse = isDescending,
+                },
+                partitionKey
+            );
     }
 
     /// <summary>Returns the plan for the entries that follow a cursor.</summary>

@@ -17,8 +17,11 @@ internal sealed class EntityCache
     private readonly ConcurrentDictionary<KvKey, StoredEntity> _entities = new();
     private int _count;
 
-    /// <summary>Cached index states, by the key under which each state is stored.</summary>
-    public ConcurrentDictionary<KvKey, IndexState> States { get; } = new();
+    /// <summary>Epoch of the layout in which the cached revisions are valid.</summary>
+    public uint Epoch { get; init; }
+
+    /// <summary>Cached index states, by partition and key.</summary>
+    public ConcurrentDictionary<(int Partition, KvKey Key), IndexState> States { get; } = new();
 
     /// <summary>Number of entities.</summary>
     public int Count => _entities.Count;

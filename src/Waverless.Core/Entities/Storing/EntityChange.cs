@@ -6,9 +6,9 @@ namespace Waverless.Entities.Storing;
 /// Changes an entity and its index entries in one commit. If another commit changes the entity after it
 /// was read, the operation is retried.
 /// </summary>
-/// <param name="store">Store of the entity.</param>
+/// <param name="source">Source of the entity.</param>
 /// <param name="key">Key of the entity.</param>
-internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
+internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
     where T : class, IEntity<T>
 {
     // A batch from an earlier change, kept so that the next change can reuse its buffers.
@@ -31,6 +31,7 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
     {
         while (true)
         {
+            var store = await source.LocateAsync(key);
             var state = await store.ExpectStateAsync(T.Entity.StateKey);
 
             // For a new entity, skip reading the old value: the commit fails if the key already
@@ -38,9 +39,9 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
             var old =
                 IsNew ? Absent
                 : store.GetCached(key) is { } known && ReferenceEquals(known.Type, T.Entity) ? known
-                : await store.GetAsync(key) is { } entry ? await DescribeAsync(state, entry)
+                : await store.GetAsync(key) is { } entry ? await DescribeAsync(store, state, entry)
                 : Absent;
-            var result = await CommitAsync(state, old, value);
+            var result = await CommitAsync(store, state, old, value);
             if (
                 result.Status != CommitStatus.ConditionFailed
                 || _isDuplicate
@@ -59,6 +60,7 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
     {
         while (true)
         {
+            var store = await source.LocateAsync(key);
             var state = await store.ExpectStateAsync(T.Entity.StateKey);
             if (await store.GetAsync(key) is not { } entry || T.Entity.IsForeign(entry))
             {
@@ -66,8 +68,8 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
             }
 
             var old = T.Entity.Decode(entry);
-            var described = await DescribeAsync(state, entry, old);
-            var result = await CommitAsync(state, described, change(old));
+            var described = await DescribeAsync(store, state, entry, old);
+            var result = await CommitAsync(store, state, described, change(old));
             if (result.Status != CommitStatus.ConditionFailed || _isDuplicate)
             {
                 return result;
@@ -75,7 +77,12 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
         }
     }
 
-    private async ValueTask<CommitResult> CommitAsync(IndexState state, StoredEntity old, T? value)
+    private async ValueTask<CommitResult> CommitAsync(
+        IEntityStore store,
+        IndexState state,
+        StoredEntity old,
+        T? value
+    )
     {
         _batch.Clear();
         state.Require(_batch, T.Entity.StateKey);
@@ -126,7 +133,8 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
         EntityWrite.ReplaceEntries(_batch, old.IndexKeys, indexKeys, json, Lifetime);
     }
 
-    private async ValueTask<StoredEntity> DescribeAsync(
+    private static async ValueTask<StoredEntity> DescribeAsync(
+        IEntityStore store,
         IndexState state,
         KvEntry entry,
         T? entity = null

@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Kv;
 
 namespace Waverless.Entities.Storing;
@@ -12,7 +13,7 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
 
     private readonly HostEntityStore _entities = HostEntityStore.For<T>(store, ct);
     private readonly List<Pending> _pending = [];
-    private readonly KvBatch _batch = new();
+    private KvBatch? _spare;
     private long _bytes;
 
     public async ValueTask<long> RunAsync(IAsyncEnumerable<T> entities)
@@ -38,17 +39,55 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
         return count;
     }
 
+    /// <summary>Saves the pending entities. Different partitions are written in parallel.</summary>
     private async ValueTask FlushAsync()
     {
+        var layout = (await _entities.GetLayoutsAsync()).Stored;
+        await Concurrently.ForEachAsync(
+            _pending.GroupBy(one => layout.PartitionOf(one.Key.Span)),
+            group => SaveAsync([.. group])
+        );
+        if (_pending.Find(one => one.Failure is not null) is { Failure: { } result } first)
+        {
+            throw Failure(first, result);
+        }
+
+        _pending.Clear();
+        _bytes = 0;
+    }
+
+    /// <summary>Saves entities until the first remaining one fails.</summary>
+    private async Task SaveAsync(List<Pending> remaining)
+    {
+        var batch = Interlocked.Exchange(ref _spare, null) ?? new KvBatch();
         var limit = EntitiesPerCommit;
-        while (_pending.Count > 0)
+        while (remaining is [{ Failure: null } first, ..])
         {
             ct.ThrowIfCancellationRequested();
-            var count = await FillBatchAsync(limit);
-            var result = await KvStoreBulkExtensions.CommitWhenAcceptedAsync(store, _batch, ct);
+            var layouts = await _entities.GetLayoutsAsync();
+            var partition = _entities.Open(
+                layouts.Stored,
+                layouts.Stored.PartitionOf(first.Key.Span)
+            );
+            var owner = KeyedBulkWrites.OwnerOf(layouts, first.Key.Span);
+
+            // A batch cannot see its own writes, so it ends before the second change of an entity.
+            var distinct = new HashSet<KvKey>();
+            var next = remaining
+                .Where(one => KeyedBulkWrites.OwnerOf(layouts, one.Key.Span) == owner)
+                .Take(limit)
+                .TakeWhile(one => distinct.Add(one.Key))
+                .ToList();
+            var count = await FillAsync(partition, batch, next);
+            var result =
+                first.Failure
+                ?? await KvStoreBulkExtensions.CommitWhenAcceptedAsync(
+                    () => partition.CommitAsync(batch),
+                    ct
+                );
             if (result.IsCommitted)
             {
-                _pending.RemoveRange(0, count);
+                remaining.RemoveAll(next.Take(count).ToHashSet().Contains);
             }
             else if (
                 result.Status == CommitStatus.ConditionFailed
@@ -59,53 +98,60 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
             }
             else
             {
-                throw Failure(_pending[0], result);
+                first.Failure = result;
             }
         }
 
-        _bytes = 0;
+        _spare = batch;
     }
 
-    /// <summary>Adds the first pending entities to the batch, and returns their number.</summary>
-    private async ValueTask<int> FillBatchAsync(int limit)
+    /// <summary>Adds the first entities to a batch, and returns their number.</summary>
+    private async ValueTask<int> FillAsync(
+        IEntityStore partition,
+        KvBatch batch,
+        List<Pending> entities
+    )
     {
-        // A batch cannot see its own writes, so it ends before the second change of an entity.
-        var distinct = new HashSet<KvKey>();
-        List<KvKey> keys = [.. _pending.Take(limit).Select(one => one.Key).TakeWhile(distinct.Add)];
-        var state = await IndexState.ReadAsync(_entities, T.Entity.StateKey);
-        var stored = await store.GetManyAsync(keys, ct);
-        _batch.Clear();
-        state.Require(_batch, T.Entity.StateKey);
+        var state = await IndexState.ReadAsync(partition, T.Entity.StateKey);
+        var stored = await store.GetManyAsync(entities.ConvertAll(one => one.Key), ct);
+        batch.Clear();
+        state.Require(batch, T.Entity.StateKey);
         if (!state.IsKnownTo<T>())
         {
-            await EntityWrite.CompleteStateAsync<T>(_entities, _batch, state);
+            await EntityWrite.CompleteStateAsync<T>(partition, batch, state);
         }
 
         var claimed = new HashSet<KvKey>();
         var count = 0;
         do
         {
-            var (key, json, after) = _pending[count];
-            var old = stored[count];
+            var (entity, old) = (entities[count], stored[count]);
             var before = old is { } entry
-                ? await EntityWrite.FindEntriesAsync<T>(_entities, state, entry)
+                ? await EntityWrite.FindEntriesAsync<T>(partition, state, entry)
                 : [];
             if (
-                await EntityWrite.ClaimAsync<T>(_entities, _batch, before, after, claimed) is
+                await EntityWrite.ClaimAsync<T>(
+                    partition,
+                    batch,
+                    before,
+                    entity.IndexKeys,
+                    claimed
+                ) is
                 { } duplicate
             )
             {
                 // An earlier entity of the batch may free the value, so commit the batch first.
-                return count > 0 ? count : throw Failure(_pending[0], duplicate);
+                entity.Failure = count > 0 ? null : duplicate;
+                return count;
             }
 
-            EntityWrite.Require(_batch, key, old?.Number);
-            EntityWrite.Set(_batch, key, json, lifetime);
-            EntityWrite.ReplaceEntries(_batch, before, after, json, lifetime);
+            EntityWrite.Require(batch, entity.Key, old?.Number);
+            EntityWrite.Set(batch, entity.Key, entity.Json, lifetime);
+            EntityWrite.ReplaceEntries(batch, before, entity.IndexKeys, entity.Json, lifetime);
         } while (
-            ++count < keys.Count
-            && _batch.Count < OperationsPerCommit
-            && _batch.Commit.EncodedBytes < BytesPerCommit
+            ++count < entities.Count
+            && batch.Count < OperationsPerCommit
+            && batch.Commit.EncodedBytes < BytesPerCommit
         );
 
         return count;
@@ -121,5 +167,15 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
             }
         );
 
-    private sealed record Pending(KvKey Key, byte[] Json, KvKey[] IndexKeys);
+    private sealed class Pending(KvKey key, byte[] json, KvKey[] indexKeys)
+    {
+        public KvKey Key => key;
+
+        public byte[] Json => json;
+
+        public KvKey[] IndexKeys => indexKeys;
+
+        /// <summary>Reason why the entity cannot be saved. Null if no attempt has failed.</summary>
+        public CommitResult? Failure { get; set; }
+    }
 }

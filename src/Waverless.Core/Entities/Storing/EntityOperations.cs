@@ -37,14 +37,21 @@ internal static class EntityOperations
             .Select(entry => entry.Key)
             .Where(entry => IndexKeys.IsEntryOf(entry.Span, entity.Span));
 
-    public static async ValueTask<T?> ReadAsync<T>(this IEntityStore store, EntityKey<T> key)
+    /// <summary>Returns the partition that contains a key.</summary>
+    public static async ValueTask<IEntityStore> LocateAsync(this IEntitySource source, KvKey key)
+    {
+        var layout = (await source.GetLayoutsAsync()).Stored;
+        return source.Open(layout, layout.PartitionOf(key.Span));
+    }
+
+    public static async ValueTask<T?> ReadAsync<T>(this IEntitySource store, EntityKey<T> key)
         where T : class, IEntity<T> =>
         await store.GetAsync(key.Key) is { } entry && !T.Entity.IsForeign(entry)
             ? T.Entity.Decode(entry)
             : null;
 
     public static ValueTask<CommitResult> SaveAsync<T>(
-        this IEntityStore store,
+        this IEntitySource store,
         T entity,
         TimeSpan? lifetime
     )
@@ -52,7 +59,7 @@ internal static class EntityOperations
         new EntityChange<T>(store, KeyOf(entity)) { Lifetime = lifetime }.CommitAsync(entity);
 
     public static ValueTask<CommitResult> AddAsync<T>(
-        this IEntityStore store,
+        this IEntitySource store,
         T entity,
         TimeSpan? lifetime
     )
@@ -62,7 +69,7 @@ internal static class EntityOperations
         );
 
     public static ValueTask<CommitResult> UpdateAsync<T>(
-        this IEntityStore store,
+        this IEntitySource store,
         EntityKey<T> key,
         Func<T, T> change,
         TimeSpan? lifetime
@@ -84,7 +91,7 @@ internal static class EntityOperations
         });
     }
 
-    public static ValueTask<CommitResult> DeleteAsync<T>(this IEntityStore store, EntityKey<T> key)
+    public static ValueTask<CommitResult> DeleteAsync<T>(this IEntitySource store, EntityKey<T> key)
         where T : class, IEntity<T> => new EntityChange<T>(store, key.Key).CommitAsync(null);
 
     private static KvKey KeyOf<T>(T entity)

@@ -90,11 +90,22 @@ internal static class EntityWrite
         for (var at = 0; at < after.Length; at++)
         {
             var index = T.Entity.Indexes[at];
-            if (
-                index.IsUnique
-                && Array.IndexOf(before, after[at]) < 0
-                && !await UniqueCheck.TryClaimAsync(store, batch, index, after[at], claimed)
-            )
+            if (!index.IsUnique || Array.IndexOf(before, after[at]) >= 0)
+            {
+                continue;
+            }
+
+            if (!UniqueCheck.IsLocal<T>(store))
+            {
+                return CommitResult.Rejected(
+                    CommitRejection.CrossPartition,
+                    $"The unique index {index.Name} of {typeof(T).Name} cannot be checked across partitions. "
+                        + "Set PartitionBy in [Entity] to the part of the key that selects the partition, "
+                        + "or wait until repartitioning has ended."
+                );
+            }
+
+            if (!await UniqueCheck.TryClaimAsync(store, batch, index, after[at], claimed))
             {
                 return CommitResult.ConditionFailed(UniqueCheck.Condition) with
                 {

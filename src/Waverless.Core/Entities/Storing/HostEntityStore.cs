@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Waverless.Apps;
 using Waverless.Entities.Maintenance;
 using Waverless.Kv;
 
@@ -8,18 +9,23 @@ namespace Waverless.Entities.Storing;
 /// Provides host code with access to entities. Caches the index states and recently written entities,
 /// so that most commits need no preceding read.
 /// </summary>
-internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IEntityStore
+internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IEntitySource
 {
     private static readonly ConditionalWeakTable<IKvStore, EntityCache> Caches = [];
 
-    private readonly EntityCache _cache = Caches.GetValue(store, static _ => new EntityCache());
+    public string? PartitionKey => null;
 
     /// <summary>Opens a store to write or query the entities of a type.</summary>
     public static HostEntityStore For<T>(IKvStore store, CancellationToken ct)
         where T : class, IEntity<T>
     {
         Register<T>(store);
-        return new HostEntityStore(store, ct);
+        return T.Entity.Partition is null || store is IIndexingStore
+            ? new HostEntityStore(store, ct)
+            : throw new NotSupportedException(
+                $"{typeof(T).Name} is partitioned, but {store.GetType().Name} gives no access to partitions. "
+                    + "Use the IKvStore of the host or of the test host."
+            );
     }
 
     /// <summary>Adds a type to the node's <see cref="EntityCatalog"/>.</summary>
@@ -30,45 +36,87 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
         (store as IIndexingStore)?.Entities?.Add(EntityKind<T>.Instance);
     }
 
-    public void RequestBuild(EntityKind kind) =>
-        (store as IIndexingStore)?.Entities?.RequestBuild(kind);
-
     public ValueTask<KvEntry?> GetAsync(KvKey key) => store.GetAsync(key, ct);
 
-    public ValueTask<KvPage> ScanAsync(KvRange range) => store.ScanAsync(range, ct: ct);
+    public ValueTask<AppLayouts> GetLayoutsAsync() =>
+        store is IIndexingStore own ? own.GetLayoutsAsync(ct) : new(AppLayouts.Of(null));
 
-    public ValueTask<CommitResult> CommitAsync(KvBatch batch) => store.CommitAsync(batch, ct);
+    /// <summary>Returns whether the app has been repartitioned since a layout was read.</summary>
+    public bool IsReplaced(KeyPartitioner layout) =>
+        store is IIndexingStore own && own.Layouts.Stored.Epoch != layout.Epoch;
 
-    public ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch) =>
-        store is IIndexingStore own
-            ? own.CommitQuietlyAsync(batch, ct)
-            : store.CommitAsync(batch, ct);
-
-    public async ValueTask<IndexState> ExpectStateAsync(KvKey key)
+    public IEntityStore Open(KeyPartitioner layout, int number, bool isDetached = false)
     {
-        if (_cache.States.TryGetValue(key, out var known))
+        // Revision numbers of different layouts cannot be compared.
+        if (!Caches.TryGetValue(store, out var cache) || cache.Epoch != layout.Epoch)
         {
-            return known;
+            Caches.AddOrUpdate(store, cache = new EntityCache { Epoch = layout.Epoch });
         }
 
-        var state = await IndexState.ReadAsync(this, key);
-        _cache.States[key] = state;
-        return state;
+        return new Partition(store, layout, number, cache, ct);
     }
 
-    public void InvalidateState(KvKey key) => _cache.States.TryRemove(key, out _);
+    private sealed class Partition(
+        IKvStore store,
+        KeyPartitioner layout,
+        int number,
+        EntityCache cache,
+        CancellationToken ct
+    ) : IEntityStore
+    {
+        public (KeyPartitioner Layout, int Number) Place => (layout, number);
 
-    public StoredEntity? GetCached(KvKey key) => _cache.Find(key);
+        private IStorePartition? Own =>
+            field ??= (store as IIndexingStore)?.Open(layout, number, ct);
 
-    public void SetCached(KvKey key, StoredEntity? entity) => _cache.Set(key, entity);
+        public void RequestBuild(EntityKind kind) =>
+            (store as IIndexingStore)?.Entities?.RequestBuild(kind);
+
+        public ValueTask<KvEntry?> GetAsync(KvKey key) =>
+            Own is { } own ? own.GetAsync(key) : store.GetAsync(key, ct);
+
+        public ValueTask<KvPage> ScanAsync(KvRange range) =>
+            Own is { } own ? own.ScanAsync(range) : store.ScanAsync(range, 0, ct);
+
+        public ValueTask<CommitResult> CommitAsync(KvBatch batch)
+        {
+            if (store is not IIndexingStore own)
+            {
+                // The index state was read in partition 0. A condition on a key of that partition makes
+                // the node reject entities of other partitions.
+                return store.CommitAsync(batch.RequireAbsent(IndexKeys.Prefix), ct);
+            }
+
+            // After a failed condition, the caller reads again in the current layout.
+            return own.Layouts.Stored.Epoch == layout.Epoch
+                ? store.CommitAsync(batch, ct)
+                : new(CommitResult.ConditionFailed(int.MaxValue));
+        }
+
+        public ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch) =>
+            Own is { } own ? own.CommitQuietlyAsync(batch) : CommitAsync(batch);
+
+        public async ValueTask<IndexState> ExpectStateAsync(KvKey key)
+        {
+            if (!cache.States.TryGetValue((number, key), out var state))
+            {
+                cache.States[(number, key)] = state = await IndexState.ReadAsync(this, key);
+            }
+
+            return state;
+        }
+
+        public void InvalidateState(KvKey key) => cache.States.TryRemove((number, key), out _);
+
+        public StoredEntity? GetCached(KvKey key) => cache.Find(key);
+
+        public void SetCached(KvKey key, StoredEntity? entity) => cache.Set(key, entity);
+    }
 }
 
 /// <summary>A store of a node, which can build indexes in the background.</summary>
-internal interface IIndexingStore
+internal interface IIndexingStore : IPartitionedStore
 {
     /// <summary>The entity types of the app. Null for a store that contains no entities.</summary>
     AppEntities? Entities { get; }
-
-    /// <summary>Commits a batch without starting functions.</summary>
-    ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch, CancellationToken ct);
 }

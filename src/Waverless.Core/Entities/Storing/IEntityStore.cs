@@ -1,11 +1,15 @@
+using Waverless.Apps;
 using Waverless.Entities.Maintenance;
 using Waverless.Kv;
 
 namespace Waverless.Entities.Storing;
 
-/// <summary>Access to the keys of entities, from a function or from host code.</summary>
+/// <summary>Access to the entities of one partition, from a function or from host code.</summary>
 internal interface IEntityStore
 {
+    /// <summary>The layout that selected the partition, and the number of the partition.</summary>
+    (KeyPartitioner Layout, int Number) Place { get; }
+
     ValueTask<KvEntry?> GetAsync(KvKey key);
 
     /// <summary>Returns whether a key exists. If it does, the read is not part of a transaction.</summary>

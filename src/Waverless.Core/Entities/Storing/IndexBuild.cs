@@ -56,6 +56,17 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
     {
         var type = T.Entity;
         var state = await IndexState.ReadAsync(store, type.StateKey);
+
+        // The first write in an empty partition records that its indexes are complete.
+        if (
+            state.Revision is null
+            && store.Place.Number > 0
+            && !await store.AllAsync<T>().AnyAsync()
+        )
+        {
+            return null;
+        }
+
         _isConverting = isMigration || state.IsListed(Migrated);
         var parts = Goal.Where(part => !state.Contains(part)).ToList();
 

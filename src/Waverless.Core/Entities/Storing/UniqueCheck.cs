@@ -1,4 +1,5 @@
 using System.Globalization;
+using Waverless.Apps;
 using Waverless.Entities.Keys;
 using Waverless.Entities.Queries;
 using Waverless.Kv;
@@ -45,18 +46,40 @@ internal static class UniqueCheck
             $"{T.Entity.GuardPrefix}{HashOf(values.Span) % Guards}"
         );
         var before = await store.GetAsync(guard);
-        var scan = new EntityScan<T>(store, new QueryPlan<T>(index, KvRange.Prefix(values)), 2);
-        while (await scan.ReadAsync() is { } entries)
+        var plan = new QueryPlan<T>(
+            index,
+            KvRange.Prefix(values, 2),
+            T.Entity.Partition?.KeyIn(index.EntityKeyOf(entry))
+        );
+        var scan = new PartitionScan<T>(store, plan, 2);
+        for (KvRange? rest = plan.Range; rest is { } range; )
         {
-            if (entries.Any(other => other.Key != entry))
+            var page = await scan.ReadAsync(range);
+            if (page.Entries.Any(other => other.Key != entry))
             {
                 return false;
             }
+
+            rest = page.Next is { } next ? range.ContinueAt(next) : null;
         }
 
         EntityWrite.Require(batch, guard, before?.Number);
         batch.Set(guard, []);
         return true;
+    }
+
+    /// <summary>Returns whether all possible duplicates of an entity are in its partition.</summary>
+    /// <remarks>If a manifest spreads the keys, only partition 0 accepts unique values.</remarks>
+    public static bool IsLocal<T>(IEntityStore store)
+        where T : class, IEntity<T>
+    {
+        var (layout, number) = store.Place;
+        return !layout.Spreads(T.Entity.Pattern)
+            || (
+                T.Entity.Partition is { } own
+                    ? layout.Rules.Contains(own.Rule)
+                    : !layout.IsKeyed && number == 0
+            );
     }
 
     private static bool HasNull(ReadOnlySpan<byte> values) =>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
@@ -16,12 +17,27 @@ internal sealed class AppKvStore(
     LockLeases locks,
     BlobStore blobs,
     NodeReadiness ready
-) : IKvStore, IIndexingStore
+) : IIndexingStore
 {
     public string App => app;
 
     /// <summary>The entity types of the app. Null for a store that contains no entities.</summary>
     public AppEntities? Entities { get; init; }
+
+    public AppLayouts Layouts => AppLayouts.Of(commits.Catalog, app);
+
+    public async ValueTask<AppLayouts> GetLayoutsAsync(CancellationToken ct)
+    {
+        if (!ready.IsReady)
+        {
+            await ready.EnsureOpen().OrCancelledAsync(ct);
+        }
+
+        return Layouts;
+    }
+
+    public IStorePartition Open(KeyPartitioner layout, int number, CancellationToken ct) =>
+        new StorePartition(commits, app, layout, number, ct);
 
     public ValueTask<KvRead> GetAsync(
         KvKey key,
@@ -62,7 +78,14 @@ internal sealed class AppKvStore(
     {
         CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        return await ScanAsync(new PartitionId(app, partition), range, ct);
+        return await StorePartition.ScanAsync(commits, app, Layouts, partition, range, ct);
+    }
+
+    public async ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
+    {
+        CallerContext.Leave();
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        return await StorePartition.ScanAsync(commits, app, Layouts, null, range, ct);
     }
 
     public async ValueTask<KvScanPage> ScanAsync(KvScan scan, CancellationToken ct = default)
@@ -71,28 +94,29 @@ internal sealed class AppKvStore(
         ArgumentNullException.ThrowIfNull(scan);
         ArgumentOutOfRangeException.ThrowIfLessThan(scan.Range.Limit, 1);
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        var partition = new PartitionId(app, scan.Partition);
+        var layouts = Layouts;
+
+        // The token of a merged scan names no partition, so it stays valid in every layout.
+        var partition =
+            layouts.IsKeyed && scan.NamedPartition is null
+                ? new PartitionId(app, -1)
+                : IdOf(layouts, scan.Partition);
         var tokens = await GetScanTokenAsync(partition, ct);
         var range = scan.Continuation is { } text
             ? tokens.Parse(scan.Range, text, commits.Limits.KeyBytesMax)
             : scan.Range;
-        var page = await ScanAsync(partition, range, ct);
+        var page = await StorePartition.ScanAsync(
+            commits,
+            app,
+            layouts,
+            scan.NamedPartition,
+            range,
+            ct
+        );
         return new KvScanPage(
             page.Entries,
             page.Next is null ? null : tokens.Create(scan.Range, page.Entries[^1].Key)
         );
-    }
-
-    private async ValueTask<KvPage> ScanAsync(
-        PartitionId partition,
-        KvRange range,
-        CancellationToken ct
-    )
-    {
-        var began = commits.Metrics.Begin();
-        var page = await commits.Engine.ScanAsync(partition, range, default, ct);
-        commits.Metrics.RecordScan(app, began, page);
-        return page;
     }
 
     private async ValueTask<ScanToken> GetScanTokenAsync(
@@ -132,10 +156,25 @@ internal sealed class AppKvStore(
     public ValueTask<CommitResult?> ErasePastAsync(KvKey key, ulong until, CancellationToken ct) =>
         KeyEraser.EraseAsync(commits, commits.PartitionOf(app, key.Span), key, until, ct);
 
-    public async ValueTask<PartitionId> PartitionOfAsync(KvKey key, CancellationToken ct)
+    public async ValueTask<int> GetPartitionAsync(KvKey key, CancellationToken ct = default)
     {
-        await ready.EnsureOpen().OrCancelledAsync(ct);
-        return commits.PartitionOf(app, key.Span);
+        CallerContext.Leave();
+        return (await GetLayoutsAsync(ct)).Stored.PartitionOf(key.Span);
+    }
+
+    public async ValueTask<int> GetPartitionCountAsync(CancellationToken ct = default)
+    {
+        CallerContext.Leave();
+        return (await GetLayoutsAsync(ct)).Stored.Count;
+    }
+
+    public async ValueTask<Revision> GetRevisionAsync(CancellationToken ct)
+    {
+        CallerContext.Leave();
+        return await GetRevisionAsync(
+            await DefaultPartitionAsync(nameof(GetRevisionAsync), ct),
+            ct
+        );
     }
 
     public async ValueTask<Revision> GetRevisionAsync(
@@ -146,30 +185,13 @@ internal sealed class AppKvStore(
         CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
         var engine = commits.Engine;
-        using var snapshot = await engine.SnapshotAsync(
-            new PartitionId(app, partition),
-            default,
-            ct
-        );
+        using var snapshot = await engine.SnapshotAsync(IdOf(Layouts, partition), default, ct);
         var incarnation = (snapshot as ISnapshotIncarnation)?.Incarnation ?? engine.Incarnation;
 
         // A partition without commits may not exist yet, so its incarnation is not decided.
         return snapshot.Number == 0
             ? default
             : new Revision(incarnation, partition, snapshot.Number);
-    }
-
-    /// <summary>
-    /// Commits a batch to partition 0 without triggering functions. Intended for changes that keep the
-    /// meaning of the values, such as building an entity index.
-    /// </summary>
-    public async ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch, CancellationToken ct)
-    {
-        await ready.EnsureOpen().OrCancelledAsync(ct);
-        var operations = batch.Commit.Mark();
-        var result = await commits.CommitQuietlyAsync(new PartitionId(app, 0), batch.Commit, ct);
-        batch.Commit.ResetTo(operations);
-        return result;
     }
 
     public async ValueTask<KvBlobWriter> OpenBlobWriteAsync(
@@ -217,13 +239,53 @@ internal sealed class AppKvStore(
     {
         CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        var watched = commits.Engine.WatchAsync(new PartitionId(app, partition), after, ct);
-        await foreach (var change in watched.WithCancellation(ct))
+        var id = IdOf(Layouts, partition);
+        await foreach (var change in commits.Engine.WatchAsync(id, after, ct).WithCancellation(ct))
+        {
+            if (id.Epoch > 0 && Layouts.Stored.Epoch > id.Epoch)
+            {
+                throw new StorageException(
+                    StorageError.Compacted,
+                    $"watch: app '{app}' was repartitioned. Read the keys again and start a new watch."
+                );
+            }
+
+            yield return change;
+            CallerContext.Leave();
+        }
+    }
+
+    public async IAsyncEnumerable<KvChange> WatchAsync(
+        Revision after,
+        [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken ct
+    )
+    {
+        CallerContext.Leave();
+        await foreach (
+            var change in WatchAsync(after, await DefaultPartitionAsync(nameof(WatchAsync), ct), ct)
+        )
         {
             yield return change;
             CallerContext.Leave();
         }
     }
+
+    private PartitionId IdOf(AppLayouts layouts, int number) =>
+        layouts.Stored.IdOf(number) with
+        {
+            App = app,
+        };
+
+    private async ValueTask<int> DefaultPartitionAsync(string method, CancellationToken ct) =>
+        await GetLayoutsAsync(ct)
+            is { IsKeyed: true }
+                and ({ Declared.Count: > 1 } or { Stored.Count: > 1 })
+            ? throw new InvalidOperationException(
+                $"App '{app}' has partition keys, and each partition has its own revisions. Pass "
+                    + $"'partition' to {method}: the result of GetPartitionAsync(key), or each number "
+                    + "below GetPartitionCountAsync()."
+            )
+            : 0;
 
     private async ValueTask<KvLock> AcquireAsync(
         KvKey key,

@@ -295,7 +295,7 @@ internal sealed class CommitPipeline(
         var reader = commit.Read();
         while (reader.TryRead(out var operation))
         {
-            if (operation.HasDataKey)
+            if (operation.HasDataKey && !IndexKeys.IsPerPartition(operation.Key))
             {
                 return PartitionOf(app, operation.Key);
             }
@@ -334,7 +334,10 @@ internal sealed class CommitPipeline(
 
             // Skip range conditions: the start key of a range may map to a different partition than
             // the one that was scanned.
-            if (operation.Tag == CommitTag.RequireRangeUnchanged)
+            if (
+                operation.Tag == CommitTag.RequireRangeUnchanged
+                || IndexKeys.IsPerPartition(operation.Key)
+            )
             {
                 continue;
             }

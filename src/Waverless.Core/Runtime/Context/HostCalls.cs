@@ -179,7 +179,7 @@ internal static class HostCalls
     /// Waits for earlier reads and writes. Then registers an operation that can run concurrently with
     /// later operations.
     /// </summary>
-    private static async ValueTask BeginConcurrentAsync(this FunctionContext context)
+    public static async ValueTask BeginConcurrentAsync(this FunctionContext context)
     {
         await context.Gate.WaitAsync(context.Address);
         try

@@ -1,7 +1,9 @@
+using System.Buffers;
 using Waverless.Apps;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Jobs;
+using Waverless.Kv;
 using Waverless.Kv.Logs;
 
 namespace Waverless.Runtime;
@@ -12,6 +14,9 @@ internal interface INodeHost : IInvocationHost
     /// <summary>Deployed apps.</summary>
     CatalogSnapshot Catalog { get; }
 
+    /// <summary>Layouts of the function's app.</summary>
+    AppLayouts Layouts { get; }
+
     /// <summary>Limits the memory of buffered payloads.</summary>
     PayloadBudget Budget { get; }
 
@@ -21,6 +26,25 @@ internal interface INodeHost : IInvocationHost
 
     /// <summary>Whether the function has requested a database transaction before.</summary>
     bool UsesTransaction { get; }
+
+    /// <summary>Reads a key from a partition of the function's app, outside the transaction.</summary>
+    ValueTask<KvRead> GetDetachedAsync(
+        PartitionId partition,
+        KvKey key,
+        IBufferWriter<byte> into,
+        CancellationToken ct
+    );
+
+    /// <summary>
+    /// Scans a partition of the function's app. The scan is part of the transaction if it reads the
+    /// function's own partition and is not detached.
+    /// </summary>
+    ValueTask<KvPage> ScanAsync(
+        PartitionId partition,
+        KvRange range,
+        bool isDetached,
+        CancellationToken ct
+    );
 
     /// <summary>Called when the function requests its database transaction.</summary>
     /// <exception cref="InvocationRefusedException">

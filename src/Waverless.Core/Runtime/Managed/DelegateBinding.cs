@@ -74,6 +74,14 @@ internal sealed class DelegateBinding
         _response = ResponseBinding.For(function.Method.ReturnType);
     }
 
+    /// <summary>The parameter that takes the entity of a key event. Null if there is none.</summary>
+    public TriggerEntity? Entity =>
+        _rules.IsStartedByKeysOnly
+        && Array.FindAll(_parameters, one => QueryParsers.Implements(one.Type, typeof(IEntity<>)))
+            is [var first, ..]
+            ? TriggerEntity.Describe(first)
+            : _declaration.TriggerEntity;
+
     /// <summary>Binds the parameters and returns the function.</summary>
     /// <param name="known">
     /// Determines which types are registered services. Null if no type is a service.

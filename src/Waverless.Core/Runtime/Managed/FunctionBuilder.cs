@@ -467,7 +467,7 @@ public sealed class FunctionBuilder
     private FunctionBuilder Grant<T>(KeyOperations operations)
         where T : class, IEntity<T>
     {
-        With(Editor.Grant(T.Entity.Pattern, operations));
+        With(Editor.Grant(T.Entity.Pattern, operations, T.Entity.Partition?.Rule.Placeholder));
         With(Editor.Grant(T.Entity.IndexPattern, operations));
         return With(_declared with { Entities = _declared.Entities.Add(EntityKind<T>.Instance) });
     }

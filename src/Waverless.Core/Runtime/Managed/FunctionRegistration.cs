@@ -32,6 +32,17 @@ internal sealed class FunctionRegistration
 
     public IReadOnlyList<EntityKind> Entities => _declaration.Entities;
 
+    /// <summary>Partition rules of the entity types that the function uses in its own app.</summary>
+    public IEnumerable<PartitionRule> Rules =>
+        Entities
+            .Select(kind => kind.Rule)
+            .Append(
+                Manifest.Triggers.Any(trigger => trigger.Pattern.App is null)
+                    ? _declaration.TriggerEntity?.Rule
+                    : null
+            )
+            .OfType<PartitionRule>();
+
     /// <summary>Options of the function's JSON context. Null if it has none.</summary>
     public JsonSerializerOptions? Json => _declaration.Json?.Invoke();
 
@@ -57,7 +68,13 @@ internal sealed class FunctionRegistration
         try
         {
             var binding = new DelegateBinding(declaration, handler);
-            return new FunctionRegistration(declaration, binding.Bind);
+            return new FunctionRegistration(
+                declaration with
+                {
+                    TriggerEntity = binding.Entity,
+                },
+                binding.Bind
+            );
         }
         catch (SignatureException e)
         {

@@ -15,7 +15,8 @@ internal static class ManagedApps
     public static IReadOnlyList<AppPackage> ToPackages(
         IEnumerable<FunctionRegistration> registrations,
         IReadOnlyCollection<(string App, AppShare Share)>? shares = null,
-        IReadOnlyCollection<AppBuilder>? settings = null
+        IReadOnlyCollection<AppBuilder>? settings = null,
+        IReadOnlyCollection<(string App, PartitionRule Rule)>? rules = null
     )
     {
         var all = registrations.ToList();
@@ -45,7 +46,8 @@ internal static class ManagedApps
                         app,
                         [.. functions.Select(f => f.Declaration)],
                         settings?.FirstOrDefault(one => one.Name == app),
-                        [.. (shares ?? []).Where(item => item.App == app).Select(i => i.Share)]
+                        [.. (shares ?? []).Where(item => item.App == app).Select(i => i.Share)],
+                        RulesOf(app, functions, rules ?? [])
                     ),
                 StringComparer.Ordinal
             ),
@@ -96,6 +98,18 @@ internal static class ManagedApps
         }
     }
 
+    /// <summary>Returns the partition rules of an app's entity types.</summary>
+    private static ImmutableArray<PartitionRule> RulesOf(
+        string app,
+        IEnumerable<FunctionRegistration> functions,
+        IReadOnlyCollection<(string App, PartitionRule Rule)> registered
+    ) =>
+        [
+            .. functions
+                .SelectMany(function => function.Rules)
+                .Union(registered.Where(item => item.App == app).Select(item => item.Rule)),
+        ];
+
     private static void CheckShares(
         List<FunctionRegistration> functions,
         IReadOnlyCollection<(string App, AppShare Share)> shares
@@ -120,7 +134,8 @@ internal static class ManagedApps
         string app,
         List<FunctionDeclaration> declared,
         AppBuilder? settings,
-        ImmutableArray<AppShare> shares
+        ImmutableArray<AppShare> shares,
+        ImmutableArray<PartitionRule> rules
     )
     {
         var functions = declared.ConvertAll(one => settings?.WithDefaults(one) ?? one.Manifest);
@@ -156,6 +171,7 @@ internal static class ManagedApps
             Functions = [.. functions],
             Limits = limits,
             Shares = shares,
+            Rules = rules,
         };
         manifest = KeyedApps.IsKeyed(manifest) ? KeyedApps.Complete(manifest, declared) : manifest;
         return AppPackage.Create(settings?.ApplyTo(manifest) ?? manifest);

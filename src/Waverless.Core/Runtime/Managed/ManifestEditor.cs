@@ -61,21 +61,29 @@ internal readonly struct ManifestEditor(FunctionAddress address, FunctionManifes
             Sends = Include(manifest.Sends, Resolve(function, "It sends to")),
         };
 
-    public FunctionManifest Grant(KeyPattern pattern, KeyOperations operations)
+    public FunctionManifest Grant(
+        KeyPattern pattern,
+        KeyOperations operations,
+        int? partition = null
+    )
     {
         var grants = manifest.Kvs;
         for (var i = 0; i < grants.Length; i++)
         {
             if (grants[i].Pattern.Equals(pattern))
             {
-                var wider = grants[i] with { Operations = grants[i].Operations | operations };
+                var wider = grants[i] with
+                {
+                    Operations = grants[i].Operations | operations,
+                    PartitionPlaceholder = partition ?? grants[i].PartitionPlaceholder,
+                };
                 return manifest with { Kvs = grants.SetItem(i, wider) };
             }
         }
 
         return manifest with
         {
-            Kvs = grants.Add(new(pattern, operations)),
+            Kvs = grants.Add(new(pattern, operations) { PartitionPlaceholder = partition }),
         };
     }
 

@@ -320,4 +320,15 @@ public sealed class KvBatch
         _messages.Clear();
         IdempotencyKey = null;
     }
+
+    /// <summary>Adds the content of another batch, including its timers and idempotency key.</summary>
+    internal void AppendAll(KvBatch other)
+    {
+        Append(other);
+        IdempotencyKey = other.IdempotencyKey ?? IdempotencyKey;
+        if (other.Timers is { Count: > 0 } timers)
+        {
+            (Timers ??= []).AddRange(timers);
+        }
+    }
 }

@@ -70,11 +70,28 @@ public static class KvStoreBulkExtensions
     {
         using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(store);
-        return new BatchChunks(batch => CommitAsync(store, batch, ct)).DeleteAsync(
-            range,
-            page => store.ScanAsync(page, partition, ct)
-        );
+        return DeleteAsync(store, range, partition, ct);
     }
+
+    /// <summary>
+    /// Deletes all keys of a range, in several commits: in all partitions of an app with partition keys,
+    /// and in partition 0 of other apps. If the method is interrupted, call it again.
+    /// </summary>
+    /// <inheritdoc cref="DeleteRangeAsync(IKvStore, KvRange, int, CancellationToken)"/>
+    public static ValueTask<long> DeleteRangeAsync(
+        this IKvStore store,
+        KvRange range,
+        CancellationToken ct
+    )
+    {
+        using var outside = CallerContext.Suspend();
+        ArgumentNullException.ThrowIfNull(store);
+        return DeleteAsync(store, range, null, ct);
+    }
+
+    /// <inheritdoc cref="DeleteRangeAsync(IKvStore, KvRange, CancellationToken)"/>
+    public static ValueTask<long> DeleteRangeAsync(this IKvStore store, KvRange range) =>
+        store.DeleteRangeAsync(range, CancellationToken.None);
 
     /// <summary>
     /// Writes changes for any number of items, using several commits. Pauses while the app has too
@@ -82,7 +99,10 @@ public static class KvStoreBulkExtensions
     /// </summary>
     /// <typeparam name="T">Type of the items.</typeparam>
     /// <param name="store">Store of the app.</param>
-    /// <param name="items">The items. All keys that they change must belong to one partition.</param>
+    /// <param name="items">
+    /// The items. In an app with partition keys, each item changes the keys of one partition key. In other
+    /// apps, all changed keys must belong to one partition.
+    /// </param>
     /// <param name="write">
     /// Adds the changes for an item to a batch. The changes for one item take effect together.
     /// </param>
@@ -102,6 +122,12 @@ public static class KvStoreBulkExtensions
         ArgumentNullException.ThrowIfNull(items);
         ArgumentNullException.ThrowIfNull(write);
         var chunks = new BatchChunks(batch => CommitAsync(store, batch, ct));
+        if (store is IPartitionedStore own && (await own.GetLayoutsAsync(ct)).IsKeyed)
+        {
+            await new KeyedBulkWrites(own, chunks, ct).CommitAsync(items, write);
+            return;
+        }
+
         foreach (var item in items)
         {
             await chunks.AddAsync(item, write);
@@ -118,9 +144,33 @@ public static class KvStoreBulkExtensions
             ),
         ];
 
+    private static async ValueTask<long> DeleteAsync(
+        IKvStore store,
+        KvRange range,
+        int? partition,
+        CancellationToken ct
+    )
+    {
+        var chunks = new BatchChunks(batch => CommitAsync(store, batch, ct));
+        return
+            store is IPartitionedStore own
+            && ((await own.GetLayoutsAsync(ct)).IsKeyed || partition > 0)
+            ? await new KeyedBulkWrites(own, chunks, ct).DeleteAsync(range, partition)
+            : await chunks.DeleteAsync(
+                range,
+                page =>
+                    partition is { } number
+                        ? store.ScanAsync(page, number, ct)
+                        : store.ScanAsync(page, ct)
+            );
+    }
+
     private static async ValueTask CommitAsync(IKvStore store, KvBatch batch, CancellationToken ct)
     {
-        if (await CommitWhenAcceptedAsync(store, batch, ct) is { IsCommitted: false } failed)
+        if (
+            await CommitWhenAcceptedAsync(() => store.CommitAsync(batch, ct), ct) is
+            { IsCommitted: false } failed
+        )
         {
             throw new KvWriteException(failed);
         }
@@ -128,8 +178,7 @@ public static class KvStoreBulkExtensions
 
     /// <summary>Commits a batch, and waits while the app has too many pending events.</summary>
     internal static async ValueTask<CommitResult> CommitWhenAcceptedAsync(
-        IKvStore store,
-        KvBatch batch,
+        Func<ValueTask<CommitResult>> commit,
         CancellationToken ct
     )
     {
@@ -139,7 +188,7 @@ public static class KvStoreBulkExtensions
             delay = delay * 2 < MaxRetryDelay ? delay * 2 : MaxRetryDelay
         )
         {
-            var result = await store.CommitAsync(batch, ct);
+            var result = await commit();
             if (result.Rejection != CommitRejection.Overloaded)
             {
                 return result;

@@ -41,7 +41,9 @@ internal sealed class EntityReader
         var reader = new EntityReader(found);
         var entity = reader.Read();
         return new EntityReadResult(
-            reader._findings.TrueForAll(one => one.Descriptor == Rules.EntityNeedsContext)
+            reader._findings.TrueForAll(one =>
+                one.Descriptor.DefaultSeverity == DiagnosticSeverity.Warning
+            )
                 ? entity
                 : null,
             new EquatableArray<Finding>([.. reader._findings])
@@ -58,8 +60,23 @@ internal sealed class EntityReader
 
         var text = _attribute.ConstructorArguments.FirstOrDefault().Value as string ?? "";
         var key = ReadKey(text, out var pattern);
-        var reader = new IndexReader(_type, _properties, _findings);
+        var parts = key.Where(piece => piece.Type is not null).Select(piece => piece.Text).ToList();
+        var partition = _findings.Count == 0 ? ReadPartition(parts) : null;
+        var reader = new IndexReader(_type, _properties, partition, _findings);
         var indexes = reader.Read();
+        var declared = indexes.Count;
+        if (partition is not null)
+        {
+            IndexReader.AddImplicit(indexes, partition, isFirstInKey: parts[0] == partition);
+            if (reader.IgnoringCase.Contains(partition))
+            {
+                Report(
+                    Rules.BadEntityPartition,
+                    $"'{partition}': partition keys are case-sensitive; remove IgnoreCase"
+                );
+            }
+        }
+
         var indexed = new HashSet<string>(indexes.SelectMany(index => index));
         var context = JsonContext();
         var json = default(EntityShape);
@@ -97,7 +114,7 @@ internal sealed class EntityReader
                         property.Name,
                         Names.OfNullable(property.Type),
                         Names.Of(property.Type),
-                        indexed.Contains(property.Name),
+                        indexed.Contains(property.Name) || property.Name == partition,
                         reader.IgnoringCase.Contains(property.Name)
                     )),
             ]),
@@ -106,7 +123,36 @@ internal sealed class EntityReader
             new EquatableArray<string>([.. CopiedProperties.Of(_type, _compilation)]),
             context,
             json
+        )
+        {
+            PartitionBy = partition,
+            DeclaredIndexes = declared,
+        };
+    }
+
+    /// <summary>Returns the partition key of the type or of a base type. Null if there is none.</summary>
+    private string? ReadPartition(List<string> parts)
+    {
+        var name = IndexReader
+            .BasesOf(_type)
+            .Prepend(_type)
+            .SelectMany(type => type.GetAttributes())
+            .Where(attribute => attribute.Is(Names.Entity))
+            .SelectMany(attribute => attribute.NamedArguments)
+            .Where(argument => argument.Key == "PartitionBy")
+            .Select(argument => argument.Value.Value as string)
+            .FirstOrDefault();
+        if (name is null || parts.Contains(name))
+        {
+            return name;
+        }
+
+        Report(
+            Rules.BadEntityPartition,
+            $"'{name}', which is not part of its key; add '{{{name}}}' to the key, or set PartitionBy to "
+                + string.Join(" or ", parts.Select(part => $"nameof({part})"))
         );
+        return null;
     }
 
     private string? ValidateType() =>

@@ -6,6 +6,7 @@ namespace Waverless.Generators.Reading.Entities;
 internal sealed class IndexReader(
     INamedTypeSymbol type,
     List<IPropertySymbol> properties,
+    string? partition,
     List<Finding> findings
 )
 {
@@ -53,9 +54,11 @@ internal sealed class IndexReader(
             where !SymbolEqualityComparer.Default.Equals(subtype, type)
             from symbol in subtype.GetMembers().Add(subtype)
             from attribute in IndexesOf(symbol)
-            where IsSet(attribute, "IsUnique")
+            where
+                IsSet(attribute, "IsUnique")
+                || !subtype.GetAttributes().Any(one => one.Is(Names.Entity))
             select Finding.At(
-                Rules.BadIndex,
+                IsSet(attribute, "IsUnique") ? Rules.BadIndex : Rules.IndexOfSubtype,
                 Names.LocationOf(attribute, symbol),
                 symbol.Name,
                 type.Name,
@@ -65,11 +68,35 @@ internal sealed class IndexReader(
         return indexes;
     }
 
+    /// <summary>
+    /// Adds a copy of each index that begins with the partition key, so that a query with a key reads
+    /// only the entries of that key.
+    /// </summary>
+    /// <param name="indexes">The declared indexes.</param>
+    /// <param name="key">Name of the partition key.</param>
+    /// <param name="isFirstInKey">Whether the entities of one partition key have adjacent keys.</param>
+    public static void AddImplicit(List<string[]> indexes, string key, bool isFirstInKey)
+    {
+        foreach (var index in indexes.ToList())
+        {
+            string[] scoped = [key, .. index.Where(name => name != key)];
+            if (!indexes.Exists(one => one.SequenceEqual(scoped)))
+            {
+                indexes.Add(scoped);
+            }
+        }
+
+        if (indexes.Count == 0 && !isFirstInKey)
+        {
+            indexes.Add([key]);
+        }
+    }
+
     private static IEnumerable<AttributeData> IndexesOf(ISymbol symbol) =>
         symbol.GetAttributes().Where(one => one.Is(Names.Index));
 
     /// <summary>Returns the base types of a type, or the properties that a property overrides.</summary>
-    private static IEnumerable<ISymbol> BasesOf(ISymbol symbol) =>
+    public static IEnumerable<ISymbol> BasesOf(ISymbol symbol) =>
         (
             (ISymbol?)(symbol as IPropertySymbol)?.OverriddenProperty
             ?? (symbol as ITypeSymbol)?.BaseType
@@ -94,7 +121,8 @@ internal sealed class IndexReader(
         var reason =
             names is null ? "is on a property but lists property names; put it on the type"
             : names.Length == 0 ? "must name properties, as in [Index(nameof(Room))]"
-            : names.Length > PropertiesMax ? $"has more than {PropertiesMax} properties"
+            : names.Count(one => one != partition) > PropertiesMax
+                ? $"has more than {PropertiesMax} properties"
             : names.Distinct().Count() < names.Length ? "contains a property twice"
             : indexes.Exists(index => index.SequenceEqual(names)) ? "exists already"
             : IsSet(attribute, "IgnoreCase")
@@ -106,6 +134,22 @@ internal sealed class IndexReader(
             if (IsSet(attribute, "IsUnique"))
             {
                 Unique.Add(indexes.Count);
+                if (partition is not null && !names!.Contains(partition))
+                {
+                    findings.Add(
+                        Finding.At(
+                            Rules.UniqueAcrossPartitions,
+                            Names.LocationOf(attribute, symbol),
+                            string.Join(", ", names!),
+                            type.Name,
+                            partition,
+                            string.Join(
+                                ", ",
+                                names!.Prepend(partition).Select(one => $"nameof({one})")
+                            )
+                        )
+                    );
+                }
             }
 
             if (IsSet(attribute, "IgnoreCase"))

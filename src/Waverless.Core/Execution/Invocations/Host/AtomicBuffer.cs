@@ -1,4 +1,5 @@
 using System.Buffers;
+using Waverless.Apps;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
@@ -59,7 +60,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
             }
 
             var partition = commits.PartitionOf(home.App, operation.Key);
-            if (partition != home)
+            if (partition != home && !IndexKeys.IsPerPartition(operation.Key))
             {
                 throw new InvocationRefusedException(
                     InvocationStatus.PermissionDenied,

@@ -22,6 +22,17 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
 
     public CatalogSnapshot Catalog => run.Commits.Catalog;
 
+    // Commits are routed by the current version, which can be newer than the running function.
+    public AppLayouts Layouts =>
+        new(
+            run.Function.App.Declared,
+            (
+                Catalog.Apps.TryGetValue(run.Function.Address.App, out var app)
+                    ? app
+                    : run.Function.App
+            ).Partitions
+        );
+
     public PayloadBudget Budget => run.Runner.Budget;
 
     public InvocationLog Logs => run.Log;
@@ -44,6 +55,20 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
 
     public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct) =>
         new InvocationReads(run).ScanAsync(range, ct);
+
+    public ValueTask<KvPage> ScanAsync(
+        PartitionId partition,
+        KvRange range,
+        bool isDetached,
+        CancellationToken ct
+    ) => new InvocationReads(run).ScanAsync(partition, range, isDetached, ct);
+
+    public ValueTask<KvRead> GetDetachedAsync(
+        PartitionId partition,
+        KvKey key,
+        IBufferWriter<byte> into,
+        CancellationToken ct
+    ) => new InvocationReads(run).GetDetachedAsync(partition, key, into, ct);
 
     public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct) =>
         new InvocationWrites(run).CommitAsync(batch, ct);

@@ -10,11 +10,10 @@ internal readonly struct InvocationReads(InvocationRun run)
 {
     public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct)
     {
-        var function = run.Function;
         run.Permissions.Demand(key.Span, KeyOperations.Get);
         var commits = run.Commits;
         var began = commits.Metrics.Begin();
-        var (partition, local) = commits.Locate(function.Address.App, key);
+        var (partition, local) = Locate(key);
         if (run.IsAtomic && partition == run.Call.Home && run.Call.Owns(local.Span))
         {
             return GetLaterAsync(run.EnsureTransaction().GetAsync(local, into, ct), key, began);
@@ -42,23 +41,64 @@ internal readonly struct InvocationReads(InvocationRun run)
         return new ValueTask<KvRead>(read);
     }
 
-    public async ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
+    /// <summary>Reads a key from a partition of the function's app, outside the transaction.</summary>
+    public async ValueTask<KvRead> GetDetachedAsync(
+        PartitionId partition,
+        KvKey key,
+        IBufferWriter<byte> into,
+        CancellationToken ct
+    )
+    {
+        run.Permissions.Demand(key.Span, KeyOperations.Get);
+        run.Carried?.Drop();
+        var began = run.Commits.Metrics.Begin();
+        try
+        {
+            var read = await run.Commits.Engine.GetAsync(
+                partition,
+                key,
+                ReadOptionsFor(partition),
+                into,
+                ct
+            );
+            RecordRead(key, read, began);
+            return read;
+        }
+        catch (StorageException failure)
+        {
+            throw CommitFailures.ToException(failure);
+        }
+    }
+
+    public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct) =>
+        AppLayouts.Of(run.Commits.Catalog, run.Call.Home.App)
+            is { IsKeyed: true, Stored: var layout }
+        && !SharedWrites.IsOtherAppKey(range.From.Span)
+            ? KeyedScan.ReadAsync(run, layout, range, ct)
+            : ScanAsync(run.Call.Home, range, isDetached: false, ct);
+
+    /// <summary>Scans a partition. The page contains the keys of all its partition keys.</summary>
+    public async ValueTask<KvPage> ScanAsync(
+        PartitionId partition,
+        KvRange range,
+        bool isDetached,
+        CancellationToken ct
+    )
     {
         var function = run.Function;
         KeyPermissions.Demand(function.Capabilities.CheckScan(range.From.Span, range.To.Span));
         run.Carried?.Drop();
 
         var began = run.Commits.Metrics.Begin();
-        var scan = new QualifiedScan(run.Commits, run.Call.Home, range);
-        var keyed = KeyedScan.Find(run, scan);
-        var source = keyed?.Partition ?? scan.Partition;
-        var isOfHome = source == run.Call.Home && (keyed is null || run.Call.HasKey(keyed.Key));
-        var transaction = run.IsAtomic && isOfHome ? run.EnsureTransaction() : null;
+        var permissions = run.Permissions;
+        var scan = new QualifiedScan(run.Commits, partition, range);
+        var isOfHome = scan.Partition == run.Call.Home;
+        var transaction = run.IsAtomic && isOfHome && !isDetached ? run.EnsureTransaction() : null;
         KvPage page;
         try
         {
             page = transaction is null
-                ? await run.Commits.Engine.ScanAsync(source, scan.Range, ReadOptionsFor(source), ct)
+                ? await ScanStoreAsync(scan.Partition, scan.Range, ct)
                 : await transaction.ScanAsync(scan.Range, ct);
         }
         catch (StorageException failure)
@@ -68,8 +108,7 @@ internal readonly struct InvocationReads(InvocationRun run)
 
         run.Traffic.RecordRead(page);
         run.Commits.Metrics.RecordScan(function.Address.App, began, page);
-        page = scan.Qualify(keyed?.Filter(page) ?? page);
-        var permissions = run.Permissions;
+        page = scan.Qualify(page);
         var entries = page.Entries.Where(entry => permissions.MayRead(entry)).ToList();
         return transaction?.Writes.Merge(entries, range, page.Next)
             ?? new KvPage(entries, page.Next);
@@ -98,7 +137,7 @@ internal readonly struct InvocationReads(InvocationRun run)
         foreach (var key in keys)
         {
             run.Permissions.Demand(key.Span, KeyOperations.Get);
-            var (partition, local) = commits.Locate(app, key);
+            var (partition, local) = Locate(key);
             places.Add((key, partition, local));
         }
 
@@ -167,4 +206,19 @@ internal readonly struct InvocationReads(InvocationRun run)
     /// <summary>Options for reads outside of a transaction.</summary>
     private ReadOptions ReadOptionsFor(PartitionId partition) =>
         new() { IncludesUnconfirmed = run.IsEarly && partition == run.Call.Home };
+
+    private (PartitionId Partition, KvKey Key) Locate(KvKey key) =>
+        IndexKeys.IsPerPartition(key.Span)
+            ? (run.Call.Home, key)
+            : run.Commits.Locate(run.Function.Address.App, key);
+
+    private ValueTask<KvPage> ScanStoreAsync(
+        PartitionId partition,
+        KvRange range,
+        CancellationToken ct
+    ) =>
+        partition.App != run.Call.Home.App
+        && AppLayouts.Of(run.Commits.Catalog, partition.App) is { IsKeyed: true } other
+            ? StorePartition.ScanAsync(run.Commits, partition.App, other, null, range, ct)
+            : run.Commits.Engine.ScanAsync(partition, range, ReadOptionsFor(partition), ct);
 }

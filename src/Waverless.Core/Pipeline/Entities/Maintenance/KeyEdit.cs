@@ -14,12 +14,15 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
 {
     private const int Attempts = 16;
 
-    private readonly HostEntityStore _entities = new(store, ct);
+    private readonly HostEntityStore _source = new(store, ct);
     private readonly KvBatch _batch = new();
 
     // The indexes in which the commit leaves no earlier entry of the key.
     private readonly HashSet<(IndexArea Area, string Index)> _cleared = [];
     private List<IndexArea> _areas = [];
+
+    // The partition of the current attempt.
+    private IEntityStore _entities = null!;
 
     /// <summary>Adds the caller's conditions to a batch. Null if there are none.</summary>
     public Action<KvBatch>? Require { get; init; }
@@ -52,9 +55,8 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
             await foreach (var entry in _entities.EntriesOfAsync(area.RangeOf(index), key))
             {
                 // If the entity has been saved again, the entry can be current.
-                last = await store.CommitQuietlyAsync(
-                    new KvBatch().RequireAbsent(key).Delete(entry),
-                    ct
+                last = await _entities.CommitQuietlyAsync(
+                    new KvBatch().RequireAbsent(key).Delete(entry)
                 );
                 if (!last.IsCommitted)
                 {
@@ -74,12 +76,39 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         Action<KvBatch> write
     )
     {
-        _areas = await FindAreasAsync();
+        var layout = (await _source.GetLayoutsAsync()).Stored;
+        var result = await CommitAsync(value, lifetime, write, other: null);
+        var count = IndexKeys.IsPerPartition(key.Span) ? layout.Count : 1;
+        for (var number = 1; number < count && result.IsCommitted; number++)
+        {
+            var other = _source.Open(layout, number);
+            if (
+                await other.GetAsync(key) is not null
+                && await CommitAsync(value, lifetime, write, other) is { IsCommitted: false } failed
+            )
+            {
+                return failed;
+            }
+        }
+
+        return result;
+    }
+
+    /// <summary>Changes the key in its own partition, or the same record in another partition.</summary>
+    private async ValueTask<CommitResult> CommitAsync(
+        KvEntry? value,
+        TimeSpan? lifetime,
+        Action<KvBatch> write,
+        IEntityStore? other
+    )
+    {
         for (var attempt = 0; attempt < Attempts; attempt++)
         {
+            _entities = other ?? await _source.LocateAsync(key);
+            _areas = await FindAreasAsync();
             _batch.Clear();
             _cleared.Clear();
-            Require?.Invoke(_batch);
+            (other is null ? Require : null)?.Invoke(_batch);
             var conditions = _batch.Count;
             foreach (var area in _areas)
             {
@@ -93,7 +122,9 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
             }
 
             write(_batch);
-            var result = await store.CommitAsync(_batch, ct);
+            var result = await (
+                other is null ? _entities.CommitAsync(_batch) : other.CommitQuietlyAsync(_batch)
+            );
             if (
                 result.Status != CommitStatus.ConditionFailed
                 || result.FailedCondition < conditions
@@ -114,7 +145,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
     {
         var isIndexKey = IndexKeys.Contains(key.Span);
         var own = key.Utf8[(isIndexKey ? IndexKeys.Prefix.Length : 0)..];
-        if (own.IsEmpty || (await store.PartitionOfAsync(key, ct)).Number != 0)
+        if (own.IsEmpty)
         {
             return [];
         }
@@ -122,6 +153,13 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         // The pattern of an entity begins with literal text.
         var range = KvRange.Prefix(new KvKey((byte[])[.. "~index/"u8, own.Span[0]]));
         var areas = await IndexArea.FindAsync(_entities, range);
+
+        // The checks must not depend on whether the partition already contains an entity.
+        foreach (var kind in (store.Entities?.Kinds ?? []).Where(kind => kind.Rule is not null))
+        {
+            _ = IndexArea.GetOrAdd(areas, kind.Area);
+        }
+
         return areas.FindAll(area =>
             isIndexKey
                 ? $"{key}".StartsWith(area.Prefix, StringComparison.Ordinal)
@@ -155,7 +193,10 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         var state = await IndexState.ReadAsync(_entities, area.StateKey);
         var kind = store.Entities?.Find(area.Prefix);
         state.Require(_batch, area.StateKey);
-        if (state.Revision is null || (!state.Indexes.Any() && kind is not { Indexes.Count: > 0 }))
+        if (
+            (state.Revision is null && kind?.Rule is null)
+            || (!state.Indexes.Any() && kind is not { Indexes.Count: > 0 })
+        )
         {
             return null;
         }

@@ -21,6 +21,9 @@ internal sealed record TriggerEntity(
 {
     public const string Several = "Several parameters are entities; expected at most one.";
 
+    /// <summary>Partition rule of the entity type. Null if the type is not partitioned.</summary>
+    public PartitionRule? Rule { get; init; }
+
     public static TriggerEntity Of<T>(bool isOptional)
         where T : class, IEntity<T> =>
         new(
@@ -28,7 +31,10 @@ internal sealed record TriggerEntity(
             T.Entity.Pattern,
             isOptional,
             static entry => T.Entity.IsEntity(entry) ? T.Entity.Decode(entry) : null
-        );
+        )
+        {
+            Rule = T.Entity.Partition?.Rule,
+        };
 
     /// <summary>Describes a parameter whose type is an entity.</summary>
     [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]

@@ -1,0 +1,20 @@
+namespace Waverless.Apps;
+
+/// <summary>The layouts of an app at one moment.</summary>
+/// <param name="Declared">See <see cref="DeployedApp.Declared"/>.</param>
+/// <param name="Stored">See <see cref="DeployedApp.Partitions"/>.</param>
+internal readonly record struct AppLayouts(KeyPartitioner Declared, KeyPartitioner Stored)
+{
+    private static readonly KeyPartitioner Single = new(1, []) { Epoch = 0 };
+
+    /// <summary>Whether the code or the stored data has partition keys.</summary>
+    public bool IsKeyed => Declared.IsKeyed || Stored.IsKeyed;
+
+    /// <summary>Returns the layouts of an app. An app that is not deployed has one partition.</summary>
+    public static AppLayouts Of(DeployedApp? app) =>
+        new(app?.Declared ?? Single, app?.Partitions ?? Single);
+
+    /// <inheritdoc cref="Of(DeployedApp)"/>
+    public static AppLayouts Of(CatalogSnapshot catalog, string app) =>
+        Of(catalog.Apps.TryGetValue(app, out var deployed) ? deployed : null);
+}

@@ -1,0 +1,136 @@
+namespace Waverless.Apps;
+
+/// <summary>Finds the partitions that can contain the keys of a pattern or range.</summary>
+internal static class PartitionSearch
+{
+    /// <summary>Returns whether keys of a pattern can be outside partition 0.</summary>
+    public static bool Spreads(this KeyPartitioner layout, KeyPattern pattern) =>
+        layout.Count > 1 && layout.HasRuleFor(pattern);
+
+    /// <summary>Returns whether a rule gives a partition key to some keys of a pattern.</summary>
+    public static bool HasRuleFor(this KeyPartitioner layout, KeyPattern pattern)
+    {
+        foreach (var (other, _) in layout.Rules)
+        {
+            if (
+                other.Equals(pattern)
+                || (
+                    Overlap(other.LiteralPrefix, pattern.LiteralPrefix) && other.Intersects(pattern)
+                )
+            )
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns the numbers of all partitions.</summary>
+    public static int[] AllPartitions(this KeyPartitioner layout) =>
+        [.. Enumerable.Range(0, layout.Count)];
+
+    /// <summary>Returns the partitions of the range <c>[from, to)</c> in ascending order.</summary>
+    /// <remarks>
+    /// Includes partition 0 for keys that match no rule, unless <paramref name="patterns"/> lists the
+    /// patterns of all relevant keys and each pattern in the range has a rule.
+    /// </remarks>
+    public static int[] PartitionsOf(
+        this KeyPartitioner layout,
+        ReadOnlySpan<byte> from,
+        ReadOnlySpan<byte> to,
+        IEnumerable<KeyPattern>? patterns = null
+    )
+    {
+        var prefix = from;
+        while (!KeyPrefix.Covers(prefix, from, to))
+        {
+            prefix = prefix[..^1];
+        }
+
+        if (Overlap(prefix, "~index/"u8))
+        {
+            return layout.AllPartitions();
+        }
+
+        var partitions = new SortedSet<int>();
+        foreach (var pattern in patterns ?? [])
+        {
+            if (
+                CanMatch(new(pattern, -1), prefix, out _)
+                && !layout.Rules.Any(rule => rule.Pattern.Equals(pattern))
+            )
+            {
+                partitions.Add(0);
+            }
+        }
+
+        foreach (var rule in layout.Rules)
+        {
+            if (CanMatch(rule, prefix, out var value))
+            {
+                if (value.IsEmpty)
+                {
+                    return layout.AllPartitions();
+                }
+
+                partitions.Add(layout.PartitionOfValue(value));
+            }
+        }
+
+        if (patterns is null || partitions.Count == 0)
+        {
+            partitions.Add(0);
+        }
+
+        return [.. partitions];
+    }
+
+    /// <summary>Returns whether a rule can match keys with a prefix.</summary>
+    /// <param name="rule">The rule.</param>
+    /// <param name="prefix">The prefix.</param>
+    /// <param name="value">Partition key of all such keys. Empty if the prefix does not fix it.</param>
+    private static bool CanMatch(
+        PartitionRule rule,
+        ReadOnlySpan<byte> prefix,
+        out ReadOnlySpan<byte> value
+    )
+    {
+        value = default;
+        var (tokens, placeholder) = (rule.Pattern.Tokens, 0);
+        for (var at = 0; at < tokens.Length && !prefix.IsEmpty; at++)
+        {
+            var token = tokens[at];
+            if (token.Kind == PatternTokenKind.Literal)
+            {
+                if (!Overlap(prefix, token.Literal))
+                {
+                    return false;
+                }
+
+                prefix = prefix[Math.Min(prefix.Length, token.Literal.Length)..];
+                continue;
+            }
+
+            var length = KeyPatternMatcher.SegmentLength(prefix, default);
+            if (token.Kind == PatternTokenKind.Rest || length == prefix.Length)
+            {
+                return true;
+            }
+
+            length -= at + 1 < tokens.Length ? tokens[at + 1].SegmentPrefixLength : 0;
+            if (length < 1)
+            {
+                return false;
+            }
+
+            value = placeholder++ == rule.Placeholder ? prefix[..length] : value;
+            prefix = prefix[length..];
+        }
+
+        return prefix.IsEmpty;
+    }
+
+    private static bool Overlap(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> other) =>
+        prefix.StartsWith(other) || other.StartsWith(prefix);
+}

@@ -1,0 +1,95 @@
+using System.Collections.Immutable;
+using Waverless.Entities.Storing;
+
+namespace Waverless.Entities.Queries;
+
+/// <summary>The clauses of a query.</summary>
+/// <param name="Filters">The conditions.</param>
+/// <param name="Order">Names of the properties that sort the result.</param>
+/// <param name="IsDescending">Whether the largest value comes first.</param>
+/// <param name="IsAcross">Whether the query ignores the partition key of the function.</param>
+internal readonly record struct QueryDefinition<T>(
+    ImmutableArray<EntityFilter<T>> Filters,
+    ImmutableArray<string> Order,
+    bool IsDescending = false,
+    bool IsAcross = false
+)
+    where T : class, IEntity<T>
+{
+    /// <summary>Finds the partition key and the index of the query.</summary>
+    /// <param name="source">Source of the entities.</param>
+    /// <param name="count">Maximum number of entries that the query needs.</param>
+    /// <param name="cursor">Position after which to start. Null or empty for the beginning.</param>
+    /// <exception cref="InvalidOperationException">The partition key or an index is missing.</exception>
+    public async ValueTask<EntityScan<T>> OpenAsync(
+        IEntitySource source,
+        long count,
+        string? cursor = null
+    )
+    {
+        var (filters, key) = (Filters, (string?)null);
+        if (T.Entity.Partition is { } partition)
+        {
+            key = FindKey(partition.Property);
+            if (key is null && !IsAcross)
+            {
+                key = source.PartitionKey ?? throw MissingKey(partition.Property);
+                var value = partition.Parse(key) ?? await FindValueAsync(source, partition, key);
+                filters = filters.Add(partition.FilterOf(value ?? key));
+                if (value is null)
+                {
+                    return new(
+                        source,
+                        QueryPlan<T>.Create(filters, Order, IsDescending, key) with
+                        {
+                            Range = default,
+                        },
+                        count
+                    );
+                }
+            }
+        }
+
+        var plan = QueryPlan<T>.Create(filters, Order, IsDescending, key);
+        plan = IsAcross ? plan with { IsAcross = true } : plan;
+        return new(source, string.IsNullOrEmpty(cursor) ? plan : plan.After(cursor), count);
+    }
+
+    private string? FindKey(string property) =>
+        Filters.FirstOrDefault(one =>
+            one.Property == property && one.Comparison == Comparison.Equal
+        )
+            is { } filter
+            ? EntityPartition<T>.KeyOf(filter.Operand)
+            : null;
+
+    /// <summary>Reads the text of a truncated partition key from an entity. Null if there is none.</summary>
+    private static async ValueTask<object?> FindValueAsync(
+        IEntitySource source,
+        EntityPartition<T> partition,
+        string key
+    )
+    {
+        var plan = new QueryPlan<T>(null, partition.RangeOf(key), key);
+        var scan = new EntityScan<T>(source, plan, partition.IsFirst ? 1 : long.MaxValue);
+        while (await scan.ReadAsync() is { } entries)
+        {
+            foreach (var entry in entries)
+            {
+                if (partition.KeyIn(entry.Key.Span) == key)
+                {
+                    return partition.ValueOf(T.Entity.Decode(entry));
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private static InvalidOperationException MissingKey(string property) =>
+        new(
+            $"{typeof(T).Name} is partitioned by {property}, but the query has no partition key. Add "
+                + $"Where({typeof(T).Name}.By.{property} == ...) or AcrossPartitions(), or run the query in "
+                + "a function with a partition key."
+        );
+}

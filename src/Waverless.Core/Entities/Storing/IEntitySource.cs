@@ -1,0 +1,21 @@
+using Waverless.Apps;
+using Waverless.Kv;
+
+namespace Waverless.Entities.Storing;
+
+/// <summary>Access to the entities in all partitions of an app, from a function or from host code.</summary>
+internal interface IEntitySource
+{
+    /// <summary>Partition key of the invocation. Null for host code and invocations without one.</summary>
+    string? PartitionKey { get; }
+
+    ValueTask<KvEntry?> GetAsync(KvKey key);
+
+    ValueTask<AppLayouts> GetLayoutsAsync();
+
+    /// <summary>Returns a partition.</summary>
+    /// <param name="layout">Layout of the stored data.</param>
+    /// <param name="number">Number of the partition.</param>
+    /// <param name="isDetached">Whether to read outside the function's transaction.</param>
+    IEntityStore Open(KeyPartitioner layout, int number, bool isDetached = false);
+}

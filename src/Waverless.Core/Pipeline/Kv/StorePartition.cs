@@ -1,0 +1,84 @@
+using System.Buffers;
+using Waverless.Apps;
+
+namespace Waverless.Kv;
+
+/// <inheritdoc/>
+internal sealed class StorePartition(
+    CommitPipeline commits,
+    string app,
+    KeyPartitioner layout,
+    int number,
+    CancellationToken ct
+) : IStorePartition
+{
+    private PartitionId Id => layout.IdOf(number) with { App = app };
+
+    /// <summary>Reads a page of a range for host code.</summary>
+    /// <param name="commits">The node's pipeline.</param>
+    /// <param name="app">Name of the app.</param>
+    /// <param name="layouts">Layouts of the app.</param>
+    /// <param name="number">The partition. Null for all partitions of a keyed app, or else 0.</param>
+    /// <param name="range">The range.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    public static ValueTask<KvPage> ScanAsync(
+        CommitPipeline commits,
+        string app,
+        AppLayouts layouts,
+        int? number,
+        KvRange range,
+        CancellationToken ct
+    )
+    {
+        var layout = layouts.Stored;
+        StorePartition Open(int one) => new(commits, app, layout, one, ct);
+        if (!layouts.IsKeyed)
+        {
+            return Open(number ?? 0).ScanStoredAsync(range);
+        }
+
+        return number is { } named
+            ? Open(named).ScanAsync(range)
+            : MergedScan.ReadPageAsync(
+                layout,
+                layout.PartitionsOf(range.From.Span, range.To.Span),
+                range,
+                commits.Limits,
+                (one, page) => Open(one).ScanStoredAsync(page)
+            );
+    }
+
+    public async ValueTask<KvEntry?> GetAsync(KvKey key)
+    {
+        var into = new ArrayBufferWriter<byte>();
+        var read = await commits.Metrics.Watch(
+            app,
+            commits.Metrics.Begin(),
+            commits.Engine.GetAsync(Id, key, default, into, ct)
+        );
+        return read.Found
+            ? new KvEntry(key, into.WrittenMemory, read.Number, read.DeadlineMs)
+            : null;
+    }
+
+    public ValueTask<KvPage> ScanAsync(KvRange range) =>
+        layout.Count == 1 && number == 0
+            ? ScanStoredAsync(range)
+            : new OwnedScan(layout, number, ScanStoredAsync).ReadAsync(range);
+
+    public async ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch)
+    {
+        var operations = batch.Commit.Mark();
+        var result = await commits.CommitQuietlyAsync(Id, batch.Commit, ct);
+        batch.Commit.ResetTo(operations);
+        return result;
+    }
+
+    private async ValueTask<KvPage> ScanStoredAsync(KvRange range)
+    {
+        var began = commits.Metrics.Begin();
+        var page = await commits.Engine.ScanAsync(Id, range, default, ct);
+        commits.Metrics.RecordScan(app, began, page);
+        return page;
+    }
+}

@@ -1,0 +1,112 @@
+using System.Buffers;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.Entities.Maintenance;
+using Waverless.Entities.Storing;
+using Waverless.Kv;
+
+namespace Waverless.Runtime;
+
+/// <summary>Access to entities from a function.</summary>
+internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySource
+{
+    public string? PartitionKey => context.Call.PartitionKey;
+
+    public ValueTask<KvEntry?> GetAsync(KvKey key) => context.GetAsync(key);
+
+    public ValueTask<AppLayouts> GetLayoutsAsync()
+    {
+        context.Gate.Begin(context.Address);
+        try
+        {
+            return new((context.Host as INodeHost)?.Layouts ?? AppLayouts.Of(null));
+        }
+        finally
+        {
+            context.Gate.End();
+        }
+    }
+
+    public IEntityStore Open(KeyPartitioner layout, int number, bool isDetached = false) =>
+        new Partition(context, layout, number, isDetached || number != context.Call.Home.Number);
+
+    private sealed class Partition(
+        FunctionContext context,
+        KeyPartitioner layout,
+        int number,
+        bool isDetached
+    ) : IEntityStore
+    {
+        public (KeyPartitioner Layout, int Number) Place => (layout, number);
+
+        public ValueTask<KvEntry?> GetAsync(KvKey key) =>
+            isDetached && context.Host is INodeHost host
+                ? GetDetachedAsync(host, key)
+                : context.GetAsync(key);
+
+        public async ValueTask<bool> ContainsAsync(KvKey key) =>
+            (
+                context.Services.GetKeyedService<IKvStore>(context.Address.App) is { } committed
+                && await committed.GetAsync(key) is not null
+            ) || await GetAsync(key) is not null;
+
+        public ValueTask<KvPage> ScanAsync(KvRange range) =>
+            context.Host is not INodeHost ? context.ScanAsync(range)
+            : layout.Count == 1 ? ScanStoredAsync(range)
+            : new OwnedScan(layout, number, ScanStoredAsync).ReadAsync(range);
+
+        public ValueTask<CommitResult> CommitAsync(KvBatch batch) => context.CommitAsync(batch);
+
+        public void RequestBuild(EntityKind kind) =>
+            context
+                .Services.GetService<EntityCatalog>()
+                ?.Of(context.Address.App)
+                .RequestBuild(kind);
+
+        private async ValueTask<KvEntry?> GetDetachedAsync(INodeHost host, KvKey key)
+        {
+            var into = new ArrayBufferWriter<byte>();
+            var read = await ReadAsync(ct =>
+                host.GetDetachedAsync(layout.IdOf(number), key, into, ct)
+            );
+            return read.Found
+                ? new KvEntry(key, into.WrittenMemory, read.Number, read.DeadlineMs)
+                : null;
+        }
+
+        private ValueTask<KvPage> ScanStoredAsync(KvRange range) =>
+            ReadAsync(ct =>
+                ((INodeHost)context.Host).ScanAsync(layout.IdOf(number), range, isDetached, ct)
+            );
+
+        /// <summary>Starts reads one after the other. Reads outside the transaction can overlap.</summary>
+        private async ValueTask<TResult> ReadAsync<TResult>(
+            Func<CancellationToken, ValueTask<TResult>> read
+        )
+        {
+            await context.BeginConcurrentAsync();
+            try
+            {
+                ValueTask<TResult> reading;
+                try
+                {
+                    reading = read(context.Resources.WaitToken);
+                    if (!isDetached)
+                    {
+                        return await reading;
+                    }
+                }
+                finally
+                {
+                    context.Gate.Leave();
+                }
+
+                return await reading;
+            }
+            finally
+            {
+                context.Gate.End();
+            }
+        }
+    }
+}
