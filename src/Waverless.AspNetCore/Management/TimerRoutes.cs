@@ -29,7 +29,7 @@ internal sealed class TimerRoutes(NodeAccess node)
             return;
         }
 
-        var last = deployed.Manifest.Partitions - 1;
+        var last = deployed.Partitions.Count - 1;
         if (!query.TryGetNumber("partition", 0, last, 0, out var partition))
         {
             await RejectAsync(

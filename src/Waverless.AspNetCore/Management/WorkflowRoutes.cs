@@ -90,7 +90,11 @@ internal sealed class WorkflowRoutes(NodeAccess node)
     private async ValueTask<ViewResponse> StartAsync(HttpContext context, CancellationToken ct) =>
         await Responses.StartAsync(
             FunctionOf(context),
-            context.Request.Query["id"],
+            new WorkflowOptions
+            {
+                Id = context.Request.Query["id"],
+                PartitionKey = context.Request.Query["partitionKey"],
+            },
             await ReadBodyAsync(context, ct),
             ct
         );

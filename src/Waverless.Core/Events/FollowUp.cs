@@ -1,6 +1,7 @@
 using System.Text;
 using Waverless.Apps;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Events;
 
@@ -10,10 +11,41 @@ namespace Waverless.Events;
 /// </summary>
 internal static class FollowUp
 {
+    /// <summary>Returns the partition and the partition key of a follow-up message.</summary>
+    /// <param name="catalog">Deployed apps.</param>
+    /// <param name="source">Function of the event that has ended.</param>
+    /// <param name="cause">The event that has ended.</param>
+    /// <param name="target">Function that receives the message.</param>
+    /// <param name="payload">Payload that can contain the key that the target declares.</param>
+    public static (PartitionId Home, string? Key) PlaceOf(
+        CatalogSnapshot catalog,
+        FunctionAddress source,
+        EventRecord cause,
+        FunctionAddress target,
+        ReadOnlySpan<byte> payload
+    )
+    {
+        if (
+            !catalog.TryFind(target.App, target.Function, out var function)
+            || !function.App.Manifest.IsKeyed
+        )
+        {
+            return (new PartitionId(target.App, 0), null);
+        }
+
+        var inherited =
+            source.App != target.App ? null
+            : function.App.TryFind(source.Function, out var ended) ? WorkKeys.Of(ended, cause)
+            : cause.PartitionKey;
+        var (key, layout) = (WorkKeys.Of(function, payload, inherited), function.App.Partitions);
+        return (layout.IdOfValue(layout.IsKeyed ? key : null), key);
+    }
+
     /// <summary>Adds a message to a commit, and returns the message's event record.</summary>
     /// <param name="commit">Commit that ends the event.</param>
     /// <param name="from">Partition of the commit.</param>
     /// <param name="target">Function that receives the message.</param>
+    /// <param name="place">Result of <see cref="PlaceOf"/>.</param>
     /// <param name="payload">Payload of the message.</param>
     /// <param name="tag">Marks the purpose of the message, in <see cref="EventRecord.Key"/>.</param>
     /// <param name="cause">The event that the commit ends.</param>
@@ -22,6 +54,7 @@ internal static class FollowUp
         Commit commit,
         PartitionId from,
         FunctionAddress target,
+        (PartitionId Home, string? Key) place,
         ReadOnlyMemory<byte> payload,
         byte[] tag,
         EventRecord cause,
@@ -30,11 +63,11 @@ internal static class FollowUp
     {
         var depth = cause.Cascade.Depth + 1;
         var isTooDeep = depth > CascadeLimits.DepthMax;
-        var home = new PartitionId(target.App, 0);
         var record = new EventRecord
         {
             Kind = EventKind.Message,
             Key = tag,
+            PartitionKey = place.Key,
             Payload = payload,
             Cascade = cause.Cascade with { Depth = depth },
             Trace = cause.Trace,
@@ -44,7 +77,7 @@ internal static class FollowUp
         commit.AddEvent(
             EventCondition.Always,
             default,
-            home == from ? null : home,
+            place.Home == from ? null : place.Home,
             Encoding.UTF8.GetBytes(target.Function),
             isTooDeep ? EventState.Dead : EventState.Ready,
             dueMs: 0,

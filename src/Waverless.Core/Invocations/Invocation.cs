@@ -32,7 +32,7 @@ public sealed class Invocation
     public required PartitionId Home { get; init; }
 
     /// <summary>Partition key of the invocation, in normal form. Null if it has none.</summary>
-    internal string? PartitionKey { get; init; }
+    internal string? PartitionKey { get; set; }
 
     /// <summary>Trigger that started the function.</summary>
     public required TriggerKind Trigger { get; init; }

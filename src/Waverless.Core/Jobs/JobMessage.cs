@@ -14,16 +14,20 @@ internal static class JobMessage
     /// </param>
     /// <param name="function">Function of the job.</param>
     /// <param name="options">Options of the job.</param>
+    /// <param name="payload">Payload of the job. Empty if it is not known yet.</param>
+    /// <param name="inherited">Partition key of the sender. Null if it has none.</param>
     /// <exception cref="ArgumentException">The address or a key is invalid.</exception>
     public static JobId NewId(
         CatalogSnapshot catalog,
         JobRecords jobs,
         string? app,
         string function,
-        JobOptions options
+        JobOptions options,
+        ReadOnlyMemory<byte> payload = default,
+        string? inherited = null
     )
     {
-        var message = Message.Create(function, default, options.ToMessage());
+        var message = Message.Create(function, payload, options.ToMessage());
         var target = message.Resolve(
             app
                 ?? (
@@ -35,7 +39,9 @@ internal static class JobMessage
                         )
                 )
         );
-        return new JobId(jobs.NewKey(), message.PartitionIn(catalog, target.App));
+        var key = jobs.NewKey();
+        message = message.Bind(catalog, app ?? target.App, inherited) with { Spread = key };
+        return new JobId(key, message.PartitionIn(catalog, target.App));
     }
 
     /// <summary>Creates the message of a job.</summary>

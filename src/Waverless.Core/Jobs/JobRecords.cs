@@ -15,7 +15,13 @@ namespace Waverless.Jobs;
 /// <param name="random">Source of the secret from which the ids of jobs are derived.</param>
 /// <param name="time">Clock of the node.</param>
 /// <param name="retention">Time for which the status is kept after the job has ended.</param>
-internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan retention)
+/// <param name="catalog">Deployed apps.</param>
+internal sealed class JobRecords(
+    Random random,
+    TimeProvider time,
+    TimeSpan retention,
+    AppCatalog catalog
+)
 {
     private readonly byte[] _secret = SecretOf(random);
     private long _count;
@@ -136,15 +142,16 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         if (tag.Caller is { } caller)
         {
             var error = Encoding.UTF8.GetBytes(record.LastError ?? "");
-            caller.Reply(
-                commit,
-                lane.Inbox.Id,
-                hasSucceeded: false,
-                record.StackTrace,
-                error,
-                record,
-                NowMs
-            );
+            Reachable(caller)
+                .Reply(
+                    commit,
+                    lane.Inbox.Id,
+                    hasSucceeded: false,
+                    record.StackTrace,
+                    error,
+                    record,
+                    NowMs
+                );
             return;
         }
 
@@ -159,7 +166,20 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
                 StartedAt = pending.Run?.StartedAt,
                 EndedAt = Now,
                 ContinuedBy = tag.OnFailure is { } next
-                    ? Continue(commit, lane.Inbox.Id, next, FailureMessage.Of(letter), record)
+                    ? Continue(
+                        commit,
+                        lane.Inbox.Id,
+                        next,
+                        FollowUp.PlaceOf(
+                            catalog.Current,
+                            letter.Function,
+                            record,
+                            next,
+                            record.Body.Span
+                        ),
+                        FailureMessage.Of(letter),
+                        record
+                    )
                     : null,
             }
         );
@@ -218,7 +238,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         if (tag.Caller is { } caller)
         {
             var type = ResponseHead.Join(result.ContentType, result.Head);
-            caller.Reply(commit, home, hasSucceeded: true, type, result.Body, record, NowMs);
+            Reachable(caller)
+                .Reply(commit, home, hasSucceeded: true, type, result.Body, record, NowMs);
             return;
         }
 
@@ -243,7 +264,20 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
                 Result = isKept ? result : null,
                 ContinuedBy =
                     !isRefused && tag.Then is { } next
-                        ? Continue(commit, home, next, result.Body, record)
+                        ? Continue(
+                            commit,
+                            home,
+                            next,
+                            FollowUp.PlaceOf(
+                                catalog.Current,
+                                new(home.App, function),
+                                record,
+                                next,
+                                result.Body.Span
+                            ),
+                            result.Body,
+                            record
+                        )
                         : null,
             }
         );
@@ -275,13 +309,14 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         Commit commit,
         PartitionId from,
         FunctionAddress target,
+        (PartitionId Home, string? Key) place,
         ReadOnlyMemory<byte> payload,
         EventRecord cause
     )
     {
         var tag = new JobTag(NewKey(), User: JobTag.Of(cause)?.User);
-        var home = new PartitionId(target.App, 0);
-        var record = FollowUp.Add(commit, from, target, payload, tag.Encode(), cause, NowMs);
+        var home = place.Home;
+        var record = FollowUp.Add(commit, from, target, place, payload, tag.Encode(), cause, NowMs);
         if (home == from)
         {
             Enqueued(commit, home, target.Function, record, tag, dueMs: 0);
@@ -289,6 +324,16 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
 
         return new JobId(tag.Key, home).ToString();
     }
+
+    /// <summary>Replaces a partition that the app has lost. The reply is forwarded from there.</summary>
+    private ReplyAddress Reachable(ReplyAddress caller) =>
+        catalog.Current.Apps.GetValueOrDefault(caller.Workflow.App)?.Partitions is { } layout
+        && caller.Partition >= layout.Count
+            ? caller with
+            {
+                Partition = layout.PartitionOfValue(caller.Id),
+            }
+            : caller;
 
     private static Job Describe(FunctionLane lane, EventRecord record, JobTag tag) =>
         Describe(lane.Inbox.Id, lane.Function, record, tag);

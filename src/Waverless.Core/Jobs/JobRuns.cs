@@ -102,7 +102,9 @@ internal sealed class JobRuns(
             {
                 // The task completes only for changes that are made on this node, so the loop also
                 // polls the status.
-                var changed = _changes.GetOrAdd(id, static _ => new TaskCompletionSource()).Task;
+                var changed = _changes
+                    .GetOrAdd(SignalOf(id), static _ => new TaskCompletionSource())
+                    .Task;
                 var status = await read();
                 if (status is null || hasEnded(status))
                 {
@@ -123,7 +125,7 @@ internal sealed class JobRuns(
     /// <summary>Resumes the callers that wait for a job, so that they read its status.</summary>
     public void NotifyChanged(JobId id)
     {
-        if (_changes.TryRemove(id, out var waiting))
+        if (_changes.TryRemove(SignalOf(id), out var waiting))
         {
             // SetResult can run the waiting callers' continuations synchronously. Call it in the
             // background, so that they do not block the event's lane.
@@ -183,6 +185,9 @@ internal sealed class JobRuns(
         records.Put(commit, id.Key, job);
         return await system.CommitAsync(id.Home, commit, ct);
     }
+
+    // A job or workflow can be in another partition than its id suggests.
+    private static JobId SignalOf(JobId id) => id with { Home = new PartitionId(id.Home.App, 0) };
 
     private static void Require(Commit commit, string key, ulong number)
     {

@@ -23,6 +23,13 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
             ? JobJson.Read(new JobId(key, partition), entry.Value)
             : null;
 
+    /// <summary>Returns how many partitions can contain jobs. Ended jobs are not repartitioned.</summary>
+    public static int PartitionsOf(KeyPartitioner layout) =>
+        layout.Former.Aggregate(
+            layout.Count,
+            (max, former) => Math.Max(max, former.Partitions.Count)
+        );
+
     public async ValueTask<JobPage> ReadAsync(CatalogSnapshot catalog, CancellationToken ct)
     {
         foreach (
@@ -31,7 +38,7 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
             )
         )
         {
-            for (var number = 0; number < app.Partitions.Count; number++)
+            for (var number = 0; number < PartitionsOf(app.Partitions); number++)
             {
                 try
                 {
@@ -48,6 +55,8 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
         var page = _found
             .Where(item => _floor is null || string.CompareOrdinal(item.Key, _floor) >= 0)
             .OrderByDescending(item => item.Key, StringComparer.Ordinal)
+            .ThenByDescending(item => item.Job.HasEnded)
+            .DistinctBy(item => item.Key)
             .ToList();
         var next = page.Count > query.Limit ? page[query.Limit - 1].Key : _floor;
         return new JobPage([.. page.Take(query.Limit).Select(item => item.Job)], next);

@@ -11,7 +11,7 @@ internal sealed class NodeEvents
         var parts = node.Parts;
         var (engine, settings) = (parts.Engine, parts.Settings);
         var logger = parts.Loggers.CreateLogger("Waverless.Events");
-        Jobs = new JobRecords(parts.Random, parts.Time, settings.JobRetention);
+        Jobs = new JobRecords(parts.Random, parts.Time, settings.JobRetention, node.Catalog);
         Retries = new RetryPolicy(
             settings.AttemptsMax,
             settings.FirstRetryDelay,

@@ -17,6 +17,15 @@ public interface ITimers
     /// <summary>Name of the app.</summary>
     string App { get; }
 
+    /// <summary>
+    /// Returns the timers of a partition key, which invocations with that key set and delete. The methods
+    /// of the result take no partition number.
+    /// </summary>
+    /// <param name="partitionKey">The partition key.</param>
+    /// <exception cref="ArgumentException">The key is empty.</exception>
+    ITimers ForKey(string partitionKey) =>
+        throw new NotSupportedException($"{GetType().Name} does not support partition keys.");
+
     /// <summary>Sets a timer. A timer with the same name in the partition is replaced.</summary>
     /// <param name="timer">The timer.</param>
     /// <param name="partition">The partition in which the timer fires. Default 0.</param>
@@ -49,7 +58,7 @@ public interface ITimers
 
     /// <summary>
     /// Returns the timers of a partition: first those set by code, then those declared in the
-    /// manifest.
+    /// manifest, then those with a partition key.
     /// </summary>
     /// <param name="after">The last timer of the previous page. Null for the first page.</param>
     /// <param name="limit">

@@ -1,22 +1,81 @@
 using Waverless.Apps;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Timers;
 
 /// <summary>A timer that a batch sets, or deletes if <see cref="Timer"/> is null.</summary>
 internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
 {
-    /// <summary>
-    /// Returns a rejected commit result if the timer's function is not deployed. Otherwise, returns
-    /// null.
-    /// </summary>
-    public CommitResult? Validate(CatalogSnapshot catalog, string app) =>
-        Timer is { } timer && !catalog.TryFind(app, timer.Function, out _)
-            ? CommitResult.Rejected(
-                CommitRejection.UnknownFunction,
-                $"The timer '{Name}' starts '{app}/{timer.Function}', which is not deployed."
-            )
+    /// <summary>Adds changes to a commit. Returns a failed result if one is rejected, or null.</summary>
+    /// <param name="catalog">Deployed apps.</param>
+    /// <param name="app">App of the timers.</param>
+    /// <param name="timers">The changes. Null if there are none.</param>
+    /// <param name="key">Partition key of the writer, in normal form. Null if it has none.</param>
+    /// <param name="commit">The commit.</param>
+    /// <param name="nowMs">Time at which the schedules begin, in Unix milliseconds.</param>
+    public static CommitResult? AddAll(
+        CatalogSnapshot catalog,
+        string app,
+        IReadOnlyList<TimerChange>? timers,
+        string? key,
+        Commit commit,
+        long nowMs
+    )
+    {
+        if (timers is not { Count: > 0 })
+        {
+            return null;
+        }
+
+        if (timers.Count > TimerLimits.TimersPerBatchMax)
+        {
+            return KvRejection.Timers(timers.Count, TimerLimits.TimersPerBatchMax);
+        }
+
+        var scope = catalog.Apps.GetValueOrDefault(app) is { Partitions.IsKeyed: true }
+            ? key
             : null;
+        foreach (var (name, timer) in timers)
+        {
+            var stored = TimerKeys.TimerOf(name, scope);
+            if (timer is null)
+            {
+                Delete(commit, stored);
+                continue;
+            }
+
+            if (!catalog.TryFind(app, timer.Function, out var function))
+            {
+                return CommitResult.Rejected(
+                    CommitRejection.UnknownFunction,
+                    $"The timer '{name}' starts '{app}/{timer.Function}', which is not deployed."
+                );
+            }
+
+            if (
+                function is { Manifest.PartitionBy: not null, App.Partitions.IsKeyed: true }
+                && WorkKeys.Of(function, timer.Payload.Span, key) is null
+            )
+            {
+                return CommitResult.Rejected(
+                    CommitRejection.NotDeliverable,
+                    WorkKeys.Missing(function, $"Set the timer '{name}' with ITimers.ForKey.")
+                );
+            }
+
+            var record = new TimerRecord
+            {
+                Function = timer.Function,
+                When = timer.When,
+                Payload = timer.Payload,
+                PartitionKey = scope ?? RecordedKey(function.App, timer, key),
+            };
+            Set(commit, stored, record, nowMs);
+        }
+
+        return null;
+    }
 
     /// <summary>Returns whether a commit writes timers that were set by code.</summary>
     public static bool IsIn(Commit commit)
@@ -42,33 +101,11 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
         return false;
     }
 
-    /// <summary>Adds the change to a commit.</summary>
-    /// <param name="commit">The commit.</param>
-    /// <param name="nowMs">
-    /// The time from which the first occurrence is computed, in Unix milliseconds.
-    /// </param>
-    public void AppendTo(Commit commit, long nowMs)
-    {
-        var key = TimerKeys.TimerOf(Name, isDeclared: false);
-        if (Timer is { } timer)
-        {
-            Set(
-                commit,
-                key,
-                new TimerRecord
-                {
-                    Function = timer.Function,
-                    When = timer.When,
-                    Payload = timer.Payload,
-                },
-                nowMs
-            );
-        }
-        else
-        {
-            Delete(commit, key);
-        }
-    }
+    // Earlier releases, which can run an app without keys, would suspend a cron timer with a key.
+    private static string? RecordedKey(DeployedApp app, NamedTimer timer, string? key) =>
+        key is null || app.Manifest.IsKeyed ? key
+        : app.Declared.Count > 1 && timer.When.Cron is null ? PartitionKeyText.Display(key)
+        : null;
 
     /// <summary>
     /// Stores a timer with its first occurrence. Deletes the timer if its schedule has no occurrence.

@@ -11,7 +11,7 @@ namespace Waverless.Timers;
 /// </para>
 /// <para>
 /// Both keys end with <c>d/</c> (declared in a manifest) or <c>c/</c> (set by code), followed by the
-/// timer's name.
+/// timer's name. A timer with a partition key has <c>k/KEY/</c> in their place.
 /// </para>
 /// </remarks>
 internal static class TimerKeys
@@ -27,6 +27,18 @@ internal static class TimerKeys
 
     /// <summary>Prefix of the keys of all timers.</summary>
     public static ReadOnlySpan<byte> All => "timer/"u8;
+
+    /// <summary>Returns the key of a timer that code sets.</summary>
+    /// <param name="name">Name of the timer.</param>
+    /// <param name="scope">Partition key of the timer in a keyed layout. Otherwise null.</param>
+    public static byte[] TimerOf(string name, string? scope) =>
+        scope is null
+            ? TimerOf(name, isDeclared: false)
+            : Encoding.UTF8.GetBytes($"timer/k/{scope}/{name}");
+
+    /// <summary>Returns the partition key in the key of a timer. Null if there is none.</summary>
+    public static string? ScopeOf(ReadOnlySpan<byte> timer) =>
+        timer.StartsWith("timer/k/"u8) ? Encoding.UTF8.GetString(timer).Split('/', 4)[2] : null;
 
     /// <summary>Returns the key of a timer.</summary>
     public static byte[] TimerOf(string name, bool isDeclared) =>
@@ -53,7 +65,7 @@ internal static class TimerKeys
 
     /// <summary>Returns the name of the timer with this key.</summary>
     public static string NameOf(ReadOnlySpan<byte> timer) =>
-        Encoding.UTF8.GetString(timer["timer/d/"u8.Length..]);
+        Encoding.UTF8.GetString(timer).Split('/', timer.StartsWith("timer/k/"u8) ? 4 : 3)[^1];
 
     /// <summary>Throws if a name is not valid for a timer.</summary>
     /// <exception cref="ArgumentException">The name is empty or too long.</exception>

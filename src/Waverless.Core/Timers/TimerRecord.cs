@@ -18,7 +18,8 @@ namespace Waverless.Timers;
 /// <item>Function, cron expression, zone and payload, each with a LEB128 length prefix.</item>
 /// <item><see cref="FiredAhead"/> (16 bytes), only in version 2.</item>
 /// </list>
-/// A timer without the last field is written as version 1.
+/// A timer without the last field is written as version 1. The cron expression is an
+/// <see cref="AnnotatedText"/> with the partition key. Earlier releases ignore it for the other kinds.
 /// </remarks>
 internal sealed record TimerRecord
 {
@@ -33,6 +34,9 @@ internal sealed record TimerRecord
     public required FunctionTimer When { get; init; }
 
     public ReadOnlyMemory<byte> Payload { get; init; }
+
+    /// <summary>Partition key of the code that set the timer. Null if it had none.</summary>
+    public string? PartitionKey { get; init; }
 
     /// <summary>
     /// The first occurrence for which the timer has not fired, in Unix milliseconds.
@@ -71,12 +75,11 @@ internal sealed record TimerRecord
     public byte[] Encode()
     {
         var function = Encoding.UTF8.GetBytes(Function);
-        var cron = Encoding.UTF8.GetBytes(When.Cron ?? "");
         var zone = Encoding.UTF8.GetBytes(When.Zone);
         var encoded = new byte[
             FixedBytes
                 + PrefixedLength(function.Length)
-                + PrefixedLength(cron.Length)
+                + AnnotatedText.Bytes(When.Cron, PartitionKey)
                 + PrefixedLength(zone.Length)
                 + PrefixedLength(Payload.Length)
                 + (FiredAhead is null ? 0 : FiredAheadBytes)
@@ -92,7 +95,7 @@ internal sealed record TimerRecord
         );
         var rest = encoded.AsSpan(FixedBytes);
         Append(ref rest, function);
-        Append(ref rest, cron);
+        rest = rest[AnnotatedText.Write(rest, When.Cron, PartitionKey)..];
         Append(ref rest, zone);
         Append(ref rest, Payload.Span);
         if (FiredAhead is { } fired)
@@ -121,7 +124,7 @@ internal sealed record TimerRecord
         var rest = encoded[FixedBytes..];
         if (
             !Leb128.TryReadBytes(ref rest, out var function)
-            || !Leb128.TryReadBytes(ref rest, out var cron)
+            || !AnnotatedText.TryRead(ref rest, out var cron, out var partitionKey)
             || !Leb128.TryReadBytes(ref rest, out var zone)
             || !Leb128.TryReadBytes(ref rest, out var payload)
             || rest.Length != (encoded[0] == Version ? 0 : FiredAheadBytes)
@@ -133,7 +136,7 @@ internal sealed record TimerRecord
         var ms = BinaryPrimitives.ReadInt64LittleEndian(encoded[(NextOffset + sizeof(long))..]);
         var timer = new FunctionTimer
         {
-            Cron = encoded[1] == (byte)Kind.Cron ? Encoding.UTF8.GetString(cron) : null,
+            Cron = encoded[1] == (byte)Kind.Cron ? cron : null,
             Zone = CronSyntax.IanaName(Encoding.UTF8.GetString(zone)),
             Misfire = (MisfirePolicy)encoded[2],
             MayOverlap = encoded[3] == 1,
@@ -143,6 +146,7 @@ internal sealed record TimerRecord
             {
                 Function = Encoding.UTF8.GetString(function),
                 When = timer,
+                PartitionKey = partitionKey,
                 Payload = payload.IsEmpty ? default : payload.ToArray(),
                 NextMs = BinaryPrimitives.ReadInt64LittleEndian(encoded[NextOffset..]),
                 FiredAhead = rest.IsEmpty

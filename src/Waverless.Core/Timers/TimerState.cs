@@ -1,3 +1,5 @@
+using Waverless.Kv;
+
 namespace Waverless.Timers;
 
 /// <summary>The stored state of a timer.</summary>
@@ -7,4 +9,11 @@ namespace Waverless.Timers;
 /// late or suspended. A timer is suspended while its function is not deployed.
 /// </param>
 /// <param name="IsDeclared">Whether the manifest declares the timer.</param>
-public sealed record TimerState(NamedTimer Timer, DateTimeOffset Next, bool IsDeclared);
+public sealed record TimerState(NamedTimer Timer, DateTimeOffset Next, bool IsDeclared)
+{
+    /// <summary>Partition key within which the timer's name is unique. Null if there is none.</summary>
+    public string? PartitionKey => Scope is null ? null : PartitionKeyText.Display(Scope);
+
+    /// <summary><see cref="PartitionKey"/> in normal form.</summary>
+    internal string? Scope { get; init; }
+}

@@ -50,7 +50,13 @@ public static class FunctionContextWorkflowExtensions
             : new(WorkflowInputKind.Start);
         return StartAsync(
             context,
-            WorkflowMessage.Create(function, id, start, json, options?.Delay ?? default),
+            WorkflowMessage.Bind(
+                WorkflowMessage.Create(function, id, start, json, options?.Delay ?? default),
+                options,
+                host.Catalog,
+                host.Records,
+                context.Call
+            ),
             createdMs: start.Step,
             restarts
         );

@@ -31,10 +31,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     )
     {
         CallerContext.Leave();
-        await ready.EnsureOpen().OrCancelledAsync(ct);
-        var id = options?.Id ?? commits.Jobs.NewKey();
-        await TryStartAsync(function, input, (options ?? new()) with { Id = id }, ct);
-        return id;
+        return (await StartCoreAsync(function, input, options ?? new(), ct)).Id;
     }
 
     public async ValueTask<bool> TryStartAsync(
@@ -46,41 +43,101 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     {
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(options);
-        var id =
-            options.Id ?? throw new ArgumentException("The options have no id.", nameof(options));
+        return options.Id is null
+            ? throw new ArgumentException("The options have no id.", nameof(options))
+            : (await StartCoreAsync(function, input, options, ct)).IsNew;
+    }
+
+    private async ValueTask<(string Id, bool IsNew)> StartCoreAsync(
+        string function,
+        ReadOnlyMemory<byte> input,
+        WorkflowOptions options,
+        CancellationToken ct
+    )
+    {
         var address = AddressOf(function);
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        WorkflowMessage.EnsureDeployed(commits.Catalog, address);
-        var message = WorkflowMessage.Start(function, id, input.ToArray(), options.Delay);
-        var key = WorkflowRecords.KeyOf(address.Function, id);
-        var commit = new Commit();
-        var createdAt = commits.Jobs.Now;
-        if (
-            options.RestartIfEnded
-            && await ReaderOf(address, id).ReadRecordsAsync(key, ct) is [var entry]
-            && WorkflowJson.Read(address, id, entry.Value) is { HasEnded: true } ended
+        var catalog = commits.Catalog;
+        var deployed = WorkflowMessage.EnsureDeployed(catalog, address);
+        var message = WorkflowMessage.Start(
+            function,
+            options.Id ?? commits.Jobs.NewKey(),
+            input.ToArray(),
+            options.Delay
+        );
+        message = WorkflowMessage.Bind(message, options, catalog, commits.Jobs, sender: null);
+        var id = message.Options.OrderingKey!;
+
+        // Most ids are new, so the first attempt reads nothing.
+        var location = LocationOf(address, id);
+        var run = WorkflowRecords.Starting(address, id, commits.Jobs.Now);
+        while (
+            !await TryBeginAsync(location, run.WithKey(message.PartitionKey, deployed), message, ct)
         )
         {
-            commit.RequireRevision(key, entry.Number, KeyArea.System);
-            var restarted = ended.Restarted(createdAt);
-            createdAt = restarted.CreatedAt;
-            commit.Put(key, WorkflowJson.Write(restarted), KeyArea.System);
-        }
-        else
-        {
-            commit.RequireAbsent(key, KeyArea.System);
-            WorkflowRecords.PutStarting(commit, address, id, createdAt);
+            await location.ReadAsync(ct);
+            if (location.Status is { } existing && !(existing.HasEnded && options.RestartIfEnded))
+            {
+                return (id, false);
+            }
+
+            run = location.Status is null
+                ? run
+                : await location.RestartedAsync(commits.Jobs.Now, ct);
         }
 
-        if (options.Delay > TimeSpan.Zero)
+        return (id, true);
+    }
+
+    /// <summary>Assigns an id to a run and sends its start. Returns false after a conflict.</summary>
+    private async ValueTask<bool> TryBeginAsync(
+        WorkflowLocation location,
+        Workflow run,
+        Message start,
+        CancellationToken ct
+    )
+    {
+        var home = run.HomeIn(location.Layout);
+        start = start with { Home = home };
+        List<Message> messages = [start];
+        if (start.Options.Delay > TimeSpan.Zero)
         {
-            message = message with { Request = WorkflowMessage.StartOf(createdAt).Encode() };
+            messages[0] = start with { Request = WorkflowMessage.StartOf(run.CreatedAt).Encode() };
+            if (home != location.Directory)
+            {
+                // Lists show a workflow when its first message has stored the status in its partition.
+                messages.Add(
+                    ControlMessage($"{run.Function}", run.Id, WorkflowInputKind.Wake) with
+                    {
+                        Home = home,
+                    }
+                );
+            }
         }
 
-        var result = await CommitAsync(message, commit, ct);
-        return result.IsCommitted || result.Status == CommitStatus.ConditionFailed
-            ? result.IsCommitted
-            : throw new KvWriteException(result);
+        if (
+            !await TryCommitAsync(
+                location.Directory,
+                location.Assign(location.IfUnchanged(), run),
+                messages,
+                ct
+            )
+        )
+        {
+            return false;
+        }
+
+        if (location.IsLeftBehindBy(run))
+        {
+            // If this commit is rejected, the ended run stays in lists until it expires.
+            await commits.CommitQuietlyAsync(
+                location.Home,
+                location.Replace(null),
+                CancellationToken.None
+            );
+        }
+
+        return true;
     }
 
     public async ValueTask<Workflow?> FindAsync(
@@ -92,9 +149,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CallerContext.Leave();
         var address = AddressOf(function);
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        var key = WorkflowRecords.KeyOf(address.Function, id);
-        var stored = await ReaderOf(address, id).ReadRecordAsync(key, ct);
-        return stored is { } json ? WorkflowJson.Read(address, id, json) : null;
+        return (await LocationOf(address, id).ReadAsync(ct)).Status;
     }
 
     public async ValueTask<Workflow?> WaitAsync(
@@ -106,7 +161,11 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CallerContext.Leave();
         var address = AddressOf(function);
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        var signal = WorkflowInput.SignalOf(address.Function, id, HomeOf(address, id));
+        var signal = WorkflowInput.SignalOf(
+            address.Function,
+            id,
+            LocationOf(address, id).Directory
+        );
         ValueTask<Workflow?> Find() => FindAsync(function, id, ct);
         ValueTask<Workflow?> Wait(CancellationToken token) =>
             runs.WaitAsync(
@@ -233,14 +292,10 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     private async ValueTask<bool> RestartAsync(Message message, CancellationToken ct)
     {
         var id = message.Options.OrderingKey!;
-        var key = WorkflowRecords.KeyOf(message.Target.Function, id);
         while (true)
         {
-            var found = await ReaderOf(message.Target, id).ReadRecordsAsync(key, ct);
-            if (
-                found is not [var entry]
-                || WorkflowJson.Read(message.Target, id, entry.Value) is not { } workflow
-            )
+            var location = await LocationOf(message.Target, id).ReadAsync(ct);
+            if (location is not { IsStored: true, Status: { } workflow })
             {
                 return false;
             }
@@ -254,13 +309,16 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
                 ChangedAt = commits.Jobs.Now,
                 EndedAt = null,
             };
-            var commit = new Commit();
-            commit.RequireRevision(key, entry.Number, KeyArea.System);
-            commit.Put(key, WorkflowJson.Write(running), KeyArea.System);
-            var result = await CommitAsync(message, commit, ct);
-            if (result.Status != CommitStatus.ConditionFailed)
+            if (
+                await TryCommitAsync(
+                    location.Home,
+                    location.Replace(running),
+                    [message with { Home = location.Home }],
+                    ct
+                )
+            )
             {
-                return result.IsCommitted ? true : throw new KvWriteException(result);
+                return true;
             }
         }
     }
@@ -271,7 +329,8 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     )
     {
         var records = new WorkflowRecords(workflow.Function.Function, workflow.Id);
-        var history = await records.LoadAsync(ReaderOf(workflow.Function, workflow.Id), ct);
+        var home = workflow.HomeIn(LayoutOf(workflow.Function.App));
+        var history = await records.LoadAsync(new RecordReader(commits.Engine, home), ct);
         return WorkflowTimeline.Of(history.Concat(records.Waiting));
     }
 
@@ -292,29 +351,36 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
             return false;
         }
 
-        var result = await CommitAsync(message, new Commit(), ct);
-        return result.IsCommitted ? true : throw new KvWriteException(result);
+        return await TryCommitAsync(
+            LocationOf(message.Target, id).Directory,
+            new Commit(),
+            [message],
+            ct
+        );
     }
 
-    private ValueTask<CommitResult> CommitAsync(
-        Message message,
+    /// <summary>Commits records and messages. Returns false if a condition failed.</summary>
+    private async ValueTask<bool> TryCommitAsync(
+        PartitionId home,
         Commit commit,
+        List<Message> messages,
         CancellationToken ct
     )
     {
-        var home = HomeOf(message.Target, message.Options.OrderingKey!);
         var trace = Activity.Current is { } activity ? TraceRef.From(activity.Context) : default;
-        var origin = new CommitOrigin(null, default, trace) { Messages = [message] };
-        return commits.CommitAsync(home.App, home, commit, origin, ct);
+        var origin = new CommitOrigin(null, default, trace) { Messages = messages };
+        var result = await commits.CommitAsync(home.App, home, commit, origin, ct);
+        return result.IsCommitted || result.Status == CommitStatus.ConditionFailed
+            ? result.IsCommitted
+            : throw new KvWriteException(result);
     }
 
-    private PartitionId HomeOf(FunctionAddress function, string id) =>
-        commits.Catalog.Apps.TryGetValue(function.App, out var app)
-            ? new PartitionId(function.App, app.Partitions.PartitionOfValue(id))
-            : new PartitionId(function.App, 0);
+    private KeyPartitioner LayoutOf(string app) =>
+        commits.Catalog.Apps.GetValueOrDefault(app)?.Partitions
+        ?? new KeyPartitioner(1, []) { App = app, Epoch = 0 };
 
-    private RecordReader ReaderOf(FunctionAddress function, string id) =>
-        new(commits.Engine, HomeOf(function, id));
+    private WorkflowLocation LocationOf(FunctionAddress function, string id) =>
+        new(commits.Engine, LayoutOf(function.App), function, id);
 
     private static FunctionAddress AddressOf(string function) =>
         FunctionAddress.TryParse(function, out var address)

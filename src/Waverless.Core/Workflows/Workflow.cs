@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Jobs;
+using Waverless.Kv;
 
 namespace Waverless.Workflows;
 
@@ -12,6 +13,17 @@ public sealed record Workflow
 
     /// <summary>Function that contains the workflow's code.</summary>
     public required FunctionAddress Function { get; init; }
+
+    /// <summary>Partition key of the workflow. Null if it has none.</summary>
+    public string? PartitionKey => Key is null ? null : PartitionKeyText.Display(Key);
+
+    /// <summary><see cref="PartitionKey"/> in normal form.</summary>
+    internal string? Key { get; init; }
+
+    /// <summary>
+    /// Value that selects the partition of a workflow without a key. Null for the id, empty for partition 0.
+    /// </summary>
+    internal string? Anchor { get; init; }
 
     /// <summary>State of the workflow.</summary>
     public WorkflowState State { get; init; }
@@ -67,6 +79,21 @@ public sealed record Workflow
     /// Range of steps that the workflow's compensations undo. Null if no compensation has started.
     /// </summary>
     internal StepRange? Undone { get; init; }
+
+    /// <summary>Returns the partition that stores the workflow in a layout.</summary>
+    internal PartitionId HomeIn(KeyPartitioner layout) =>
+        layout.IdOfValue(!layout.IsKeyed ? Id : Key ?? (Anchor is "" ? null : Anchor ?? Id));
+
+    /// <summary>Returns this status with a partition key, which can be null.</summary>
+    internal Workflow WithKey(string? key, DeployedFunction function) =>
+        this with
+        {
+            Key = key,
+            Anchor =
+                key is null && function is { App.Manifest.IsKeyed: true, WritesUnpartitioned: true }
+                    ? ""
+                    : null,
+        };
 
     /// <summary>Returns the status of a new run with the id of this ended workflow.</summary>
     internal Workflow Restarted(DateTimeOffset now) =>

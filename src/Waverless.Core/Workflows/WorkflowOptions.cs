@@ -7,13 +7,17 @@ public sealed record WorkflowOptions
 {
     /// <summary>
     /// Id of the workflow. If there is already a workflow of the same function with this id, no new workflow
-    /// is started. In an app with several partitions, the id also selects the partition.
+    /// is started. The id also selects the partition of a workflow without a partition key.
     /// </summary>
     /// <value>
     /// At most 200 bytes in UTF-8. Must not contain <c>/</c> or control characters. Default: null,
     /// which generates a new id.
     /// </value>
     public string? Id { get; init; }
+
+    /// <summary>Partition key of the workflow. Only for apps that declare partition keys.</summary>
+    /// <value>Default: null, which uses the key in the input, or else the key of the invocation.</value>
+    public string? PartitionKey { get; init; }
 
     /// <summary>Minimum time before the workflow starts.</summary>
     /// <value>Default: no delay. At most <see cref="MessageLimits.DelayMax"/>.</value>

@@ -21,6 +21,8 @@ internal sealed class TestApp(string name)
 
     public int Partitions { get; set; } = 1;
 
+    public bool IsKeyed { get; set; }
+
     /// <summary>Value of <c>scheduler</c> in the manifest.</summary>
     public string? Scheduler { get; set; }
 
@@ -34,6 +36,7 @@ internal sealed class TestApp(string name)
             Name = name,
             Functions = [.. _functions],
             Partitions = Partitions,
+            IsKeyed = IsKeyed,
             Shares = [.. Shares],
             Limits = Limits,
             Scheduler = Scheduler,

@@ -37,6 +37,13 @@ internal static class FailureHandlers
                     commit,
                     letter.Id.Partition,
                     function.Address,
+                    FollowUp.PlaceOf(
+                        catalog,
+                        letter.Function,
+                        failed,
+                        function.Address,
+                        failed.Body.Span
+                    ),
                     payload,
                     Tag.ToArray(),
                     failed,

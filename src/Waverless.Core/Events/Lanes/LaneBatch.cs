@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Events;
 
@@ -11,6 +12,7 @@ internal sealed class LaneBatch(FunctionLane lane, EventParts parts, LaneQueue q
 {
     private CatalogSnapshot? _snapshot;
     private FunctionBatch? _batch;
+    private DeployedFunction? _keyed;
     private bool _hasElapsed;
     private bool _isWaiting;
     private ITimer? _timer;
@@ -57,6 +59,7 @@ internal sealed class LaneBatch(FunctionLane lane, EventParts parts, LaneQueue q
                 _batch = current.TryFind(lane.Inbox.Id.App, lane.Function, out var function)
                     ? function.Manifest.Batch
                     : null;
+                _keyed = function is { App.Manifest.IsKeyed: true } ? function : null;
             }
 
             return _batch;
@@ -81,8 +84,17 @@ internal sealed class LaneBatch(FunctionLane lane, EventParts parts, LaneQueue q
         }
 
         var events = new List<PendingEvent>(Math.Min(batch.Events, queue.Count + 1)) { first };
+        first.BatchFilter = _keyed is null ? null : HasKeyOf(_keyed, first.Record);
         queue.FillBatch(events, batch.Events, onlyHeld);
-        _hasElapsed = false;
+
+        // The events of other partition keys have waited too, and must not wait again for each key.
+        _hasElapsed = _keyed is not null && events.Count < batch.Events && queue.ReadyCount > 0;
         return events;
+    }
+
+    private static Func<EventRecord, bool> HasKeyOf(DeployedFunction function, EventRecord first)
+    {
+        var key = WorkKeys.Of(function, first);
+        return other => WorkKeys.Of(function, other) == key;
     }
 }

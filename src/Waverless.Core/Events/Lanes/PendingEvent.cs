@@ -86,6 +86,9 @@ internal sealed class PendingEvent
     /// <summary>Whether an earlier event in the same batch has the same ordering key.</summary>
     public bool FollowsSameKey { get; set; }
 
+    /// <summary>Limits the events of the batch that begins with this event. Null for no limit.</summary>
+    public Func<EventRecord, bool>? BatchFilter { get; set; }
+
     /// <summary>Returns whether another event can run in the same batch as this event.</summary>
     /// <remarks>
     /// A batch never mixes cascades, so that one cascade cannot delay the caller of another.
@@ -94,7 +97,8 @@ internal sealed class PendingEvent
         !RunsAlone
         && !other.RunsAlone
         && !other.IsParked
-        && Record.Cascade with { Depth = 0 } == other.Record.Cascade with { Depth = 0 };
+        && Record.Cascade with { Depth = 0 } == other.Record.Cascade with { Depth = 0 }
+        && BatchFilter?.Invoke(other.Record) != false;
 
     /// <summary>
     /// Returns the due time of the event's retry in Unix milliseconds. If the last failure has a

@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Events;
 
@@ -33,6 +34,9 @@ internal static class EventInvocation
             Function = function.Manifest,
             FunctionIndex = function.Index,
             Home = home,
+            PartitionKey = WorkKeys.Of(function, record) is { } key
+                ? PartitionKeyText.Normalize(key)
+                : null,
             Trigger = TriggerOf(record.Kind),
             Payload = Payload.From(isOfKey ? record.Key : record.Payload),
             Deadline = deadline,

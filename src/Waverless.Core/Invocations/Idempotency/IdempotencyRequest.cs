@@ -27,6 +27,9 @@ internal readonly record struct IdempotencyRequest(
 
     public bool IsHttp { get; private init; }
 
+    /// <summary>Value that selected the partition of the call. Null if there is none.</summary>
+    public string? PartitionKey { get; init; }
+
     public static IdempotencyRequest Of(
         DeployedFunction function,
         InvocationRequest request,

@@ -59,6 +59,22 @@ internal sealed record Message(
     /// </summary>
     public PartitionId? Home { get; init; }
 
+    /// <summary>
+    /// Partition key of a message to a keyed app, in normal form. Set by <see cref="Bind"/>.
+    /// </summary>
+    public string? PartitionKey { get; init; }
+
+    /// <summary>Whether <see cref="PartitionKey"/> is final.</summary>
+    public bool IsBound { get; init; }
+
+    /// <summary>Value that selects the partition in a keyed app if the message has no key at all.</summary>
+    public string? Spread { get; init; }
+
+    /// <summary>
+    /// Creation time of the event that this message forwards, in Unix milliseconds. Null for a new message.
+    /// </summary>
+    public long? ForwardedFromMs { get; init; }
+
     /// <summary>Creates a message after checking its address and options.</summary>
     /// <exception cref="ArgumentException">The address, a key or the delay is invalid.</exception>
     public static Message Create(
@@ -137,18 +153,89 @@ internal sealed record Message(
         }
     }
 
-    /// <summary>Returns the partition in which the target function of a message runs.</summary>
-    public PartitionId PartitionIn(CatalogSnapshot catalog, string app)
+    /// <summary>Returns the message with its partition key, if its target is in a keyed app.</summary>
+    /// <param name="catalog">Deployed apps.</param>
+    /// <param name="app">App of the sender.</param>
+    /// <param name="inherited">Partition key of the sender. Null if it has none.</param>
+    public Message Bind(CatalogSnapshot catalog, string app, string? inherited)
     {
-        if (Home is { } known)
+        var target = Resolve(app);
+        if (
+            IsBound
+            || !catalog.TryFind(target.App, target.Function, out var function)
+            || !function.App.Manifest.IsKeyed
+        )
         {
-            return known;
+            return this;
         }
 
+        var key =
+            !TakesKey ? null
+            : Options.PartitionKey is { } given
+                ? function.Manifest.PartitionBy?.Parse(given).Key
+                    ?? PartitionKeyText.Normalize(given)
+            : WorkKeys.Of(function, Payload.Span, target.App == app ? inherited : null);
+        return this with { PartitionKey = key, IsBound = true };
+    }
+
+    /// <summary>Whether the sender decides the key. A workflow that has started keeps its own.</summary>
+    public bool TakesKey =>
+        !WorkflowInput.IsIn(Request.Span) || WorkflowInput.IsStartIn(Request.Span);
+
+    /// <summary>Returns the partition in which the target function of a bound message runs.</summary>
+    public PartitionId PartitionIn(CatalogSnapshot catalog, string app)
+    {
         var target = Resolve(app);
-        var value = Options.PartitionKey ?? Options.OrderingKey;
-        return value is not null && catalog.Apps.TryGetValue(target.App, out var deployed)
-            ? new PartitionId(target.App, deployed.Partitions.PartitionOfValue(value))
-            : new PartitionId(target.App, 0);
+        if (!catalog.Apps.TryGetValue(target.App, out var deployed))
+        {
+            return Home ?? new PartitionId(target.App, 0);
+        }
+
+        var layout = deployed.Partitions;
+        return layout.IdOf(PartitionIn(deployed, layout));
+    }
+
+    /// <summary>Returns the partition of a bound message in a layout of the target's app.</summary>
+    public int PartitionIn(DeployedApp target, KeyPartitioner layout)
+    {
+        if (layout.Count == 1)
+        {
+            return 0;
+        }
+
+        var known = Home?.Number % layout.Count;
+        if (WorkflowInput.IsIn(Request.Span))
+        {
+            return known ?? layout.PartitionOfValue(Options.OrderingKey!);
+        }
+
+        if (!layout.IsKeyed)
+        {
+            var value = Options.PartitionKey ?? Options.OrderingKey;
+            return value is null || (known is not null && target.Partitions.Epoch == 1)
+                ? known ?? 0
+                : layout.PartitionOfValue(value);
+        }
+
+        if (PartitionKey is { } key)
+        {
+            return layout.PartitionOfValue(key);
+        }
+
+        // A message with a principal is a call, and shares its idempotency key with other calls.
+        if (
+            Principal is not null
+            || !target.TryFind(Target.Function, out var function)
+            || function.WritesUnpartitioned
+        )
+        {
+            return 0;
+        }
+
+        return Job?.Caller is not null
+            ? known ?? 0
+            : layout
+                .IdOfValue(Options.OrderingKey ?? Options.IdempotencyKey ?? Job?.Key ?? Spread)
+                .Number;
     }
 }

@@ -37,7 +37,8 @@ public sealed record MessageOptions
     /// partition of <c>cart_alice</c>.
     /// </summary>
     /// <value>
-    /// 1 to <see cref="MessageLimits.KeyBytesMax"/> bytes in UTF-8. Default: null, which uses the
+    /// 1 to <see cref="MessageLimits.KeyBytesMax"/> bytes in UTF-8. Default: null. An app that declares
+    /// partition keys then uses the key in the payload, or else the sender's key. Other apps use the
     /// ordering key, or partition 0 if there is no ordering key.
     /// </value>
     public string? PartitionKey { get; init; }

@@ -12,7 +12,7 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
     /// <param name="catalog">Catalog of the deployed functions.</param>
     /// <param name="app">App of the sender.</param>
     /// <param name="sender">Function that sends the message. Null for host code.</param>
-    /// <param name="message">The message.</param>
+    /// <param name="message">The message, after <see cref="Message.Bind"/>.</param>
     public static MessageRejection? Of(
         CatalogSnapshot catalog,
         string app,
@@ -31,7 +31,59 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
             }
         }
 
-        return Of(catalog, sender, target, message.Payload.Length, message.IsFromWorkflow);
+        return Of(catalog, sender, target, message.Payload.Length, message.IsFromWorkflow)
+            ?? ValidateKey(catalog, sender, target, message);
+    }
+
+    private static MessageRejection? ValidateKey(
+        CatalogSnapshot catalog,
+        DeployedFunction? sender,
+        FunctionAddress target,
+        Message message
+    )
+    {
+        if (
+            message is not { IsBound: true, TakesKey: true, ForwardedFromMs: null }
+            || !catalog.TryFind(target.App, target.Function, out var found)
+            || found.Manifest.PartitionBy is not { } source
+        )
+        {
+            return null;
+        }
+
+        if (
+            message is { Options.PartitionKey: { } given, Principal: null }
+            && source.Parse(given).Error is { } error
+        )
+        {
+            return new(
+                InvocationStatus.PermissionDenied,
+                $"A message to '{target}' was not sent: the partition key {error.TrimEnd('.')}."
+            );
+        }
+
+        if (message.PartitionKey is not { } key)
+        {
+            // Until the data has been repartitioned, the sender can be work from before the app had keys.
+            return sender?.App == found.App && !found.App.Partitions.IsKeyed
+                ? null
+                : new(
+                    InvocationStatus.PermissionDenied,
+                    WorkKeys.Missing(found, "Set PartitionKey in the options.")
+                );
+        }
+
+        return
+            message is { Options.PartitionKey: not null, Principal: null }
+            && source.InPayload(message.Payload.Span) is { } declared
+            && declared != key
+            ? new(
+                InvocationStatus.PermissionDenied,
+                $"A message to '{target}' has the partition key '{PartitionKeyText.Display(key)}', but "
+                    + $"'{source.Name}' in its payload is '{PartitionKeyText.Display(declared)}'. Omit "
+                    + "PartitionKey, or pass the same value."
+            )
+            : null;
     }
 
     private static MessageRejection? Of(

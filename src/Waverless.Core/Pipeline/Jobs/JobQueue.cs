@@ -26,17 +26,27 @@ internal sealed class JobQueue(CommitPipeline commits)
         CancellationToken ct
     )
     {
-        var home = message.Home!.Value;
+        message = Bind(message, out var home, out var scope);
         var id = new JobId(message.Job!.Key, home);
-        var once = message.Options.IdempotencyKey is { } key
-            ? IdempotencyScope.OfMessage(message.Principal ?? home.App, message.Target, key)
-            : null;
+        var once = message.Options.IdempotencyKey is null
+            ? null
+            : IdempotencyScope.OfMessage(message, home.App, scope);
+        if (once is not null && await FindFormerAsync(message, ct) is { } earlier)
+        {
+            return earlier;
+        }
+
         var commit = new Commit();
         if (once is not null && message.Principal is { } principal)
         {
             // The same request may already have run while its caller waited.
             commit.RequireAbsent(
-                IdempotencyScope.OfCall(message.Target, principal, message.Options.IdempotencyKey!),
+                IdempotencyScope.OfCall(
+                    message.Target,
+                    principal,
+                    message.Options.IdempotencyKey!,
+                    scope
+                ),
                 KeyArea.System
             );
         }
@@ -53,7 +63,7 @@ internal sealed class JobQueue(CommitPipeline commits)
         }
 
         var origin = new CommitOrigin(null, default, trace) { Messages = [message] };
-        var result = await commits.CommitAsync(home.App, null, commit, origin, ct);
+        var result = await commits.CommitAsync(home.App, home, commit, origin, ct);
         if (once is null || result.Status != CommitStatus.ConditionFailed)
         {
             return new QueuedJob(new EventId(home, result.Revision.Number, 0), id, result);
@@ -66,14 +76,7 @@ internal sealed class JobQueue(CommitPipeline commits)
             && await ReadAsync(home, once, ct) is null
         )
         {
-            const string Reason =
-                "A request with the same idempotency key has taken effect. Repeat the request without "
-                + "'Prefer: respond-async' to get its response.";
-            return new QueuedJob(
-                default,
-                null,
-                CommitResult.Rejected(CommitRejection.IdempotencyKeyReused, Reason)
-            );
+            return RanAsCall;
         }
 
         return await FindAsync(home, once, message, ct);
@@ -83,17 +86,64 @@ internal sealed class JobQueue(CommitPipeline commits)
     /// Returns the job that was enqueued with the principal and the idempotency key of a message. The result
     /// is not committed if there is no such job, or if that job has another payload.
     /// </summary>
-    public ValueTask<QueuedJob> FindAsync(Message message, CancellationToken ct) =>
-        FindAsync(
-            message.Home!.Value,
-            IdempotencyScope.OfMessage(
-                message.Principal!,
-                message.Target,
-                message.Options.IdempotencyKey!
-            ),
-            message,
-            ct
+    public async ValueTask<QueuedJob> FindAsync(Message message, CancellationToken ct)
+    {
+        message = Bind(message, out var home, out var scope);
+        return await FindFormerAsync(message, ct)
+            ?? await FindAsync(
+                home,
+                IdempotencyScope.OfMessage(message, home.App, scope),
+                message,
+                ct
+            );
+    }
+
+    private static QueuedJob RanAsCall =>
+        new(
+            default,
+            null,
+            CommitResult.Rejected(
+                CommitRejection.IdempotencyKeyReused,
+                "A request with the same idempotency key has taken effect. Repeat the request without "
+                    + "'Prefer: respond-async' to get its response."
+            )
         );
+
+    private Message Bind(Message message, out PartitionId home, out string? scope)
+    {
+        var (catalog, app) = (commits.Catalog, message.Target.App);
+        var bound = message.Bind(catalog, app, inherited: null);
+        home = bound.PartitionIn(catalog, app);
+        scope = catalog.Apps.GetValueOrDefault(app) is { Partitions.IsKeyed: true }
+            ? bound.PartitionKey
+            : null;
+        return bound;
+    }
+
+    /// <summary>Returns the outcome for an idempotency key that an earlier layout has, or null.</summary>
+    private async ValueTask<QueuedJob?> FindFormerAsync(Message message, CancellationToken ct)
+    {
+        var (target, key) = (message.Target, message.Options.IdempotencyKey!);
+        foreach (var (home, scope) in FormerRecords.PlacesOf(commits, target.App, message))
+        {
+            var once = IdempotencyScope.OfMessage(message, target.App, scope);
+            if (await ReadAsync(home, once, ct) is not null)
+            {
+                return await FindAsync(home, once, message, ct);
+            }
+
+            if (
+                message.Principal is { } principal
+                && await ReadAsync(home, IdempotencyScope.OfCall(target, principal, key, scope), ct)
+                    is not null
+            )
+            {
+                return RanAsCall;
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Returns the earlier job with the same idempotency key.</summary>
     private async ValueTask<QueuedJob> FindAsync(

@@ -34,7 +34,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         CallerContext.Leave();
         var chosen = options ?? JobOptions.Default;
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        var id = JobMessage.NewId(commits.Catalog, commits.Jobs, null, function, chosen);
+        var id = JobMessage.NewId(commits.Catalog, commits.Jobs, null, function, chosen, payload);
         var message = JobMessage.Create(id, function, payload.ToArray(), chosen);
         var trace = Activity.Current is { } activity ? TraceRef.From(activity.Context) : default;
         var queued = await Queue.EnqueueAsync(message, trace with { Carried = chosen.Carried }, ct);
@@ -63,7 +63,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         }
 
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        return (await ReadAsync(parsed, ct)).Job;
+        return (await ReadAsync(parsed, parsed.Home, ct)).Job;
     }
 
     public ValueTask<Job?> WaitAsync(string id, CancellationToken ct = default)
@@ -74,7 +74,15 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
             return default;
         }
 
-        ValueTask<Job?> Find() => FindAsync(id, ct);
+        var home = parsed.Home;
+        async ValueTask<Job?> Find()
+        {
+            CallerContext.Leave();
+            await ready.EnsureOpen().OrCancelledAsync(ct);
+            (var job, _, home) = await ReadAsync(parsed, home, ct);
+            return job;
+        }
+
         ValueTask<Job?> Wait(CancellationToken token) =>
             runs.WaitAsync(parsed, Find, static job => job.HasEnded, MaxPollDelay, token);
         return LimitWait?.Invoke(Wait, Find, ct) ?? Wait(ct);
@@ -111,7 +119,8 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         await ready.EnsureOpen().OrCancelledAsync(ct);
         while (true)
         {
-            var (job, number) = await ReadAsync(parsed, ct);
+            var (job, number, home) = await ReadAsync(parsed, parsed.Home, ct);
+            parsed = parsed with { Home = home };
             if (job is null or { HasEnded: true })
             {
                 return false;
@@ -148,21 +157,57 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
     /// Reads the status of a job. If a recently created job is not found, waits briefly, because the job
     /// may still be in transit from another partition.
     /// </summary>
-    private async ValueTask<(Job? Job, ulong Number)> ReadAsync(JobId id, CancellationToken ct)
+    private async ValueTask<(Job? Job, ulong Number, PartitionId Home)> ReadAsync(
+        JobId id,
+        PartitionId likely,
+        CancellationToken ct
+    )
     {
-        var waited = TimeSpan.Zero;
-        while (true)
+        for (var polls = 0; ; polls++)
         {
-            var found = await runs.ReadAsync(id, ct);
             var age = commits.Jobs.NowMs - id.CreatedMs;
-            var mayArrive = age >= 0 && age < MaxInTransitAge.TotalMilliseconds;
-            if (found.Job is not null || !mayArrive || waited >= JobLimits.ArrivalTimeout)
+            var isLast =
+                age < 0
+                || age >= MaxInTransitAge.TotalMilliseconds
+                || polls * JobRuns.FirstPollDelay >= JobLimits.ArrivalTimeout;
+            StorageException? unavailable = null;
+            foreach (var home in PlacesOf(likely, searches: isLast || int.IsPow2(polls + 1)))
             {
-                return found;
+                try
+                {
+                    if (await runs.ReadAsync(id with { Home = home }, ct) is ({ } job, var number))
+                    {
+                        return (job with { Id = id.ToString() }, number, home);
+                    }
+                }
+                catch (StorageException failure)
+                    when (home != likely && failure.Error == StorageError.Unavailable)
+                {
+                    unavailable = failure;
+                }
+            }
+
+            if (isLast)
+            {
+                return unavailable is null ? (null, 0, likely) : throw unavailable;
             }
 
             await runs.Tasks.DelayAsync(JobRuns.FirstPollDelay).OrCancelledAsync(ct);
-            waited += JobRuns.FirstPollDelay;
         }
     }
+
+    /// <summary>
+    /// Returns the partitions in which to look for a job. Its id names the wrong partition if the job was
+    /// repartitioned, or if the id was created before the job's partition key was known.
+    /// </summary>
+    private IEnumerable<PartitionId> PlacesOf(PartitionId likely, bool searches) =>
+        searches
+        && commits.Catalog.Apps.GetValueOrDefault(likely.App)?.Partitions is { } layout
+        && (layout.IsKeyed || layout.Epoch > 1)
+            ? Enumerable
+                .Range(0, JobScan.PartitionsOf(layout))
+                .Select(number => layout.IdOf(number))
+                .Prepend(likely)
+                .Distinct()
+            : [likely];
 }

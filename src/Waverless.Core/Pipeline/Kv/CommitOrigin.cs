@@ -25,6 +25,9 @@ internal readonly record struct CommitOrigin(
     /// <summary>Timers that the commit sets and deletes. Null if there are none.</summary>
     public IReadOnlyList<TimerChange>? Timers { get; init; }
 
+    /// <summary>Partition key that the messages and timers inherit. Null if there is none.</summary>
+    public string? InheritedKey { get; init; }
+
     /// <summary>
     /// Invocation that makes the commit. Null if there is none or if its history is not recorded.
     /// </summary>

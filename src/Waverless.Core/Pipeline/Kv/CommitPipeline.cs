@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Events;
+using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv.Messages;
 using Waverless.Scheduling.Characters;
@@ -32,6 +33,8 @@ internal sealed class CommitPipeline(
 )
 {
     public KvLimits Limits => limits;
+
+    public MessageBinder Binder { get; } = new();
 
     /// <summary>Writes the status of jobs.</summary>
     public required JobRecords Jobs { get; init; }
@@ -90,8 +93,25 @@ internal sealed class CommitPipeline(
     {
         var began = metrics.Begin();
         var bytes = commit.EncodedBytes - Commit.HeaderBytes;
-        var committing = CommitCoreAsync(app, home, commit, origin, ct);
+        var bound = origin is { Messages.Count: > 0 } or { Timers.Count: > 0 }
+            ? Binder.Bind(Catalog, app, commit, origin)
+            : origin;
+        var committing = FormerRecords.MayContain(this, app, bound.Messages ?? [])
+            ? CommitFreshAsync(app, home, commit, bound, ct)
+            : CommitCoreAsync(app, home, commit, bound, ct);
         return metrics.Watch(app, committing, began, bytes);
+    }
+
+    private async ValueTask<CommitResult> CommitFreshAsync(
+        string app,
+        PartitionId? home,
+        Commit commit,
+        CommitOrigin origin,
+        CancellationToken ct
+    )
+    {
+        var fresh = await FormerRecords.WithoutDuplicatesAsync(this, app, origin.Messages!, ct);
+        return await CommitCoreAsync(app, home, commit, origin with { Messages = fresh }, ct);
     }
 
     private ValueTask<CommitResult> CommitCoreAsync(
@@ -115,7 +135,7 @@ internal sealed class CommitPipeline(
         var refusal =
             AddEvents(app, partition, commit, origin, nowMs)
             ?? AddMessages(snapshot, app, partition, commit, origin, nowMs, out delayed)
-            ?? AddTimers(app, origin.Timers, commit);
+            ?? TimerChange.AddAll(snapshot, app, origin.Timers, origin.InheritedKey, commit, nowMs);
         if (refusal is { } overloaded)
         {
             return new ValueTask<CommitResult>(overloaded);
@@ -225,35 +245,6 @@ internal sealed class CommitPipeline(
     }
 
     /// <summary>
-    /// Adds timer changes to a commit. Returns a failed result if a change is rejected, otherwise null.
-    /// </summary>
-    public CommitResult? AddTimers(string app, IReadOnlyList<TimerChange>? timers, Commit commit)
-    {
-        if (timers is not { Count: > 0 })
-        {
-            return null;
-        }
-
-        if (timers.Count > TimerLimits.TimersPerBatchMax)
-        {
-            return KvRejection.Timers(timers.Count, TimerLimits.TimersPerBatchMax);
-        }
-
-        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        foreach (var change in timers)
-        {
-            if (change.Validate(catalog.Current, app) is { } refused)
-            {
-                return refused;
-            }
-
-            change.AppendTo(commit, nowMs);
-        }
-
-        return null;
-    }
-
-    /// <summary>
     /// Returns whether deletions of completed events can be added to a commit. True if the commit is
     /// likely to succeed and uses at most half of each size limit.
     /// </summary>
@@ -303,7 +294,7 @@ internal sealed class CommitPipeline(
 
         return messages is [var first, ..] && timers is not { Count: > 0 }
             ? first.PartitionIn(catalog.Current, app)
-            : new PartitionId(app, 0);
+            : Catalog.Apps.GetValueOrDefault(app)?.Partitions.IdOf(0) ?? new PartitionId(app, 0);
     }
 
     private CommitResult? Check(

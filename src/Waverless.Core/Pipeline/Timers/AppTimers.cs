@@ -1,14 +1,30 @@
 using System.Buffers;
 using System.Text;
+using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Kv;
 
 namespace Waverless.Timers;
 
 /// <summary>Gives host code access to the timers of an app.</summary>
-internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadiness ready) : ITimers
+internal sealed class AppTimers(
+    string app,
+    CommitPipeline commits,
+    NodeReadiness ready,
+    string? ownKey = null
+) : ITimers
 {
     public string App => app;
+
+    private KeyPartitioner? Layout => commits.Catalog.Apps.GetValueOrDefault(app)?.Partitions;
+
+    private string? NormalKey => ownKey is null ? null : PartitionKeyText.Normalize(ownKey);
+
+    public ITimers ForKey(string partitionKey)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(partitionKey);
+        return new AppTimers(app, commits, ready, partitionKey);
+    }
 
     public ValueTask<CommitResult> SetAsync(
         NamedTimer timer,
@@ -40,10 +56,11 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
         CallerContext.Leave();
         TimerKeys.CheckName(name);
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        var key = TimerKeys.TimerOf(name, isDeclared: false);
+        var (home, scope) = Locate(partition);
+        var key = TimerKeys.TimerOf(name, scope);
         var into = new ArrayBufferWriter<byte>();
         var read = await commits.Engine.GetAsync(
-            Partition(partition),
+            home,
             new KvKey(key),
             ReadOptions.System,
             into,
@@ -62,26 +79,38 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
         CallerContext.Leave();
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        var range = KvRange.Prefix(new KvKey(TimerKeys.All.ToArray()), limit);
+        var (home, scope) = Locate(partition);
+        var prefix = scope is null ? TimerKeys.All.ToArray() : TimerKeys.TimerOf("", scope);
+        var range = KvRange.Prefix(new KvKey(prefix), limit);
         if (after is not null)
         {
+            if (scope is not null && after.Scope != scope)
+            {
+                throw new ArgumentException(
+                    $"The timer '{after.Timer.Name}' is not from a page of the key '{ownKey}'.",
+                    nameof(after)
+                );
+            }
+
+            var last = after.IsDeclared
+                ? TimerKeys.TimerOf(after.Timer.Name, isDeclared: true)
+                : TimerKeys.TimerOf(after.Timer.Name, after.Scope);
+
             // Appending a zero byte to a key gives the next possible key in sort order.
-            byte[] from = [.. TimerKeys.TimerOf(after.Timer.Name, after.IsDeclared), 0];
+            byte[] from = [.. last, 0];
             range = range with { From = new KvKey(from) };
         }
 
         var found = new List<TimerState>();
         while (true)
         {
-            var page = await commits.Engine.ScanAsync(
-                Partition(partition),
-                range,
-                ReadOptions.System,
-                ct
-            );
+            var page = await commits.Engine.ScanAsync(home, range, ReadOptions.System, ct);
             foreach (var entry in page.Entries)
             {
-                if (State(entry.Key.Span, entry.Value.Span) is { } state)
+                if (
+                    IsListed(entry.Value.Span)
+                    && State(entry.Key.Span, entry.Value.Span) is { } state
+                )
                 {
                     found.Add(state);
                 }
@@ -100,7 +129,9 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
     /// Fires a timer now, without changing its schedule. Returns null if the function has no such timer.
     /// </summary>
     /// <param name="function">Name of the function that the timer runs.</param>
-    /// <param name="name">Name of the timer. Null for the timer that the function declares.</param>
+    /// <param name="name">
+    /// Name of the timer, as <c>KEY/NAME</c> if it has a partition key. Null for the declared timer.
+    /// </param>
     /// <param name="partition">Number of the timer's partition.</param>
     /// <param name="ct">Cancels the operation.</param>
     public async ValueTask<CommitResult?> FireAsync(
@@ -110,24 +141,43 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
         CancellationToken ct
     )
     {
-        if (Encoding.UTF8.GetByteCount(name ?? function) > TimerLimits.NameBytesMax)
+        if (Encoding.UTF8.GetByteCount(name ?? function) > 2 * TimerLimits.NameBytesMax)
         {
             return null;
         }
 
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        var (home, into) = (Partition(partition), new ArrayBufferWriter<byte>());
+        var (home, into) = (Locate(partition).Home, new ArrayBufferWriter<byte>());
         var key = TimerKeys.TimerOf(name ?? function, isDeclared: name is null);
         await commits.Engine.GetAsync(home, new KvKey(key), ReadOptions.System, into, ct);
+        if (
+            into.WrittenCount == 0
+            && Layout is { IsKeyed: true } layout
+            && name?.Split('/', 2) is [var scope, var rest]
+        )
+        {
+            (home, key) = (
+                layout.IdOfValue(scope),
+                TimerKeys.TimerOf(rest, PartitionKeyText.Normalize(scope))
+            );
+            await commits.Engine.GetAsync(home, new KvKey(key), ReadOptions.System, into, ct);
+        }
+
         if (TimerRecord.Decode(into.WrittenSpan) is not { } timer || timer.Function != function)
         {
             return null;
         }
 
         var (commit, nowMs) = (new Commit(), commits.Jobs.NowMs);
-        FiringCommit.AddEvent(commit, key, timer, nowMs, missed: 0, nowMs);
+        FiringCommit.AddEvent(commit, commits.Catalog, home, key, timer, nowMs, missed: 0, nowMs);
         return await commits.CommitAsync(app, home, commit, default, ct);
     }
+
+    // Until an app has been repartitioned, the timers of all keys have the same prefix.
+    private bool IsListed(ReadOnlySpan<byte> stored) =>
+        ownKey is null
+        || commits.Catalog.Apps.GetValueOrDefault(app) is not { Manifest.IsKeyed: true }
+        || TimerRecord.Decode(stored)?.PartitionKey == NormalKey;
 
     private static TimerState? State(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored) =>
         TimerRecord.Decode(stored) is { } record
@@ -139,6 +189,9 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
                 DateTimeOffset.FromUnixTimeMilliseconds(record.NextMs),
                 TimerKeys.IsDeclared(key)
             )
+            {
+                Scope = TimerKeys.ScopeOf(key),
+            }
             : null;
 
     private async ValueTask<CommitResult> ChangeAsync(
@@ -147,20 +200,30 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
         CancellationToken ct
     )
     {
-        var home = Partition(partition);
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        var origin = default(CommitOrigin) with { Timers = batch.Timers };
+        var home = Locate(partition).Home;
+        if (partition != 0 && Layout is { IsKeyed: true })
+        {
+            throw new ArgumentException(
+                $"The app '{app}' has partition keys. Select its timers with ForKey, not by number.",
+                nameof(partition)
+            );
+        }
+
+        var origin = default(CommitOrigin) with { Timers = batch.Timers, InheritedKey = NormalKey };
         return await commits.CommitAsync(app, home, batch.Commit, origin, ct);
     }
 
-    private PartitionId Partition(int number)
+    private (PartitionId Home, string? Scope) Locate(int number)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(number, "partition");
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(
             number,
-            PartitionId.CountMax,
+            ownKey is null ? PartitionId.CountMax : 1,
             "partition"
         );
-        return new PartitionId(app, number);
+        return Layout is not { } layout ? (new PartitionId(app, number), null)
+            : ownKey is null ? (layout.IdOf(number), null)
+            : (layout.IdOfValue(ownKey), layout.IsKeyed ? NormalKey : null);
     }
 }

@@ -2,6 +2,7 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Timers;
 
@@ -21,16 +22,32 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     /// <summary>Adds the event for one occurrence of a timer to a commit.</summary>
     public static void AddEvent(
         Commit commit,
+        CatalogSnapshot catalog,
+        PartitionId from,
         byte[] key,
         TimerRecord timer,
         long momentMs,
         int missed,
         long nowMs
-    ) =>
+    )
+    {
+        var (partitionKey, home) = (timer.PartitionKey, from);
+        if (
+            catalog.TryFind(from.App, timer.Function, out var function)
+            && function.App.Manifest.IsKeyed
+        )
+        {
+            // The function can have another key than the timer, or none.
+            partitionKey = WorkKeys.Of(function, timer.Payload.Span, partitionKey);
+            home = function.App.Partitions is { IsKeyed: true } layout
+                ? layout.IdOfValue(partitionKey)
+                : from;
+        }
+
         commit.AddEvent(
             EventCondition.Always,
             default,
-            target: null,
+            home == from ? null : home,
             Encoding.UTF8.GetBytes(timer.Function),
             EventState.Ready,
             dueMs: 0,
@@ -43,8 +60,10 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
                 OrderingKey = timer.When.MayOverlap ? default : key,
                 Cascade = new CascadeRef(0, 0, 0, 1),
                 CreatedMs = nowMs,
+                PartitionKey = partitionKey,
             }
         );
+    }
 
     /// <summary>
     /// Deletes an outdated alarm. An alarm is the expiring key that makes a timer fire.
@@ -117,6 +136,8 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         {
             AddEvent(
                 Commit,
+                catalog,
+                partition,
                 key,
                 timer with
                 {

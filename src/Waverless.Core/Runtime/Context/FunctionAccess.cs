@@ -65,10 +65,11 @@ internal static class FunctionAccess
     public static JobId NewJobId(
         this FunctionContext context,
         string function,
-        JobOptions options
+        JobOptions options,
+        ReadOnlyMemory<byte> payload
     ) =>
         context.Host is INodeHost host
-            ? host.NewJobId(function, options)
+            ? host.NewJobId(function, options, payload)
             : throw new NotSupportedException("This host does not support jobs.");
 
     /// <summary>Creates a service scope that is separate from the invocation's scope.</summary>

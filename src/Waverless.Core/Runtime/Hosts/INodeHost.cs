@@ -76,7 +76,8 @@ internal interface INodeHost : IInvocationHost
     /// </param>
     /// <param name="options">Options of the job.</param>
     /// <exception cref="ArgumentException">The address or a key is invalid.</exception>
-    JobId NewJobId(string function, JobOptions options);
+    /// <param name="payload">Payload of the job, which can contain its partition key.</param>
+    JobId NewJobId(string function, JobOptions options, ReadOnlyMemory<byte> payload = default);
 
     /// <summary>
     /// Lets other guests run if any are waiting. Returns when the current guest can continue.

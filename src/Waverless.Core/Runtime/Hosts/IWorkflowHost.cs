@@ -46,6 +46,13 @@ internal interface IWorkflowHost
     /// <param name="secretsOf">Returns the values. Called only if there are lines.</param>
     void MaskLines(Func<InvocationSecrets> secretsOf);
 
+    /// <summary>The workflow's function, or the function that starts a workflow.</summary>
+    DeployedFunction Function { get; }
+
+    /// <summary>Commits system records of any partition. Returns false if a condition failed.</summary>
+    /// <exception cref="InvocationRefusedException">The store rejected the commit.</exception>
+    ValueTask<bool> TryCommitAsync(PartitionId partition, Commit commit);
+
     /// <summary>Throws if the function may not commit a batch.</summary>
     /// <exception cref="InvocationRefusedException">The batch is not allowed.</exception>
     void DemandAccess(KvBatch batch);

@@ -25,6 +25,10 @@ namespace Waverless.Events;
 /// Version 2 uses the event flags (0 in version 1) and appends the error history. Version 3 also
 /// appends the trace state. Each record uses the lowest version that supports its content.
 /// </para>
+/// <para>
+/// With the flag 128, the trace state begins with <c>wvl=KEY,</c>, the escaped partition key. Earlier
+/// releases reject further fields, but keep this entry. They also copy it to new events, without the flag.
+/// </para>
 /// </remarks>
 public sealed record EventRecord
 {
@@ -33,6 +37,8 @@ public sealed record EventRecord
     internal const byte VersionWithTraceState = 3;
     private const int FixedBytes = 72;
     private const int FlagsOffset = 3;
+    private const EventFlags HasPartitionKey = (EventFlags)128;
+    private const string KeyEntry = "wvl=";
 
     /// <summary>Maximum size in bytes of a key's value that is stored in an event.</summary>
     internal const int ValueBytesMax = 16 * 1024;
@@ -101,8 +107,13 @@ public sealed record EventRecord
     /// </summary>
     internal string? StackTrace { get; init; }
 
+    private string? StoredTraceState =>
+        PartitionKey is { } key
+            ? $"{KeyEntry}{Uri.EscapeDataString(key)},{Trace.Text}"
+            : Trace.Text;
+
     private byte VersionNeeded =>
-        Trace.Text is not null ? VersionWithTraceState
+        Trace.Text is not null || PartitionKey is not null ? VersionWithTraceState
         : Flags != EventFlags.None || !Errors.IsEmpty ? VersionWithErrors
         : Version;
 
@@ -139,7 +150,7 @@ public sealed record EventRecord
             }
 
             bytes += VersionNeeded > Version ? EventErrors.Bytes(Errors, StackTrace) : 0;
-            return Trace.Text is { } state ? bytes + PrefixedBytes(Utf8Bytes(state)) : bytes;
+            return StoredTraceState is { } state ? bytes + PrefixedBytes(Utf8Bytes(state)) : bytes;
         }
     }
 
@@ -149,7 +160,7 @@ public sealed record EventRecord
         to[0] = VersionNeeded;
         to[1] = (byte)Kind;
         to[2] = Trace.Flags;
-        to[FlagsOffset] = (byte)Flags;
+        to[FlagsOffset] = (byte)(PartitionKey is null ? Flags : Flags | HasPartitionKey);
         BinaryPrimitives.WriteInt32LittleEndian(to[4..], Attempt);
         BinaryPrimitives.WriteInt32LittleEndian(to[8..], Cascade.Depth);
         BinaryPrimitives.WriteUInt32LittleEndian(to[12..], Cascade.RootNode);
@@ -179,7 +190,7 @@ public sealed record EventRecord
             rest = rest[EventErrors.Bytes(Errors, StackTrace)..];
         }
 
-        if (Trace.Text is { } state)
+        if (StoredTraceState is { } state)
         {
             AppendText(ref rest, state);
         }
@@ -254,6 +265,8 @@ public sealed record EventRecord
             return null;
         }
 
+        var flags = encoded[0] == Version ? EventFlags.None : (EventFlags)encoded[FlagsOffset];
+        var partitionKey = (flags & HasPartitionKey) == 0 ? null : TakePartitionKey(ref traceState);
         return new EventRecord
         {
             Kind = (EventKind)encoded[1],
@@ -267,10 +280,24 @@ public sealed record EventRecord
             OrderingKey = orderingKey.IsEmpty ? default : orderingKey.ToArray(),
             LastError = TextOf(lastError),
             Source = source,
-            Flags = encoded[0] == Version ? EventFlags.None : (EventFlags)encoded[FlagsOffset],
+            Flags = flags & ~HasPartitionKey,
+            PartitionKey = partitionKey,
             Errors = errors,
             StackTrace = stackTrace,
         };
+    }
+
+    private static string? TakePartitionKey(scoped ref ReadOnlySpan<byte> traceState)
+    {
+        var end = traceState.IndexOf((byte)',');
+        if (end <= KeyEntry.Length)
+        {
+            return null;
+        }
+
+        var escaped = Encoding.UTF8.GetString(traceState[KeyEntry.Length..end]);
+        traceState = traceState[(end + 1)..];
+        return Uri.UnescapeDataString(escaped);
     }
 
     private static CascadeRef ReadCascade(ReadOnlySpan<byte> encoded) =>

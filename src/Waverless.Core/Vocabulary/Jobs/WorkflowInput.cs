@@ -43,6 +43,9 @@ internal enum WorkflowInputKind
     /// workflow if so. <c>Step</c> contains the number of earlier rechecks.
     /// </summary>
     Recheck,
+
+    /// <summary>Lets the pointer to an ended workflow expire. <c>Step</c> is its creation time.</summary>
+    Release,
 }
 
 /// <summary>
@@ -69,13 +72,23 @@ internal sealed record WorkflowInput(
     private const char Separator = '\n';
     private const int Lines = 5;
 
+    /// <summary>Whether the message can create a workflow.</summary>
+    public bool IsStart => Kind is WorkflowInputKind.Start or WorkflowInputKind.Announce;
+
+    /// <summary>Returns whether an event's key describes a message to a workflow.</summary>
+    public static bool IsIn(ReadOnlySpan<byte> key) => key.StartsWith("flow\n"u8);
+
+    /// <summary>Returns <see cref="IsStart"/> for an event's key.</summary>
+    public static bool IsStartIn(ReadOnlySpan<byte> key) =>
+        key.StartsWith("flow\nStart\n"u8) || key.StartsWith("flow\nAnnounce\n"u8);
+
     /// <summary>
     /// Parses a <see cref="WorkflowInput"/> from an event's key. Returns null if the event is not a
     /// message to a workflow.
     /// </summary>
     public static WorkflowInput? Of(EventRecord? record)
     {
-        if (record is not { Kind: EventKind.Message } || !record.Key.Span.StartsWith("flow\n"u8))
+        if (record is not { Kind: EventKind.Message } || !IsIn(record.Key.Span))
         {
             return null;
         }

@@ -24,6 +24,17 @@ internal readonly record struct RecordReader(
         return read.Found ? into.WrittenMemory : default(ReadOnlyMemory<byte>?);
     }
 
+    /// <summary>Reads a record with its revision and deadline. Null if it does not exist.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public async ValueTask<KvEntry?> ReadEntryAsync(byte[] key, CancellationToken ct)
+    {
+        var into = new ArrayBufferWriter<byte>();
+        var read = await Engine.GetAsync(Home, new KvKey(key), Options, into, ct);
+        return read.Found
+            ? new KvEntry(new KvKey(key), into.WrittenMemory, read.Number, read.DeadlineMs)
+            : null;
+    }
+
     /// <summary>Reads the records whose keys begin with a prefix, in the order of their keys.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public async ValueTask<List<KvEntry>> ReadRecordsAsync(byte[] prefix, CancellationToken ct)

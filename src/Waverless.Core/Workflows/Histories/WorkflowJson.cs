@@ -36,6 +36,8 @@ internal static class WorkflowJson
                 json.WriteNumber("undoneLast", undone.Last);
             }
 
+            Write(json, "key", workflow.Key);
+            Write(json, "anchor", workflow.Anchor);
             Write(json, "error", workflow.Error);
             Write(json, "stack", workflow.StackTrace);
             Write(json, "parent", workflow.Parent?.ToString());
@@ -83,6 +85,8 @@ internal static class WorkflowJson
                 Undone = json.TryGetProperty("undoneFirst", out var first)
                     ? new StepRange(first.GetInt64(), json.GetProperty("undoneLast").GetInt64())
                     : null,
+                Key = Text(json, "key"),
+                Anchor = Text(json, "anchor"),
                 Error = Text(json, "error"),
                 StackTrace = Text(json, "stack"),
                 Parent = Text(json, "parent") is { } parent

@@ -29,7 +29,7 @@ internal sealed class WorkflowRecords(string function, string id)
     /// </summary>
     private const int AppendThreshold = 1024;
 
-    private readonly byte[] _prefix = Encoding.UTF8.GetBytes($"workflow-history/{function}/{id}/");
+    private readonly byte[] _prefix = HistoryOf(function, id);
     private readonly List<HistoryRecord> _records = [];
     private readonly HashSet<string> _causes = new(StringComparer.Ordinal);
 
@@ -48,15 +48,13 @@ internal sealed class WorkflowRecords(string function, string id)
     public static byte[] KeyOf(string function, string id) =>
         Encoding.UTF8.GetBytes($"{Prefix}{function}/{id}/");
 
-    /// <summary>Adds the initial status of a workflow to the commit that starts the workflow.</summary>
-    public static void PutStarting(
-        Commit commit,
-        FunctionAddress function,
-        string id,
-        DateTimeOffset now
-    )
-    {
-        var status = new Workflow
+    /// <summary>Returns the prefix of the keys that store the history of a workflow.</summary>
+    public static byte[] HistoryOf(string function, string id) =>
+        Encoding.UTF8.GetBytes($"workflow-history/{function}/{id}/");
+
+    /// <summary>Returns the initial status of a workflow.</summary>
+    public static Workflow Starting(FunctionAddress function, string id, DateTimeOffset now) =>
+        new()
         {
             Id = id,
             Function = function,
@@ -64,7 +62,16 @@ internal sealed class WorkflowRecords(string function, string id)
             ChangedAt = now,
             WaitsFor = ["start"],
         };
-        commit.Put(KeyOf(function.Function, id), WorkflowJson.Write(status), KeyArea.System);
+
+    /// <summary>Reads the input of the workflow. Null if it has not started or is damaged.</summary>
+    public async ValueTask<ReadOnlyMemory<byte>?> ReadInputAsync(RecordReader store)
+    {
+        var items = new List<HistoryItem>();
+        return
+            await store.ReadRecordAsync(KeyOf(0), CancellationToken.None) is { } first
+            && HistoryRecord.Decode(first, items, _causes) is not null
+            ? items.Find(item => item.Kind == HistoryKind.Started)?.Data
+            : null;
     }
 
     /// <summary>Reads the records. Returns the items that the workflow's code has received.</summary>

@@ -21,14 +21,12 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
 
     public async ValueTask<WorkflowPage> ReadAsync(CatalogSnapshot catalog, CancellationToken ct)
     {
-        var (first, key) = Parse(query.After);
+        var (first, key) = Parse(query.After, catalog);
         var partitions = catalog
             .Apps.Values.Where(app => query.App is null || query.App == app.Manifest.Name)
             .OrderBy(app => app.Manifest.Name, StringComparer.Ordinal)
             .SelectMany(app =>
-                Enumerable
-                    .Range(0, app.Partitions.Count)
-                    .Select(n => new PartitionId(app.Manifest.Name, n))
+                Enumerable.Range(0, app.Partitions.Count).Select(n => app.Partitions.IdOf(n))
             )
             .SkipWhile(id => first is { } start && id != start);
         // No id is longer, and the store would reject the range.
@@ -40,7 +38,7 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
             {
                 if (await ScanAsync(partition, key, ct) is { } end)
                 {
-                    return new WorkflowPage(_found, $"{partition.App}/{partition.Number}/{end}");
+                    return new WorkflowPage(_found, $"{partition.App}/{PlaceOf(partition)}/{end}");
                 }
             }
             catch (StorageException silent) when (silent.Error == StorageError.Unavailable)
@@ -112,7 +110,13 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
         query.IdPrefix is not { } start
         || (key.Split('/') is [_, _, var id, _] && id.StartsWith(start, StringComparison.Ordinal));
 
-    private static (PartitionId? Partition, string? Key) Parse(string? after)
+    private static string PlaceOf(PartitionId id) =>
+        id.Epoch > 1 ? $"{id.Number}-{id.Epoch}" : $"{id.Number}";
+
+    private static (PartitionId? Partition, string? Key) Parse(
+        string? after,
+        CatalogSnapshot catalog
+    )
     {
         if (after is null)
         {
@@ -123,13 +127,18 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
         return
             parts.Length == 3
             && int.TryParse(
-                parts[1],
+                parts[1].Split('-')[0],
                 System.Globalization.CultureInfo.InvariantCulture,
                 out var number
             )
+            && (
+                !catalog.Apps.TryGetValue(parts[0], out var app)
+                || PlaceOf(app.Partitions.IdOf(number)) == parts[1]
+            )
             ? (new PartitionId(parts[0], number), parts[2])
             : throw new ArgumentException(
-                $"'{after}' is not a valid page token; expected the 'next' value of an earlier page."
+                $"'{after}' is not a valid page token; expected the 'next' value of an earlier page. "
+                    + "After an app has been repartitioned, begin with the first page."
             );
     }
 }

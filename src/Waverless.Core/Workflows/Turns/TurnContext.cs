@@ -22,7 +22,7 @@ internal sealed class TurnContext
             ?? throw new NotSupportedException("This host does not support workflows.");
         Id = Encoding.UTF8.GetString(Event.OrderingKey.Span);
         Cause = Call.EventId.ToString();
-        Outbox = new(Address, Call.Home, Id);
+        Outbox = new(Address, Call.Home, Id) { StartKey = Call.PartitionKey };
     }
 
     public FunctionContext Function { get; }

@@ -183,15 +183,29 @@ internal static class WorkflowFunction
         // Write the workflow's status to the current partition as part of this commit, so that the
         // caller can find the workflow immediately.
         var host = ((INodeHost)context.Host).Workflows;
-        var id = NewIdIn(context.Call.Home, host);
+        var layout = host.Function.App.Partitions;
+        var id = WorkflowLocation.NewIdIn(layout, context.Call.Home.Number, host.Records);
         var message = WorkflowMessage.Start(
             context.Address.ToString(),
             id,
             readRequest?.Invoke(context) ?? context.Payload.Bytes.ToArray()
         );
+        var key = host.Function.App.Manifest.IsKeyed ? context.Call.PartitionKey : null;
+        var run = WorkflowRecords
+            .Starting(context.Address, id, host.Records.Now)
+            .WithKey(key, host.Function);
+        if (layout.IsKeyed && run is { Key: null, Anchor: null })
+        {
+            // Requests without a key all run in partition 0, so their ids would not spread the workflows.
+            run = run with
+            {
+                Anchor = host.Records.NewKey(),
+            };
+        }
+
         var batch = new KvBatch();
-        WorkflowRecords.PutStarting(batch.Commit, context.Address, id, host.Records.Now);
-        batch.Add(message with { IsFromWorkflow = true });
+        new WorkflowLocation(host.Engine, layout, context.Address, id).Assign(batch.Commit, run);
+        batch.Add(message with { IsFromWorkflow = true, IsBound = true, PartitionKey = key });
         await context.CommitAsync(batch);
         return InvocationResult.Completed(
             System.Text.Encoding.UTF8.GetBytes(id),
@@ -200,23 +214,5 @@ internal static class WorkflowFunction
         {
             Head = new ResponseHead(202, []),
         };
-    }
-
-    /// <summary>Generates a workflow id that maps to the given partition.</summary>
-    private static string NewIdIn(PartitionId home, IWorkflowHost host)
-    {
-        var layout = host.Catalog.Apps.GetValueOrDefault(home.App)?.Partitions;
-        while (true)
-        {
-            var id = host.Records.NewKey();
-            if (
-                layout is null
-                || home.Number >= layout.Count
-                || layout.PartitionOfValue(id) == home.Number
-            )
-            {
-                return id;
-            }
-        }
     }
 }

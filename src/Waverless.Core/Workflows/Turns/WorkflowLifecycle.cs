@@ -205,6 +205,7 @@ internal sealed class WorkflowLifecycle(
         );
         journal.Records.Rewrite();
         turn.Host.OnCommitted(() => ReportEnd(error));
+        TurnRouter.ReleasePointer(turn, journal.Status);
         if (journal.Status.Parent is not { } parent)
         {
             return;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Waverless.Apps;
+using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
@@ -45,6 +46,49 @@ internal static class WorkflowMessage
         TimeSpan delay = default
     ) => Create(function, id, new WorkflowInput(WorkflowInputKind.Start), input, delay);
 
+    /// <summary>Returns a start with its partition key and, if the options have no id, its final id.</summary>
+    /// <exception cref="ArgumentException">The options have a key, but the app declares none.</exception>
+    public static Message Bind(
+        Message start,
+        WorkflowOptions? options,
+        CatalogSnapshot catalog,
+        JobRecords ids,
+        Invocation? sender
+    )
+    {
+        var app = sender?.Address.App ?? start.Target.App;
+        var target = catalog.Apps.GetValueOrDefault(start.Resolve(app).App);
+        if (options?.PartitionKey is { } given)
+        {
+            ArgumentException.ThrowIfNullOrEmpty(given, nameof(options));
+            start = target is { Manifest.IsKeyed: false }
+                ? throw new ArgumentException(
+                    $"The app of '{start.Resolve(app)}' declares no partition key. Omit PartitionKey.",
+                    nameof(options)
+                )
+                : start with
+                {
+                    Options = start.Options with { PartitionKey = given },
+                };
+        }
+
+        start = start.Bind(catalog, app, sender?.PartitionKey);
+        return
+            options?.Id is null && start.PartitionKey is { } key && target?.Partitions is { } layout
+            ? start with
+            {
+                Options = start.Options with
+                {
+                    OrderingKey = WorkflowLocation.NewIdIn(
+                        layout,
+                        layout.PartitionOfValue(key),
+                        ids
+                    ),
+                },
+            }
+            : start;
+    }
+
     /// <summary>Creates a message to a workflow.</summary>
     /// <exception cref="ArgumentException">The address, the id or the delay is invalid.</exception>
     public static Message Create(
@@ -84,9 +128,9 @@ internal static class WorkflowMessage
             : Create(function, id, new WorkflowInput(WorkflowInputKind.Event, Name: name), data);
     }
 
-    /// <summary>Throws if a function is not a deployed workflow.</summary>
+    /// <summary>Returns the function of a deployed workflow.</summary>
     /// <exception cref="ArgumentException">The function is not a workflow.</exception>
-    public static void EnsureDeployed(CatalogSnapshot catalog, FunctionAddress function)
+    public static DeployedFunction EnsureDeployed(CatalogSnapshot catalog, FunctionAddress function)
     {
         var isDeployed = catalog.TryFind(function.App, function.Function, out var found);
         if (!isDeployed || !found!.Manifest.IsWorkflow)
@@ -96,5 +140,7 @@ internal static class WorkflowMessage
                     + "was added with AddWorkflow."
             );
         }
+
+        return found;
     }
 }

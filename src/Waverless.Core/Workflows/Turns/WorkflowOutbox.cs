@@ -17,6 +17,28 @@ internal sealed class WorkflowOutbox(FunctionAddress address, PartitionId partit
 
     public KvBatch Batch { get; } = new();
 
+    /// <summary>Partition key of the start that the turn has received. Null if there is none.</summary>
+    public string? StartKey { get; init; }
+
+    /// <summary>Sends a message on to the partition of its workflow.</summary>
+    public void Forward(
+        PartitionId home,
+        WorkflowInput message,
+        ReadOnlyMemory<byte> payload,
+        long createdMs
+    ) =>
+        Batch.Add(
+            new Message(address, payload, new MessageOptions { OrderingKey = id })
+            {
+                Home = home,
+                Request = message.Encode(),
+                IsFromWorkflow = true,
+                IsBound = true,
+                PartitionKey = message.IsStart ? StartKey : null,
+                ForwardedFromMs = createdMs,
+            }
+        );
+
     /// <summary>Keeps the messages and writes of a new step until the step is saved.</summary>
     public void Hold(long step, KvBatch effects) => _effects.Add(step, effects);
 
@@ -85,6 +107,8 @@ internal sealed class WorkflowOutbox(FunctionAddress address, PartitionId partit
                 Home = partition,
                 Request = message.Encode(),
                 LeavesCascade = true,
+                IsBound = true,
+                PartitionKey = message.IsStart ? StartKey : null,
                 IsFromWorkflow = true,
             }
         );

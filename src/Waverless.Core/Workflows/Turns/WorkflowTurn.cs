@@ -42,6 +42,18 @@ internal sealed class WorkflowTurn(
                 turn.StoppingToken
             );
             var status = stored is { } json ? WorkflowJson.Read(turn.Address, turn.Id, json) : null;
+            if (TurnRouter.IsNeeded(turn.Host.Function.App))
+            {
+                status = await TurnRouter.RouteAsync(turn, status);
+                if (status is null)
+                {
+                    await turn.Function.CommitAsync(turn.Outbox.Batch);
+                    return InvocationResult.Completed();
+                }
+
+                turn.Call.PartitionKey = status.Key;
+            }
+
             if (!TurnInputs.CanAffect(turn, status))
             {
                 return InvocationResult.Completed();
@@ -51,6 +63,7 @@ internal sealed class WorkflowTurn(
             if (
                 status is { HasEnded: false }
                 && WorkflowMessage.RestartDelayOf(turn.Input) is { } delay
+                && !TurnRouter.IsAnnouncedBy(turn, status)
             )
             {
                 // The current run may end during the delay, so the restart is decided when it is due.
@@ -84,6 +97,21 @@ internal sealed class WorkflowTurn(
             {
                 turn.Host.MaskLines(journal.Secrets);
             }
+        }
+    }
+
+    /// <summary>Fails the parent's call, if a parent has sent a start whose id is taken.</summary>
+    public static void RejectDuplicate(TurnContext turn)
+    {
+        if (TurnInputs.ParentOf(turn.Input) is { } parent)
+        {
+            var error = $"There is already a workflow '{turn.Id}' of '{turn.Address}'.";
+            turn.Outbox.Reply(
+                parent,
+                WorkflowInputKind.Failure,
+                null,
+                Encoding.UTF8.GetBytes(error)
+            );
         }
     }
 
@@ -276,17 +304,7 @@ internal sealed class WorkflowTurn(
     {
         if (journal.HasStarted || journal.Status.HasEnded)
         {
-            if (TurnInputs.ParentOf(turn.Input) is { } parent)
-            {
-                var error = $"There is already a workflow '{turn.Id}' of '{turn.Address}'.";
-                turn.Outbox.Reply(
-                    parent,
-                    WorkflowInputKind.Failure,
-                    null,
-                    Encoding.UTF8.GetBytes(error)
-                );
-            }
-
+            RejectDuplicate(turn);
             return false;
         }
 

@@ -29,9 +29,10 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
     public async ValueTask<IEnumerable<UpcomingRun>> RunAsync(CancellationToken ct)
     {
         var wanted = query["app"];
-        foreach (var app in node.Catalog.Current.Apps.Values.Select(app => app.Manifest))
+        foreach (var deployed in node.Catalog.Current.Apps.Values)
         {
-            for (var i = 0; i < app.Partitions && (wanted is null || app.Name == wanted); i++)
+            var (app, count) = (deployed.Manifest, deployed.Partitions.Count);
+            for (var i = 0; i < count && (wanted is null || app.Name == wanted); i++)
             {
                 var partition = new PartitionId(app.Name, i);
                 if (node.Cluster?.Owners.IsServed(partition) != false)
@@ -55,11 +56,15 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
             && await timers.ListAsync(last, BatchSize, partition.Number, ct) is [_, ..] batch
         )
         {
-            foreach (var (timer, next, isDeclared) in batch)
+            foreach (var state in batch)
             {
+                var (timer, next, isDeclared) = state;
                 var (kind, name) = isDeclared
                     ? (UpcomingRun.Declared, null)
-                    : (UpcomingRun.Named, timer.Name);
+                    : (
+                        UpcomingRun.Named,
+                        state.Scope is { } key ? $"{key}/{timer.Name}" : timer.Name
+                    );
                 Add(
                     new(partition, timer.Function, next, kind, name) { Schedule = $"{timer.When}" }
                 );

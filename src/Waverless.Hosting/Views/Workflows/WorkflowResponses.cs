@@ -57,12 +57,11 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
     /// <summary>Starts a workflow and returns its id.</summary>
     public async ValueTask<ViewResponse> StartAsync(
         string function,
-        string? id,
+        WorkflowOptions options,
         ReadOnlyMemory<byte> input,
         CancellationToken ct
     )
     {
-        var options = new WorkflowOptions { Id = id };
         var started = await workflows.StartAsync(function, input, options, ct);
         return ApiJson.ResponseOf(new WorkflowStartResult(started));
     }

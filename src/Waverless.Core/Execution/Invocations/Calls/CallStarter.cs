@@ -24,7 +24,12 @@ internal sealed class CallStarter(
     ) =>
         idempotency.RunAsync(
             function,
-            request,
+            request with
+            {
+                PartitionKey = function.App.Manifest.IsKeyed
+                    ? invocation.PartitionKey
+                    : invocation.Request?.PartitionKey,
+            },
             deadline,
             once =>
             {

@@ -114,13 +114,15 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         function.UsesTransaction = true;
     }
 
-    public JobId NewJobId(string function, JobOptions options) =>
+    public JobId NewJobId(string function, JobOptions options, ReadOnlyMemory<byte> payload) =>
         JobMessage.NewId(
             run.Commits.Catalog,
             run.Commits.Jobs,
             run.Function.Address.App,
             function,
-            options
+            options,
+            payload,
+            run.Call.PartitionKey
         );
 
     public ValueTask<LockGrant> LockAsync(KvKey key, LockMode mode, CancellationToken ct)

@@ -70,16 +70,11 @@ internal readonly struct InvocationReads(InvocationRun run)
         }
     }
 
-    public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct) =>
-        AppLayouts.Of(run.Commits.Catalog, run.Call.Home.App)
-            is { IsKeyed: true, Stored: var layout }
-        && !SharedWrites.IsOtherAppKey(range.From.Span)
-            ? KeyedScan.ReadAsync(run, layout, range, ct)
-            : ScanAsync(run.Call.Home, range, isDetached: false, ct);
+    public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct) => ScanAsync(null, range, isDetached: false, ct);
 
-    /// <summary>Scans a partition. The page contains the keys of all its partition keys.</summary>
+    /// <summary>Scans all keys of a partition, or for null, the partition key that the range fixes.</summary>
     public async ValueTask<KvPage> ScanAsync(
-        PartitionId partition,
+        PartitionId? partition,
         KvRange range,
         bool isDetached,
         CancellationToken ct
@@ -91,14 +86,16 @@ internal readonly struct InvocationReads(InvocationRun run)
 
         var began = run.Commits.Metrics.Begin();
         var permissions = run.Permissions;
-        var scan = new QualifiedScan(run.Commits, partition, range);
-        var isOfHome = scan.Partition == run.Call.Home;
+        var scan = new QualifiedScan(run.Commits, partition ?? run.Call.Home, range);
+        var keyed = partition is null ? KeyedScan.Find(run, scan) : null;
+        var source = keyed?.Partition ?? scan.Partition;
+        var isOfHome = source == run.Call.Home && (keyed is null || run.Call.HasKey(keyed.Key));
         var transaction = run.IsAtomic && isOfHome && !isDetached ? run.EnsureTransaction() : null;
         KvPage page;
         try
         {
             page = transaction is null
-                ? await ScanStoreAsync(scan.Partition, scan.Range, ct)
+                ? await ScanStoreAsync(source, scan.Range, ct)
                 : await transaction.ScanAsync(scan.Range, ct);
         }
         catch (StorageException failure)
@@ -108,7 +105,7 @@ internal readonly struct InvocationReads(InvocationRun run)
 
         run.Traffic.RecordRead(page);
         run.Commits.Metrics.RecordScan(function.Address.App, began, page);
-        page = scan.Qualify(page);
+        page = scan.Qualify(keyed?.Filter(page) ?? page);
         var entries = page.Entries.Where(entry => permissions.MayRead(entry)).ToList();
         return transaction?.Writes.Merge(entries, range, page.Next)
             ?? new KvPage(entries, page.Next);

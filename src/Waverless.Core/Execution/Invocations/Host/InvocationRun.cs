@@ -147,6 +147,7 @@ internal sealed class InvocationRun : IDisposable
         {
             AfterMicros = MicrosSinceBegin,
             IsTransaction = IsAtomic,
+            InheritedKey = Call.PartitionKey,
             Writer = Runner.History?.IdOf(Call),
             Guard = Locks is { IsEmpty: false } held ? held : null,
         };

@@ -1,6 +1,8 @@
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Timers;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;
@@ -14,7 +16,14 @@ internal readonly struct InvocationWrites(InvocationRun run)
         var function = run.Function;
         var reachesOther = run.Permissions.Demand(batch.Commit);
         var buffered = run.Transaction?.Writes.Messages.Count ?? 0;
-        OutgoingMessages.Validate(run.Commits.Catalog, function, batch, buffered);
+        OutgoingMessages.Validate(
+            run.Commits.Catalog,
+            function,
+            batch,
+            buffered,
+            run.Call.PartitionKey
+        );
+        ThrowIfTimersLackKey(batch);
         if (run.IsAtomic)
         {
             return BufferAsync(run.EnsureTransaction(), batch, ct);
@@ -172,7 +181,16 @@ internal readonly struct InvocationWrites(InvocationRun run)
         try
         {
             if (
-                run.Commits.AddTimers(run.Function.Address.App, batch.Timers, writes) is { } refused
+                batch.Timers is not null
+                && TimerChange.AddAll(
+                    run.Commits.Catalog,
+                    run.Function.Address.App,
+                    batch.Timers,
+                    run.Call.PartitionKey,
+                    writes,
+                    run.Commits.Jobs.NowMs
+                )
+                    is { } refused
             )
             {
                 return ProcessResult(refused, writes, conditions: 0);
@@ -185,6 +203,24 @@ internal readonly struct InvocationWrites(InvocationRun run)
         {
             // Restore the batch, because the caller may commit it again.
             writes.ResetTo(mark);
+        }
+    }
+
+    // Messages without a key run in any partition, where other invocations would not find the timer.
+    private void ThrowIfTimersLackKey(KvBatch batch)
+    {
+        if (
+            batch.Timers is [var first, ..]
+            && run.Call is { PartitionKey: null, Event: { Kind: EventKind.Message } message }
+            && (message.Flags & EventFlags.Request) == 0
+            && run.Function is { App.Partitions.IsKeyed: true, WritesUnpartitioned: false }
+        )
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.PermissionDenied,
+                $"'{run.Call.Address}' cannot change the timer '{first.Name}', because its message has no "
+                    + "partition key. Declare a key for the function, or send the message with PartitionKey."
+            );
         }
     }
 

@@ -35,11 +35,35 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
 
     public void OnCommitted(Action action) => run.EnsureTransaction().Committed += action;
 
+    public DeployedFunction Function => run.Function;
+
+    public async ValueTask<bool> TryCommitAsync(PartitionId partition, Commit commit)
+    {
+        run.ThrowIfDryRun("records a step");
+        var result = await run.Commits.CommitQuietlyAsync(
+            partition,
+            commit,
+            CancellationToken.None
+        );
+        return result.IsCommitted || result.Status == CommitStatus.ConditionFailed
+            ? result.IsCommitted
+            : throw new InvocationRefusedException(
+                CommitFailures.StatusOf(result),
+                result.Reason ?? $"The status of '{run.Call.Address}' could not be recorded."
+            );
+    }
+
     public void DemandAccess(KvBatch batch)
     {
         var function = run.Function;
         run.Permissions.Demand(batch.Commit);
-        OutgoingMessages.Validate(run.Commits.Catalog, function, batch, before: 0);
+        OutgoingMessages.Validate(
+            run.Commits.Catalog,
+            function,
+            batch,
+            before: 0,
+            run.Call.PartitionKey
+        );
         run.EnsureTransaction().Writes.Check(batch.Commit, run.Commits);
     }
 

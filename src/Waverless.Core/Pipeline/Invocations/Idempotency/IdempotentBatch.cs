@@ -40,9 +40,11 @@ internal static class IdempotentBatch
         }
 
         var conditions = commit.ConditionCount;
-        var home = commits.HomeOf(app, commit, batch.Messages, batch.Timers);
+        origin = commits.Binder.Bind(commits.Catalog, app, commit, origin, spread: key);
+        var home = commits.HomeOf(app, commit, origin.Messages, batch.Timers);
         var fingerprint = FingerprintOf(batch);
-        var recordKey = IdempotencyScope.OfBatch(key);
+        var (scope, earlier) = PlacesOf(commits, app, home, commit, origin);
+        var recordKey = IdempotencyScope.OfBatch(key, scope);
         var mark = commit.Mark();
         try
         {
@@ -51,6 +53,15 @@ internal static class IdempotentBatch
             if (await FindAsync(commits, home, recordKey, fingerprint, ct) is { } before)
             {
                 return before;
+            }
+
+            foreach (var at in earlier)
+            {
+                var formerKey = IdempotencyScope.OfBatch(key, at.Scope);
+                if (await FindAsync(commits, at.Home, formerKey, fingerprint, ct) is { } stored)
+                {
+                    return stored;
+                }
             }
 
             commit.RequireAbsent(recordKey, KeyArea.System);
@@ -70,6 +81,36 @@ internal static class IdempotentBatch
         {
             commit.ResetTo(mark);
         }
+    }
+
+    /// <summary>Returns the scope of a batch's record, and where earlier layouts kept the record.</summary>
+    private static (string?, IEnumerable<(PartitionId Home, string? Scope)>) PlacesOf(
+        CommitPipeline commits,
+        string app,
+        PartitionId home,
+        Commit commit,
+        in CommitOrigin origin
+    )
+    {
+        if (commits.Catalog.Apps.GetValueOrDefault(home.App)?.Partitions is not { } layout)
+        {
+            return (null, []);
+        }
+
+        var first = origin is { Messages: [var message, ..], Timers: null or [] } ? message : null;
+        var reader = commit.Read();
+        while (first is not null && reader.TryRead(out var operation))
+        {
+            first = operation.HasDataKey ? null : first;
+        }
+
+        var key = first is null ? origin.InheritedKey : first.PartitionKey;
+        return (
+            layout.IsKeyed ? key : null,
+            first is null
+                ? FormerRecords.PlacesOf(commits, layout, key, one => one.IdOfValue(key).Number)
+                : FormerRecords.PlacesOf(commits, app, first)
+        );
     }
 
     private static async ValueTask<CommitResult?> FindAsync(

@@ -33,42 +33,67 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             return new ValueTask<InvocationResult>(refused);
         }
 
-        var recordKey = IdempotencyScope.OfCall(function.Address, request.Principal, request.Key);
-        var call = new IdempotentCall(
-            request.Home,
-            recordKey,
-            PayloadFingerprint.Of(request.Payload.Bytes).With(request.Query),
-            commits.Retention
-        )
-        {
-            JobKey = request.IsHttp
-                ? IdempotencyScope.OfMessage(request.Principal, function.Address, request.Key)
-                : null,
-        };
-        if (request.Former is not { } former)
-        {
-            return RunAsync(function, call, deadline, run, ct);
-        }
-
-        var earlier = new IdempotentCall(
-            request.Home,
-            IdempotencyScope.OfCall(function.Address, former.Principal, request.Key),
-            call.Fingerprint,
-            commits.Retention
-        );
+        var (layout, key) = (function.App.Partitions, request.PartitionKey);
+        var fingerprint = PayloadFingerprint.Of(request.Payload.Bytes).With(request.Query);
+        var place = (request.Home, Scope: layout.IsKeyed ? key : null);
+        var call = CallAt(place, request.Principal, request.IsHttp);
         return RunAsync(
             function,
             call,
             deadline,
-            async first =>
-                await FindAsync(function, earlier) switch
-                {
-                    null or { Status: InvocationStatus.IdempotencyKeyReused } => await run(first),
-                    _ when former.IsShared => FormerPrincipal.Withheld(function.Address),
-                    { } found => found,
-                },
+            request.Former is null && layout.Former.IsEmpty ? run : RunUnlessStoredAsync,
             ct
         );
+
+        IdempotentCall CallAt(
+            (PartitionId Home, string? Scope) at,
+            string principal,
+            bool mayBeJob
+        ) =>
+            new(
+                at.Home,
+                IdempotencyScope.OfCall(function.Address, principal, request.Key, at.Scope),
+                fingerprint,
+                commits.Retention
+            )
+            {
+                JobKey = mayBeJob
+                    ? IdempotencyScope.OfMessage(principal, function.Address, request.Key, at.Scope)
+                    : null,
+            };
+
+        // Looks for the records of earlier layouts and of earlier releases.
+        async ValueTask<InvocationResult> RunUnlessStoredAsync(IdempotentCall first)
+        {
+            var earlier = FormerRecords.PlacesOf(
+                commits,
+                layout,
+                key,
+                one => one.IdOfValue(key).Number
+            );
+            foreach (var at in earlier.Prepend(place))
+            {
+                if (
+                    at != place
+                    && await FindAsync(function, CallAt(at, request.Principal, request.IsHttp))
+                        is { } stored
+                )
+                {
+                    return stored;
+                }
+
+                if (
+                    request.Former is { } former
+                    && await FindAsync(function, CallAt(at, former.Principal, mayBeJob: false))
+                        is { Status: not InvocationStatus.IdempotencyKeyReused } found
+                )
+                {
+                    return former.IsShared ? FormerPrincipal.Withheld(function.Address) : found;
+                }
+            }
+
+            return await run(first);
+        }
     }
 
     private async ValueTask<InvocationResult> RunAsync(

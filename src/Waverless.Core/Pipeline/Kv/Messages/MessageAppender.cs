@@ -39,13 +39,19 @@ internal readonly ref struct MessageAppender(
     {
         var options = message.Options;
         var target = message.Resolve(app);
-        var home = message.PartitionIn(catalog, app);
+        var deployed = catalog.Apps[target.App];
+        var layout = deployed.Partitions;
+        var home = layout.IdOf(message.PartitionIn(deployed, layout));
         PartitionId? elsewhere = home == partition ? null : home;
         var function = Encoding.UTF8.GetBytes(target.Function);
         var delayMs = (long)Math.Ceiling(options.Delay.TotalMilliseconds);
         var isDelayed = delayMs > 0;
         var isRoot = isDelayed || message.LeavesCascade;
-        var depth = isRoot ? 0 : Math.Max(0, origin.Cascade.Depth + (message.IsReply ? -1 : 1));
+        var step =
+            message.IsReply ? -1
+            : message.ForwardedFromMs is null ? 1
+            : 0;
+        var depth = isRoot ? 0 : Math.Max(0, origin.Cascade.Depth + step);
         var isTooDeep = depth > CascadeLimits.DepthMax;
         var state =
             isTooDeep ? EventState.Dead
@@ -59,7 +65,10 @@ internal readonly ref struct MessageAppender(
             OrderingKey = options.OrderingKey is { } key ? Encoding.UTF8.GetBytes(key) : default,
             Cascade = isRoot ? default : origin.Cascade with { Depth = depth },
             Trace = origin.Trace,
-            CreatedMs = nowMs,
+            CreatedMs = message.ForwardedFromMs ?? nowMs,
+            PartitionKey =
+                message.PartitionKey
+                ?? (layout.Count > 1 || deployed.Declared.Count > 1 ? options.PartitionKey : null),
             LastError = isTooDeep ? CascadeLimits.DepthExceeded : null,
             Flags = message.Flags,
         };
@@ -70,10 +79,14 @@ internal readonly ref struct MessageAppender(
             jobs.Enqueued(commit, home, target.Function, record, job, dueMs);
         }
 
-        if (options.IdempotencyKey is { } idempotencyKey)
+        if (options.IdempotencyKey is not null)
         {
             var once = new EventOnce(
-                IdempotencyScope.OfMessage(message.Principal ?? app, target, idempotencyKey),
+                IdempotencyScope.OfMessage(
+                    message,
+                    app,
+                    layout.IsKeyed ? message.PartitionKey : null
+                ),
                 (long)retention.TotalMilliseconds,
                 FingerprintOf(message)
             );

@@ -11,6 +11,7 @@ internal static class OutgoingMessages
     /// <param name="sender">Function that enqueues the messages.</param>
     /// <param name="batch">Batch that contains the messages.</param>
     /// <param name="before">Number of messages that are already part of the same commit.</param>
+    /// <param name="key">Partition key of the sender. Null if it has none.</param>
     /// <exception cref="InvocationRefusedException">
     /// A message cannot be delivered, there are too many messages, or the batch has an idempotency
     /// key, which only host code can use.
@@ -19,7 +20,8 @@ internal static class OutgoingMessages
         CatalogSnapshot catalog,
         DeployedFunction sender,
         KvBatch batch,
-        int before
+        int before,
+        string? key
     )
     {
         if (batch.IdempotencyKey is not null)
@@ -48,7 +50,8 @@ internal static class OutgoingMessages
 
         foreach (var message in batch.Messages)
         {
-            if (MessageRejection.Of(catalog, sender.Address.App, sender, message) is { } refused)
+            var bound = message.Bind(catalog, sender.Address.App, key);
+            if (MessageRejection.Of(catalog, sender.Address.App, sender, bound) is { } refused)
             {
                 throw new InvocationRefusedException(refused.Status, refused.Reason);
             }

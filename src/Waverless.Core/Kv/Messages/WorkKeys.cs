@@ -1,0 +1,123 @@
+using System.Text;
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Jobs;
+
+namespace Waverless.Kv.Messages;
+
+/// <summary>Finds the partition keys of messages, timers and workflows.</summary>
+internal static class WorkKeys
+{
+    /// <summary>Returns the key of new work for a function of a keyed app. Null if it has none.</summary>
+    /// <param name="function">Function that does the work.</param>
+    /// <param name="payload">Input of the function.</param>
+    /// <param name="inherited">Key of the invocation of the same app that starts the work.</param>
+    public static string? Of(
+        DeployedFunction function,
+        ReadOnlySpan<byte> payload,
+        string? inherited
+    ) =>
+        function.Manifest.PartitionBy?.InPayload(payload)
+        ?? (function.NeedsFirstPartition ? null : inherited);
+
+    /// <summary>Returns the key with which a function runs an event. Null if there is none.</summary>
+    public static string? Of(DeployedFunction function, EventRecord record)
+    {
+        var app = function.App;
+        if (record.Kind.IsKeyChange())
+        {
+            var takesKey = app.Manifest.IsKeyed
+                ? !function.NeedsFirstPartition
+                : app.Declared.Count > 1;
+            return takesKey
+                ? function.Manifest.PartitionBy?.InEvent(record)
+                    ?? InDataKey(app.Declared, record.Key.Span)
+                : null;
+        }
+
+        if (record.PartitionKey is not null || !app.Manifest.IsKeyed)
+        {
+            return record.PartitionKey;
+        }
+
+        if (WorkflowInput.IsIn(record.Key.Span) && !WorkflowInput.IsStartIn(record.Key.Span))
+        {
+            return null;
+        }
+
+        return function.Manifest.PartitionBy?.InEvent(record)
+            ?? (
+                PredatesKeys(app.Partitions, record.CreatedMs)
+                    ? OfEarlierWork(function, record.Body.Span)
+                    : null
+            );
+    }
+
+    /// <summary>Returns the key of work that was stored before its app had keys, or null.</summary>
+    public static string? OfEarlierWork(DeployedFunction function, ReadOnlySpan<byte> payload)
+    {
+        if (function.Manifest.PartitionBy?.InPayload(payload) is { } declared)
+        {
+            return declared;
+        }
+
+        foreach (var source in SourcesOf(function))
+        {
+            if (source.InPayload(payload) is { } key)
+            {
+                return key;
+            }
+        }
+
+        return null;
+    }
+
+    // Only the names of other functions' keys apply. Such a function can take its whole payload as the key.
+    private static IEnumerable<PartitionKeySource> SourcesOf(DeployedFunction function) =>
+        function.NeedsFirstPartition
+            ? []
+            : function
+                .App.Manifest.Functions.Select(one => one.PartitionBy?.Name)
+                .OfType<string>()
+                .Distinct()
+                .Select(name => new PartitionKeySource(name));
+
+    /// <summary>Returns whether an app's data had no partition keys at a time.</summary>
+    public static bool PredatesKeys(KeyPartitioner layout, long timeMs)
+    {
+        foreach (var former in layout.Former)
+        {
+            if (!former.Partitions.IsKeyed && timeMs <= former.EndedMs)
+            {
+                return true;
+            }
+        }
+
+        return !layout.IsKeyed;
+    }
+
+    /// <summary>Returns the first partition key in the data keys of a commit. Null if there is none.</summary>
+    public static string? InCommit(KeyPartitioner declared, Commit commit)
+    {
+        var reader = commit.Read();
+        while (reader.TryRead(out var operation))
+        {
+            if (operation.HasDataKey && InDataKey(declared, operation.Key) is { } key)
+            {
+                return key;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the reason for refusing work that lacks the key that its function declares.</summary>
+    public static string Missing(DeployedFunction function, string fix) =>
+        $"'{function.Address}' is partitioned by '{function.Manifest.PartitionBy?.Name}', but neither the "
+        + $"payload nor the sender has a partition key. {fix}";
+
+    private static string? InDataKey(KeyPartitioner declared, ReadOnlySpan<byte> key) =>
+        !key.StartsWith("@"u8) && declared.ValueIn(key) is { IsEmpty: false } value
+            ? Encoding.UTF8.GetString(value)
+            : null;
+}

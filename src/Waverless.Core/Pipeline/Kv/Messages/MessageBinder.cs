@@ -1,0 +1,68 @@
+using System.Globalization;
+using Waverless.Apps;
+
+namespace Waverless.Kv.Messages;
+
+/// <summary>Gives the messages and timers of commits their partition keys. Thread-safe.</summary>
+internal sealed class MessageBinder
+{
+    private long _spread;
+
+    /// <summary>Returns an origin with its inherited key and with bound messages.</summary>
+    /// <param name="catalog">Deployed apps.</param>
+    /// <param name="app">App of the writer.</param>
+    /// <param name="commit">The commit. Host code has the key of its data keys.</param>
+    /// <param name="origin">Writer of the commit.</param>
+    /// <param name="spread">Selects the partition of messages without keys. Null to spread them.</param>
+    public CommitOrigin Bind(
+        CatalogSnapshot catalog,
+        string app,
+        Commit commit,
+        in CommitOrigin origin,
+        string? spread = null
+    )
+    {
+        var key = origin.InheritedKey;
+        if (
+            key is null
+            && origin.IsRoot
+            && catalog.Apps.TryGetValue(app, out var own)
+            && (own.Manifest.IsKeyed || own.Declared.Count > 1 || own.Partitions.Epoch > 1)
+        )
+        {
+            key = WorkKeys.InCommit(own.Declared, commit);
+        }
+
+        var messages = origin.Messages ?? [];
+        Message[]? changed = null;
+        for (var index = 0; index < messages.Count; index++)
+        {
+            var bound = messages[index].Bind(catalog, app, key);
+            if (
+                bound is
+                { IsBound: true, PartitionKey: null, Spread: null, Options.OrderingKey: null }
+            )
+            {
+                bound = bound with
+                {
+                    Spread =
+                        spread
+                        ?? Interlocked
+                            .Increment(ref _spread)
+                            .ToString(CultureInfo.InvariantCulture),
+                };
+            }
+
+            if (!ReferenceEquals(bound, messages[index]))
+            {
+                (changed ??= [.. messages])[index] = bound;
+            }
+        }
+
+        return origin with
+        {
+            InheritedKey = key,
+            Messages = changed ?? messages,
+        };
+    }
+}

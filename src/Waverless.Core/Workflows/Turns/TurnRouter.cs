@@ -1,0 +1,282 @@
+using Waverless.Apps;
+using Waverless.Jobs;
+using Waverless.Kv;
+
+namespace Waverless.Workflows;
+
+/// <summary>
+/// Finds the workflow of a message in a keyed or repartitioned app. Creates the status of a new run, and
+/// forwards the message if the workflow is in another partition.
+/// </summary>
+/// <remarks>
+/// Messages that name only an id all pass through the id's partition, so they keep their order. Each
+/// commit before the turn's own commit is conditional and can be repeated after a crash.
+/// </remarks>
+internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
+{
+    private PartitionId Here => turn.Call.Home;
+
+    /// <summary>Returns whether the messages of an app's workflows need routing.</summary>
+    public static bool IsNeeded(DeployedApp app) =>
+        app.Manifest.IsKeyed || WorkflowLocation.HasPointers(app.Partitions);
+
+    /// <summary>
+    /// Returns the status with which a turn continues. Null if the turn only has to commit its outbox.
+    /// </summary>
+    /// <param name="turn">The turn.</param>
+    /// <param name="local">Status in the turn's partition. Null if there is none.</param>
+    public static ValueTask<Workflow?> RouteAsync(TurnContext turn, Workflow? local)
+    {
+        var layout = turn.Host.Function.App.Partitions;
+        return
+            local is { HasEnded: false }
+            && turn.Input
+                is {
+                    IsStart: false,
+                    Kind: not (WorkflowInputKind.Rewind or WorkflowInputKind.Release)
+                }
+            && local.HomeIn(layout) == turn.Call.Home
+            ? new(local)
+            : new TurnRouter(turn, new(turn.Host.Engine, layout, turn.Address, turn.Id)).FindAsync(
+                local
+            );
+    }
+
+    /// <summary>Arranges the expiry of the pointer to a workflow that ends in this turn.</summary>
+    public static void ReleasePointer(TurnContext turn, Workflow status)
+    {
+        var layout = turn.Host.Function.App.Partitions;
+
+        // A repartitioning can bring a workflow and its pointer into the same partition.
+        if (
+            (status.Key ?? status.Anchor) is not null
+            && (layout.Epoch > 1 || layout.IdOfValue(turn.Id) != turn.Call.Home)
+        )
+        {
+            turn.Outbox.SendSelf(
+                new(WorkflowInputKind.Release, status.CreatedAt.ToUnixTimeMilliseconds()),
+                TimeSpan.Zero
+            );
+        }
+    }
+
+    /// <summary>Returns whether a status was created for the turn's announcement of a start.</summary>
+    public static bool IsAnnouncedBy(TurnContext turn, Workflow status) =>
+        IsNeeded(turn.Host.Function.App)
+        && status.WaitsFor switch
+        {
+            [WorkflowRecords.Restarting] => status.CreatedAt.ToUnixTimeMilliseconds()
+                >= turn.Input.Step,
+            ["start"] => status.CreatedAt.ToUnixTimeMilliseconds() == turn.Input.Step,
+            _ => false,
+        };
+
+    private async ValueTask<Workflow?> FindAsync(Workflow? local)
+    {
+        do
+        {
+            turn.StoppingToken.ThrowIfCancellationRequested();
+            await location.ReadAsync(turn.StoppingToken);
+        } while (!await PrepareAsync(local));
+
+        if (location.Status is not { } status || turn.Input.Kind == WorkflowInputKind.Release)
+        {
+            return null;
+        }
+
+        if (turn.Input.Kind == WorkflowInputKind.Rewind && local?.CreatedAt < status.CreatedAt)
+        {
+            // A new run has taken the id while the retry of the ended run was requested.
+            if (location.Home != Here)
+            {
+                var (records, _) = await LoadAsync();
+                records.RemoveAll();
+                records.WriteTo(turn.Outbox.Batch.Commit);
+                turn.Outbox.Batch.Commit.Delete(
+                    WorkflowRecords.KeyOf(turn.Address.Function, turn.Id),
+                    KeyArea.System
+                );
+            }
+
+            return null;
+        }
+
+        if (location.Home != Here)
+        {
+            turn.Outbox.Forward(
+                location.Home,
+                turn.Input,
+                turn.Event.Payload,
+                turn.Event.CreatedMs
+            );
+            return null;
+        }
+
+        return
+            turn.Input.Kind == WorkflowInputKind.Start
+            && !status.HasEnded
+            && status.Key != turn.Call.PartitionKey
+            && TurnInputs.CanAffect(turn, status)
+            ? await StartWithOtherKeyAsync(status)
+            : status;
+    }
+
+    /// <summary>Updates the records of the id. Returns false if they must be read again.</summary>
+    private async ValueTask<bool> PrepareAsync(Workflow? local)
+    {
+        var (status, input) = (location.Status, turn.Input);
+        if (input.Kind == WorkflowInputKind.Release)
+        {
+            return await TryReleaseAsync();
+        }
+
+        if (
+            input.IsStart
+            && (status is null || (status.HasEnded && WorkflowMessage.Restarts(input)))
+            && TurnInputs.CanAffect(turn, status)
+        )
+        {
+            await BeginRunAsync();
+            return false;
+        }
+
+        if (status is not null && !location.IsStored && location.Home == Here)
+        {
+            await turn.Host.TryCommitAsync(location.Home, location.Replace(status));
+            return false;
+        }
+
+        if (
+            input.Kind == WorkflowInputKind.Rewind
+            && local is not null
+            && !(local.CreatedAt < status?.CreatedAt)
+            && local.HomeIn(location.Layout) == Here
+            && (location.Pointer is not null || Here != location.Directory)
+        )
+        {
+            // The workflow runs again, so its pointer must not expire.
+            var running = local with
+            {
+                State = WorkflowState.Running,
+                EndedAt = null,
+            };
+            return await turn.Host.TryCommitAsync(
+                    location.Directory,
+                    location.Assign(location.IfUnchanged(), running)
+                ) && status is not null;
+        }
+
+        return true;
+    }
+
+    private async ValueTask BeginRunAsync()
+    {
+        var now =
+            turn.Input.Step == 0
+                ? turn.Now
+                : DateTimeOffset.FromUnixTimeMilliseconds(turn.Input.Step);
+        var run = location.Status is null
+            ? TurnInputs.NewStatus(turn) with
+            {
+                WaitsFor = ["start"],
+                ChangedAt = turn.Now,
+            }
+            : await location.RestartedAsync(now, turn.StoppingToken);
+        run = run.WithKey(turn.Call.PartitionKey, turn.Host.Function);
+        if (
+            await turn.Host.TryCommitAsync(
+                location.Directory,
+                location.Assign(location.IfUnchanged(), run)
+            ) && location.IsLeftBehindBy(run)
+        )
+        {
+            await turn.Host.TryCommitAsync(location.Home, location.Replace(null));
+        }
+    }
+
+    private async ValueTask<bool> TryReleaseAsync()
+    {
+        // After a long downtime, the status of the ended run has expired before its pointer is released.
+        if (
+            location is not { Pointer.DeadlineMs: 0, Status: { } status }
+            || (
+                location.IsStored
+                    ? !status.HasEnded
+                    : status.CreatedAt.ToUnixTimeMilliseconds() != turn.Input.Step
+            )
+        )
+        {
+            return true;
+        }
+
+        var commit = location.IfUnchanged();
+        commit.PutFor(
+            location.PointerKey,
+            WorkflowLocation.PointerTo(status with { State = WorkflowState.Succeeded }),
+            (long)turn.Host.Records.Retention.TotalMilliseconds,
+            KeyArea.System
+        );
+        return await turn.Host.TryCommitAsync(location.Directory, commit);
+    }
+
+    /// <summary>
+    /// Prevents a run from getting the input of another key. A run that has neither a key nor an input,
+    /// such as a delayed run from before the app had keys, takes the key of its start.
+    /// </summary>
+    private async ValueTask<Workflow?> StartWithOtherKeyAsync(Workflow status)
+    {
+        var (records, hasStarted) = await LoadAsync();
+        var isRestarting = status.WaitsFor is [WorkflowRecords.Restarting];
+        if (hasStarted && !isRestarting)
+        {
+            return status;
+        }
+
+        if (status.Key is not null || Here != location.Directory)
+        {
+            WorkflowTurn.RejectDuplicate(turn);
+            return null;
+        }
+
+        var run = status.WithKey(turn.Call.PartitionKey, turn.Host.Function);
+        var home = run.HomeIn(location.Layout);
+        if (home == Here)
+        {
+            return await turn.Host.TryCommitAsync(
+                home,
+                location.Assign(location.IfUnchanged(), run)
+            )
+                ? run
+                : await FindAsync(status);
+        }
+
+        foreach (
+            var item in records.Waiting.Where(item =>
+                !isRestarting && item.Kind == HistoryKind.Raised
+            )
+        )
+        {
+            turn.Outbox.Forward(
+                home,
+                new(WorkflowInputKind.Event, Name: item.Name),
+                item.Data,
+                item.TimeMs
+            );
+        }
+
+        turn.Outbox.Forward(home, turn.Input, turn.Event.Payload, turn.Event.CreatedMs);
+        records.RemoveAll();
+        records.WriteTo(location.Assign(turn.Outbox.Batch.Commit, run));
+        return null;
+    }
+
+    private async ValueTask<(WorkflowRecords Records, bool HasStarted)> LoadAsync()
+    {
+        var records = new WorkflowRecords(turn.Address.Function, turn.Id);
+        var history = await records.LoadAsync(new(turn.Host.Engine, Here), turn.StoppingToken);
+        return (
+            records,
+            history.Concat(records.Waiting).Any(item => item.Kind == HistoryKind.Started)
+        );
+    }
+}
