@@ -189,6 +189,11 @@ internal sealed partial class EventRunner(
         ThreadWaiter? waiter
     )
     {
+        if (pending.IsConsumed)
+        {
+            return new FunctionOutcome(InvocationResult.Completed(), CompletionCommitted: true);
+        }
+
         if (!function.Statistics.IsQuick)
         {
             // Store the completions of earlier events now. They are normally written with the next

@@ -31,11 +31,6 @@ internal sealed class WorkflowTurn(
         WorkflowJournal? journal = null;
         try
         {
-            if (turn.Host.Source is { Event.IsConsumed: true })
-            {
-                return InvocationResult.Completed();
-            }
-
             var store = new RecordReader(turn.Host.Engine, turn.Call.Home, turn.Host.EventRevision);
             var stored = await store.ReadRecordAsync(
                 WorkflowRecords.KeyOf(turn.Address.Function, turn.Id),
@@ -212,7 +207,10 @@ internal sealed class WorkflowTurn(
         await progress.RestoreProgressAsync();
         loaded.Context.Turn.IsReplaying = false;
         var isPaused = false;
-        if (!progress.IsEnding && run.Open.HasReadySteps)
+
+        // The loop also receives the replies that wait behind this one, so that they share a commit.
+        var isReply = turn.Input.Kind is WorkflowInputKind.Result or WorkflowInputKind.Failure;
+        if (!progress.IsEnding && (run.Open.HasReadySteps || isReply))
         {
             var runner = new StepRunner(turn, definition, run, progress.Running);
             isPaused = !await new StepLoop(turn, journal, timers, run, progress).RunAsync(runner);

@@ -52,6 +52,9 @@ internal sealed class SimDatabase(SimLoop loop)
     /// <summary>Runs before the partitions of shards are listed.</summary>
     public Func<Task>? BeforeFind { get; set; }
 
+    /// <summary>Delays an append. An outcome other than null fails the append.</summary>
+    public Func<Task<LogOutcome?>>? BeforeAppend { get; set; }
+
     /// <summary>Runs before a checkpoint is written, with its number of records.</summary>
     public Action<int>? BeforeCheckpoint { get; set; }
 

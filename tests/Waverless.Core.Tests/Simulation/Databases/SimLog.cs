@@ -99,6 +99,11 @@ internal sealed class SimLog(SimDatabase database, NodeId self) : ISharedLog
     )
     {
         var entry = records.ToArray();
+        if (database.BeforeAppend is { } delay && await delay() is { } failure)
+        {
+            return failure;
+        }
+
         var mayBeStored = false;
         for (var tries = 0; tries < TriesMax; tries++)
         {
