@@ -349,6 +349,13 @@ internal sealed class RoutedEngine(
         // owns the partition must therefore run the same version, unless versionOf returns null.
         var version = commit.MutationCount > 0 ? versionOf(p.App) ?? "" : "";
         var doubt = first.Status == CommitStatus.Unknown ? first : default(CommitResult?);
+        if (commit.Basis is { } basis && !await basis.Task)
+        {
+            return doubt ?? UnconfirmedState.Reject(p);
+        }
+
+        // All data that the writer has read is durable, so any copy of the partition can decide.
+        commit.Basis = null;
         var began = gate.Time.GetTimestamp();
         for (var tries = 0; ; tries++)
         {

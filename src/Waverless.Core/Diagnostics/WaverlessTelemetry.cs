@@ -112,6 +112,9 @@ public static class WaverlessTelemetry
     /// </summary>
     public const string TransactionTurns = "waverless.transaction.turns";
 
+    /// <summary>Gauge: keys and ranges for which atomic functions queue after a conflict.</summary>
+    public const string TransactionHotKeys = "waverless.transaction.hot_keys";
+
     /// <summary>Gauge: locks on the node, by state (held or waiting).</summary>
     public const string Locks = "waverless.lock.count";
 

@@ -38,9 +38,10 @@ internal sealed class NodeExecution
             Budget = new PayloadBudget(parts.Settings.BufferedBytesMax, parts.Meters),
             Loggers = parts.Loggers,
             DelayClock = parts.DelayClock ?? parts.Time,
+            HotKeys = new HotKeys(parts.DelayClock ?? parts.Time),
             Stopping = node.Stopping,
         };
-        Runner.Transactions.Observe(writes.Locks, Runner.Turns);
+        Runner.Transactions.Observe(writes.Locks, Runner.Turns, Runner.HotKeys);
         var admission = new CallAdmission(Runner, node.Backlog, node.Cascades);
         Invoker = new FunctionInvoker(Finder, admission, node.Readiness, router)
         {

@@ -81,9 +81,15 @@ internal sealed class EngineCore
     {
         if (_logged is { } logged)
         {
+            var known = _directory.Find(p);
+            if (commit.Basis is { } basis && basis.Copy != known?.Log)
+            {
+                return new(UnconfirmedState.Reject(p));
+            }
+
             // This engine writes to a shared log. A new partition must be created in that log before
             // it is created locally.
-            return _directory.Find(p) is { } known ? known.Sequencer.CommitAsync(commit, ct)
+            return known is not null ? known.Sequencer.CommitAsync(commit, ct)
                 : PartitionDirectory.Validate(p) is { } malformed ? new(malformed)
                 : CommitFirstAsync(logged, p, commit, ct);
         }

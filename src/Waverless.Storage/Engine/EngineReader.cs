@@ -110,6 +110,9 @@ internal sealed class EngineReader(
         try
         {
             context.ThrowIfStale();
+            snapshot.Unconfirmed = how.IncludesUnconfirmed
+                ? partition.Queue?.GetUnconfirmed()
+                : null;
             return snapshot;
         }
         catch

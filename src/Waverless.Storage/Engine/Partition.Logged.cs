@@ -104,6 +104,12 @@ internal sealed partial class Partition
         if (!outcome.IsWritten)
         {
             Complete(group.Commits, 0, group.Commits.Count, outcome);
+            return;
+        }
+
+        foreach (var pending in group.Commits)
+        {
+            pending.Commit.OnApplied?.Invoke();
         }
     }
 

@@ -165,6 +165,23 @@ internal sealed class LogQueue(
         }
     }
 
+    /// <summary>
+    /// Returns the newest state that an open snapshot can contain. Null if that state is durable.
+    /// </summary>
+    /// <exception cref="StorageException">The local copy of the partition is no longer valid.</exception>
+    public UnconfirmedState? GetUnconfirmed()
+    {
+        lock (_gate)
+        {
+            if (log.IsLost)
+            {
+                throw new StorageException(StorageError.Unavailable, log.Unavailable().Reason!);
+            }
+
+            return _unconfirmed is [.., var last] ? last.State ??= new(log) : null;
+        }
+    }
+
     private bool CanContinue(bool untilEmpty) =>
         untilEmpty
             ? !_isSending
@@ -222,6 +239,7 @@ internal sealed class LogQueue(
         }
 
         group.Before!.Dispose();
+        group.State?.SetResult(false);
     }
 
     /// <summary>
@@ -355,6 +373,7 @@ internal sealed class LogQueue(
 
         foreach (var group in groups)
         {
+            group.State?.SetResult(outcome.IsWritten);
             settle(group, outcome);
             if (group.Before is { } before)
             {

@@ -37,6 +37,9 @@ internal sealed class LoggedGroup(List<PendingCommit> commits, ulong before, Par
     /// </summary>
     public SharedView? Before { get; set; }
 
+    /// <summary>The state after this group. Null unless a snapshot has read it early.</summary>
+    public UnconfirmedState? State { get; set; }
+
     /// <summary>
     /// Whether the group's events were allowed to start before the shared log confirmed the group.
     /// </summary>

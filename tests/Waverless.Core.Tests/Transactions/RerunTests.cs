@@ -51,16 +51,28 @@ public sealed class RerunTests
     [Fact]
     public void An_invocation_gets_priority_over_other_functions_after_five_conflicts()
     {
-        AddCounter(f => f.Post(), () => 0);
+        // Each run reads another key, so that queueing for the key of the last conflict does not help.
         var slowRuns = 0;
-        _sim.Apps[0]
+        _sim.App("app")
+            .Function(
+                "add",
+                f => f.Post().Reads("sum").Writes("sum").Writes("k_{}"),
+                async call =>
+                {
+                    await call.SetAsync(
+                        "sum",
+                        $"{int.Parse(await call.GetAsync("sum") ?? "0") + 1}"
+                    );
+                    await call.SetAsync($"k_{slowRuns}", "x");
+                }
+            )
             .Function(
                 "slow",
-                f => f.Post().Reads("sum").Writes("seen"),
+                f => f.Post().Reads("k_{}").Writes("seen"),
                 async call =>
                 {
                     slowRuns++;
-                    var sum = await call.GetAsync("sum");
+                    var sum = await call.GetAsync($"k_{slowRuns}");
                     await _sim.DelayAsync(200);
                     await call.SetAsync("seen", sum ?? "");
                 }

@@ -70,6 +70,33 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Functions_on_a_hot_key_keep_rows_and_keys_together(bool locksInEitherOrder)
+    {
+        const string Lock = "LOCK orders IN EXCLUSIVE MODE";
+        await StartAsync(
+            async (int id, FunctionContext context, NpgsqlTransaction sql) =>
+            {
+                await RunAsync(sql, locksInEitherOrder && id % 2 == 0 ? Lock : "SELECT 1");
+                var last = await context.GetTextAsync("last") + "x";
+                await InsertAsync(sql, id);
+                await context.SetTextAsync("last", last);
+            }
+        );
+
+        await Parallel.ForAsync(
+            0,
+            60,
+            new ParallelOptions { MaxDegreeOfParallelism = 6 },
+            async (id, _) => Assert.Null((await CallAsync(id)).Error)
+        );
+
+        Assert.Equal(60, await CountAsync("orders"));
+        Assert.Equal(new string('x', 60), await _host!.Store("shop").GetTextAsync("last"));
+    }
+
+    [Theory]
     [InlineData("40001")]
     [InlineData("40P01")]
     [InlineData("57P05")]

@@ -10,7 +10,6 @@ internal sealed class DeployedFunction
     private readonly bool _reachesOtherApps;
     private SensitiveFields? _sensitive;
     private Attachments _attachments;
-    private bool? _needsFirstPartition;
 
     public DeployedFunction(DeployedApp app, FunctionManifest manifest, int index, Gate gate)
     {
@@ -99,18 +98,7 @@ internal sealed class DeployedFunction
     /// </summary>
     public bool UsesTransaction { get; set; }
 
-    /// <summary>Whether the function writes keys, but no partitioned keys.</summary>
-    public bool NeedsFirstPartition =>
-        _needsFirstPartition ??=
-            Manifest.PartitionBy is null
-            && Manifest.Kvs.Where(grant => grant.Operations > KeyOperations.Get).ToList()
-                is [_, ..] writes
-            && !KeyPartitioner
-                .RulesOf(App.Manifest)
-                .Any(rule => writes.Exists(grant => grant.Pattern.Intersects(rule.Pattern)));
 
-    /// <summary>Whether the function's invocations without a key must run in partition 0.</summary>
-    public bool WritesUnpartitioned => NeedsFirstPartition;
 
     /// <summary>Adds sensitive fields that the manifest does not declare. Thread-safe.</summary>
     public void AddSensitive(ImmutableArray<string> names) =>

@@ -50,6 +50,8 @@ internal sealed class FunctionRunner
 
     public ExclusiveTurns Turns { get; } = new();
 
+    public required HotKeys HotKeys { get; init; }
+
     public TimeProvider Time { get; }
 
     /// <summary>Stores the progress of jobs.</summary>

@@ -25,7 +25,7 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
         string? idempotencyKey,
         string? partitionKey,
         TraceRef trace,
-        Turn? turn,
+        InvocationRun run,
         CancellationToken ct
     )
     {
@@ -50,20 +50,29 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
 
         // Let other atomic functions commit to the partition during the call. Otherwise a called
         // function that is atomic could not commit.
-        turn?.Dispose();
+        run.Attempt.Rerun?.Turn?.Dispose();
+        await (run.Transaction?.ConfirmAsync() ?? default);
         var slot = log.IsDurable ? SlotOf(ordinal, hash) : null;
-        var result = await runner.Calls.CallAsync(
-            Caller.Of(caller) with
-            {
-                PartitionKey = partitionKey,
-            },
-            callee,
-            read.Payload,
-            idempotencyKey,
-            trace,
-            slot,
-            ct
-        );
+        var turns = run.Turns;
+        turns?.CountCall(1);
+        InvocationResult result;
+        try
+        {
+            result = await runner.Calls.CallAsync(
+                Caller.Of(caller) with { PartitionKey = partitionKey },
+                callee,
+                read.Payload,
+                idempotencyKey,
+                trace,
+                slot,
+                ct
+            );
+        }
+        finally
+        {
+            turns?.CountCall(-1);
+        }
+
         if (result.IsCompleted)
         {
             await RecordAsync(ordinal, hash, slot, result);

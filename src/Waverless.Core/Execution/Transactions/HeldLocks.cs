@@ -31,7 +31,7 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
     public ValueTask<LockGrant> AcquireAsync(
         LockName name,
         LockMode mode,
-        in FunctionCall call,
+        InvocationRun run,
         CancellationToken ct
     )
     {
@@ -52,10 +52,10 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
         }
 
         var holder = runner.Locks.Request(name, mode);
-        holder.Owner = call.Invocation;
+        holder.Owner = run.Call;
         return holder.Granted.IsCompletedSuccessfully
             ? RecordAsync(holder)
-            : WaitAsync(holder, call.Invocation, call.Rerun?.Turn, ct);
+            : WaitAsync(holder, run, ct);
     }
 
     public bool Release(int lockId)
@@ -186,14 +186,14 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
 
     private async ValueTask<LockGrant> WaitAsync(
         LockHolder holder,
-        Invocation waiter,
-        Turn? turn,
+        InvocationRun run,
         CancellationToken ct
     )
     {
         // Let other atomic functions commit to the partition during the wait. The lock's holder may
         // need to commit before it releases the lock.
-        turn?.Dispose();
+        run.ReleaseTurns();
+        var waiter = run.Call;
         using var bound = WaitCancellation.Of(waiter.Deadline, runner.Time, ct);
         var blocked = new BlockedByLock(waiter, bound, holder, runner.Locks);
         runner.Locks.Deadlocks.Begin(blocked);

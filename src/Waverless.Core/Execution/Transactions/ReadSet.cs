@@ -16,6 +16,10 @@ internal sealed class ReadSet(FunctionAddress function)
     private Dictionary<KvKey, ReadMark>? _marks;
     private (KvKey Key, ReadMark Mark)? _only;
 
+    /// <summary>Whether a further key or range may exceed a limit.</summary>
+    public bool IsFull =>
+        _marks?.Count >= TransactionLimits.ReadsMax || _ranges.Count >= TransactionLimits.RangesMax;
+
     private Dictionary<KvKey, ReadMark> Marks
     {
         get
@@ -117,6 +121,64 @@ internal sealed class ReadSet(FunctionAddress function)
             commit.RequireRangeUnchanged(from.Span, to.Span, snapshot);
         }
     }
+
+    /// <summary>Returns the key or range of a condition that <see cref="AppendTo"/> has added.</summary>
+    /// <param name="fromEnd">Position of the condition, where 1 is the last one.</param>
+    /// <returns>Null if the commit had the condition before.</returns>
+    public KeyScope? Find(int fromEnd)
+    {
+        if (fromEnd <= _ranges.Count)
+        {
+            return new KeyScope(_ranges[^fromEnd].From, _ranges[^fromEnd].To);
+        }
+
+        var index = Marks.Count + _ranges.Count - fromEnd;
+        return index < 0 ? null : new KeyScope(Marks.Keys.ElementAt(index));
+    }
+
+    /// <summary>
+    /// Returns whether all recorded reads have the same results in a newer snapshot. Also returns false if
+    /// a range is too long to compare.
+    /// </summary>
+    public async ValueTask<bool> MatchesAsync(
+        IReadSnapshot old,
+        IReadSnapshot newer,
+        CancellationToken ct
+    )
+    {
+        var discarded = new DiscardingBufferWriter();
+        foreach (var (key, mark) in Marks)
+        {
+            var read = await newer.GetAsync(key, KeyArea.Data, discarded, ct);
+            if (
+                mark.Kind == ReadKind.Present
+                    ? !read.Found
+                    : mark != ReadMark.OfRead(read.Found, read.Number)
+            )
+            {
+                return false;
+            }
+        }
+
+        foreach (var (from, to) in _ranges)
+        {
+            var range = new KvRange(from, to, TransactionLimits.ReadsMax);
+            var before = await old.ScanAsync(range, KeyArea.Data, ct);
+            var after = await newer.ScanAsync(range, KeyArea.Data, ct);
+            if (
+                (before.Next ?? after.Next) is not null
+                || !RevisionsOf(before).SequenceEqual(RevisionsOf(after))
+            )
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private static IEnumerable<(KvKey, ulong)> RevisionsOf(KvPage page) =>
+        page.Entries.Select(static entry => (entry.Key, entry.Number));
 
     /// <summary>Makes a commit conditional on one key still being in its recorded state.</summary>
     private static void Append(Commit commit, KvKey key, ReadMark mark)

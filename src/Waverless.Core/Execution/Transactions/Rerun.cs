@@ -16,6 +16,12 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
     /// </summary>
     public Turn? Turn { get; private set; }
 
+    /// <summary>
+    /// Key or range on which a rerun had a conflict, so that the next run takes its turn before any read.
+    /// Null if there is none.
+    /// </summary>
+    public KeyScope? Contested { get; set; }
+
     /// <summary>Recorded calls to other functions in earlier runs.</summary>
     public CallLog? Calls { get; private set; }
 

@@ -11,15 +11,26 @@ namespace Waverless.Transactions;
 /// </summary>
 /// <remarks>
 /// The snapshot is opened lazily, on the second read. The result of the first read is then checked
-/// against the snapshot.
+/// against the snapshot. A run that has queued for a hot key moves to a newer snapshot, if its earlier
+/// reads have the same results there.
 /// </remarks>
 internal sealed class Transaction(
+    InvocationRun run,
     CommitPipeline commits,
     FunctionCall call,
     IsolationMode isolation
 ) : IDisposable
 {
     private readonly ReadSet _reads = new(call.Invocation.Address);
+
+    // The reads of a run with snapshot isolation, which are needed only to move to a newer snapshot. Null if
+    // they are not all recorded.
+    private ReadSet? _unchecked =
+        isolation != IsolationMode.Serializable && run.Runner.HotKeys.Count > 0
+            ? new(call.Invocation.Address)
+            : null;
+    private KeyScope? _contested = call.Rerun?.Contested;
+    private UnconfirmedState? _unconfirmed;
     private IReadSnapshot? _snapshot;
     private (KvKey Key, ReadMark Mark)? _first;
 
@@ -35,6 +46,15 @@ internal sealed class Transaction(
 
     /// <summary>Whether the run has buffered writes.</summary>
     public bool HasWrites => Writes.HasWrites;
+
+    /// <summary>Describes the run's conflict.</summary>
+    public string ConflictReason =>
+        run.Turns?.Missed is null
+            ? $"Another commit changed data that '{call.Invocation.Address}' had read."
+            : $"'{call.Invocation.Address}' did not get its turn on a contended key in time. Try "
+                + "again later, or spread the writes over more keys.";
+
+    private ReadSet? Unchecked => _unchecked is { IsFull: true } ? _unchecked = null : _unchecked;
 
     private PartitionId Home => call.Invocation.Home;
 
@@ -65,10 +85,15 @@ internal sealed class Transaction(
             return own;
         }
 
+        await QueueAsync(new KeyScope(key), ct);
         var read = await ReadAsync(key, into, ct);
         if (IsSerializable)
         {
             RecordRead(key, ReadMark.OfRead(read.Found, read.Number));
+        }
+        else
+        {
+            Unchecked?.Record(key, ReadMark.OfRead(read.Found, read.Number));
         }
 
         return read;
@@ -80,6 +105,7 @@ internal sealed class Transaction(
     /// </summary>
     public async ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
     {
+        await QueueAsync(new KeyScope(range.From, range.To), ct);
         KvPage page;
         try
         {
@@ -91,17 +117,18 @@ internal sealed class Transaction(
             throw MarkConflicted();
         }
 
-        if (!IsSerializable)
-        {
-            return page;
-        }
-
         // The returned page also reveals the first key of the next page. The range that is checked
         // for conflicts must therefore include that key.
         var (from, to) =
             page.Next is not { } next ? (range.From, range.To)
             : range.Reverse ? (next, range.To)
             : (range.From, After(next));
+        if (!IsSerializable)
+        {
+            Unchecked?.RecordRange(from, to);
+            return page;
+        }
+
         _reads.RecordRange(from, to);
         foreach (var entry in page.Entries)
         {
@@ -169,7 +196,42 @@ internal sealed class Transaction(
         }
 
         _reads.AppendTo(commit, _snapshot?.Number ?? 0);
+        if (run.Turns is { } turns)
+        {
+            commit.Basis = _unconfirmed;
+            commit.OnApplied = turns.Release;
+        }
+
         return commit;
+    }
+
+    /// <summary>Records that a condition from <see cref="CompleteAsync"/> has failed.</summary>
+    /// <param name="fromEnd">Position of the condition, where 1 is the last one.</param>
+    public void RecordConflict(int fromEnd)
+    {
+        if (_reads.Find(fromEnd) is { } scope)
+        {
+            new Contention(run).RecordConflict(scope);
+        }
+    }
+
+    /// <summary>
+    /// Waits until the state that the run has read in its turn is durable. Returns false if it was lost.
+    /// </summary>
+    public ValueTask<bool> IsDurableAsync() =>
+        _unconfirmed is { } state ? new(state.Task) : new(true);
+
+    /// <summary>Waits until the state that the run has read in its turn is durable.</summary>
+    /// <exception cref="InvocationRefusedException">The state was lost.</exception>
+    public async ValueTask ConfirmAsync()
+    {
+        if (!await IsDurableAsync())
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.Unavailable,
+                UnconfirmedState.DescribeLoss(Home)
+            );
+        }
     }
 
     /// <summary>
@@ -179,10 +241,7 @@ internal sealed class Transaction(
     public InvocationRefusedException MarkConflicted()
     {
         IsConflicted = true;
-        return new InvocationRefusedException(
-            InvocationStatus.Conflict,
-            $"Another commit changed data that '{call.Invocation.Address}' had read."
-        );
+        return new InvocationRefusedException(InvocationStatus.Conflict, ConflictReason);
     }
 
     public void Dispose()
@@ -226,7 +285,9 @@ internal sealed class Transaction(
             };
         }
 
+        await QueueAsync(new KeyScope(step.Key), ct);
         var read = await ReadAsync(step.Key, new DiscardingBufferWriter(), ct);
+        Unchecked?.Record(step.Key, ReadMark.OfRead(read.Found, read.Number));
         var holds = step.Tag switch
         {
             CommitTag.RequireAbsent => !read.Found,
@@ -244,6 +305,92 @@ internal sealed class Transaction(
         }
 
         return holds;
+    }
+
+    /// <summary>Waits for the run's turn before it reads a hot key or range.</summary>
+    private ValueTask QueueAsync(KeyScope scope, CancellationToken ct)
+    {
+        if (_contested is { } contested)
+        {
+            _contested = null;
+            return QueueForBothAsync(contested, scope, ct);
+        }
+
+        return new Contention(run).Find(scope) is { } hot ? TakeTurnAsync(hot, ct) : default;
+    }
+
+    private async ValueTask QueueForBothAsync(KeyScope first, KeyScope second, CancellationToken ct)
+    {
+        await QueueAsync(first, ct);
+        await QueueAsync(second, ct);
+    }
+
+    private async ValueTask TakeTurnAsync(HotKey hot, CancellationToken ct)
+    {
+        var turns = run.EnsureTurns();
+        try
+        {
+            if (_first is not null)
+            {
+                await SnapshotAsync(ct);
+            }
+
+            var hasQueued = await turns.EnterReadAsync(hot);
+            run.ThrowIfEnded();
+            if (turns.Missed is not null)
+            {
+                call.Cancellation.ThrowIfCancellationRequested();
+                throw MarkConflicted();
+            }
+
+            if (!hasQueued)
+            {
+                // Without a snapshot, a hot key would probably change before the run's second read.
+                await SnapshotAsync(ct);
+            }
+            else if (!await TryAdvanceAsync(ct))
+            {
+                turns.Release();
+            }
+        }
+        catch (StorageException failure) when (IsSnapshotLost(failure))
+        {
+            throw MarkConflicted();
+        }
+    }
+
+    /// <summary>
+    /// Moves to a snapshot of all applied commits, durable or not. Returns false and keeps the current
+    /// snapshot if an earlier read may have another result in the new one.
+    /// </summary>
+    private async ValueTask<bool> TryAdvanceAsync(CancellationToken ct)
+    {
+        var options = MinRevisionOptions with { IncludesUnconfirmed = true };
+        var other = await commits.Engine.SnapshotAsync(Home, options, ct);
+        try
+        {
+            var unconfirmed = (other as IEarlySnapshot)?.Unconfirmed;
+            if (unconfirmed?.Copy != _unconfirmed?.Copy)
+            {
+                await ConfirmAsync();
+            }
+
+            var reads = IsSerializable ? _reads : _unchecked;
+            if (
+                _snapshot is { } old
+                && (reads is null || !await reads.MatchesAsync(old, other, ct))
+            )
+            {
+                return false;
+            }
+
+            (_snapshot, other, _unconfirmed) = (other, _snapshot, unconfirmed);
+            return true;
+        }
+        finally
+        {
+            other?.Dispose();
+        }
     }
 
     private async ValueTask<KvRead> ReadAsync(
@@ -294,6 +441,7 @@ internal sealed class Transaction(
             var again = await _snapshot.GetAsync(first.Key, KeyArea.Data, discarded, ct);
             if (ReadMark.OfRead(again.Found, again.Number) != first.Mark)
             {
+                new Contention(run).RecordEarlyConflict(first.Key);
                 throw MarkConflicted();
             }
         }
@@ -311,27 +459,4 @@ internal sealed class Transaction(
     }
 
     private static KvKey After(KvKey key) => new((byte[])[.. key.Span, 0]);
-}
-
-/// <summary>Buffer writer that discards all data, for reads whose value is not needed.</summary>
-internal sealed class DiscardingBufferWriter : IBufferWriter<byte>
-{
-    private byte[] _bytes = [];
-
-    public void Advance(int count)
-    {
-        // Intentionally empty: the written bytes are discarded.
-    }
-
-    public Memory<byte> GetMemory(int sizeHint = 0)
-    {
-        if (_bytes.Length < Math.Max(sizeHint, 1))
-        {
-            _bytes = new byte[Math.Max(sizeHint, 256)];
-        }
-
-        return _bytes;
-    }
-
-    public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
 }

@@ -20,6 +20,12 @@ internal static class TransactionLimits
     /// </summary>
     public const int ConflictsMax = 5;
 
+    /// <summary>Maximum number of hot keys on a node. Runs do not queue for further keys.</summary>
+    public const int HotKeysMax = 10_000;
+
+    /// <summary>Maximum number of hot ranges on a node. Runs do not queue for further ranges.</summary>
+    public const int HotRangesMax = 256;
+
     /// <summary>
     /// Maximum number of calls to other functions in one run. A run that makes more calls fails
     /// with <c>TooLarge</c>.

@@ -28,11 +28,21 @@ internal sealed class TransactionMetrics
     }
 
     /// <summary>
-    /// Registers two gauges. The first counts the node's locks. The second counts the partitions
+    /// Registers gauges for the node's locks, its hot keys, and the partitions
     /// where a function holds or awaits the exclusive right to commit.
     /// </summary>
-    public void Observe(LockLeases locks, ExclusiveTurns turns)
+    public void Observe(LockLeases locks, ExclusiveTurns turns, HotKeys hot)
     {
+        _meter.CreateObservableGauge(
+            WaverlessTelemetry.TransactionHotKeys,
+            () =>
+            {
+                hot.SweepIfDue();
+                return hot.Count;
+            },
+            "{key}",
+            "Keys and ranges for which atomic functions queue after a conflict."
+        );
         _meter.CreateObservableGauge(
             WaverlessTelemetry.Locks,
             () =>

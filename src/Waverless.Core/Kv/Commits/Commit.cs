@@ -81,6 +81,17 @@ public sealed class Commit
     internal EarlyResult? Early { get; set; }
 
     /// <summary>
+    /// State that the writer has read before it was durable. The commit is rejected if that state is lost.
+    /// Null if there is none. Not encoded.
+    /// </summary>
+    internal UnconfirmedState? Basis { get; set; }
+
+    /// <summary>
+    /// Called if early reads return the commit before it is durable. Must not block. Not encoded.
+    /// </summary>
+    internal Action? OnApplied { get; set; }
+
+    /// <summary>
     /// Set if the caller runs on a guest thread, which is allowed to block while the commit is written to
     /// disk. Otherwise null. Not encoded.
     /// </summary>
@@ -127,6 +138,7 @@ public sealed class Commit
     {
         _buffer.Clear();
         (Ownership, Transaction, Early, GuestThreads) = (null, null, null, null);
+        (Basis, OnApplied) = (null, null);
         IsRoot = MayBlock = false;
     }
 

@@ -154,6 +154,11 @@ internal static class HostCalls
         context.Gate.Begin(context.Address);
         try
         {
+            if (context.Host is INodeHost node)
+            {
+                await node.ConfirmAsync(context.CancellationToken);
+            }
+
             return await operation(context.CancellationToken);
         }
         finally

@@ -70,6 +70,10 @@ internal interface INodeHost : IInvocationHost
         CancellationToken ct
     );
 
+    /// <summary>Waits until all data that the function has read is durable.</summary>
+    /// <exception cref="InvocationRefusedException">A commit that the function has read was lost.</exception>
+    ValueTask ConfirmAsync(CancellationToken ct);
+
     /// <summary>Returns the id for a new job.</summary>
     /// <param name="function">
     /// Address of the job's function, or the name of a function in the same app.

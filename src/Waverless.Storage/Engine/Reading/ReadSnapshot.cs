@@ -12,10 +12,13 @@ internal sealed class ReadSnapshot(
     ulong number,
     ReadTime time,
     KvLimits limits
-) : IReadSnapshot, ISnapshotIncarnation
+) : IReadSnapshot, ISnapshotIncarnation, IEarlySnapshot
 {
     /// <inheritdoc />
     public required uint Incarnation { get; init; }
+
+    /// <inheritdoc />
+    public UnconfirmedState? Unconfirmed { get; set; }
 
     /// <inheritdoc />
     public ulong Number => number;

@@ -202,6 +202,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
                 run.Transaction?.Committed?.Invoke();
                 return new FunctionOutcome(result, true);
             case CommitStatus.ConditionFailed when committed.FailedCondition < reads:
+                run.Transaction!.RecordConflict(reads - committed.FailedCondition);
                 return Conflicted();
             case CommitStatus.ConditionFailed when committed.FailedCondition < claims:
                 return AlreadyCompleted();
@@ -226,8 +227,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
         }
     }
 
-    private FunctionOutcome Conflicted() =>
-        Conflicted($"Another commit changed data that '{run.Call.Address}' had read.");
+    private FunctionOutcome Conflicted() => Conflicted(run.Transaction!.ConflictReason);
 
     private FunctionOutcome Conflicted(string reason) =>
         new(

@@ -94,6 +94,8 @@ internal sealed class InvocationBlobs(InvocationRun run)
             return null;
         }
 
+        // The chunks of a blob are read from the durable state.
+        await transaction.ConfirmAsync();
         return await Blobs.OpenReadAsync(run.Call.Home, key, read, value.WrittenMemory, ct)
             ?? throw transaction.MarkConflicted();
     }

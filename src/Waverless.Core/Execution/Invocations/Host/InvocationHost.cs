@@ -99,6 +99,8 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     public void Join(ISharedTransaction transaction, Func<ValueTask> release) =>
         _database = new DatabaseCommit(run, transaction, release);
 
+    public ValueTask ConfirmAsync(CancellationToken ct) => run.ConfirmAsync(ct);
+
     public void DemandTransaction()
     {
         var function = run.Function;
@@ -148,7 +150,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         run.ThrowIfDryRun("takes a lock");
         run.Carried?.Drop();
         var name = new LockName(partition, new KvKey(local.Span.ToArray()));
-        return run.EnsureLocks().AcquireAsync(name, mode, run.Attempt, ct);
+        return run.EnsureLocks().AcquireAsync(name, mode, run, ct);
     }
 
     public bool Unlock(int lockId) => run.Locks?.Release(lockId) == true;
@@ -221,6 +223,12 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         )
         {
             result = result with { ContentType = type };
+        }
+
+        var written = new Contention(run).FindWritten();
+        if (written is not null || run.Turns is not null)
+        {
+            return new ContendedCommit(run, _database).FinishAsync(result, written);
         }
 
         return _database is { } database
@@ -297,14 +305,6 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
 
         run.Calls ??= new CallLog(run.Call);
         var recorder = new CallRecorder(run.Runner, run.Call, run.Calls);
-        return recorder.CallAsync(
-            function,
-            payload,
-            idempotencyKey,
-            partitionKey,
-            run.Trace,
-            run.Attempt.Rerun?.Turn,
-            ct
-        );
+return recorder.CallAsync(function, payload, idempotencyKey, partitionKey, run.Trace, run, ct);
     }
 }

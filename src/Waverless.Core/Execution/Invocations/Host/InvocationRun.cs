@@ -86,6 +86,9 @@ internal sealed class InvocationRun : IDisposable
     /// <summary>Null until an atomic function reads or writes.</summary>
     public Transaction? Transaction { get; private set; }
 
+    /// <summary>Null until an atomic function uses a hot key.</summary>
+    public RunTurns? Turns { get; private set; }
+
     /// <summary>Calls of other functions. Null until an atomic function makes one.</summary>
     public CallLog? Calls { get; set; }
 
@@ -139,8 +142,25 @@ internal sealed class InvocationRun : IDisposable
     /// Returns the transaction. Creates it at the first read or write, because some invocations do
     /// not need one.
     /// </summary>
-    public Transaction EnsureTransaction() =>
-        Transaction ??= new Transaction(Commits, _call, Function.Manifest.Isolation);
+    public Transaction EnsureTransaction()
+    {
+        if (Transaction is null)
+        {
+            Runner.HotKeys.SweepIfDue();
+            Transaction = new Transaction(this, Commits, _call, Function.Manifest.Isolation);
+        }
+
+        return Transaction;
+    }
+
+    public RunTurns EnsureTurns() => Turns ??= new RunTurns(this, Function);
+
+    /// <summary>Releases the turns of the partition and of hot keys before a wait for another run.</summary>
+    public void ReleaseTurns()
+    {
+        _call.Rerun?.Turn?.Dispose();
+        Turns?.Release();
+    }
 
     public CommitOrigin Origin() =>
         new(Function, Call.Cascade, Trace)
@@ -207,6 +227,7 @@ internal sealed class InvocationRun : IDisposable
     /// </summary>
     public async ValueTask ConfirmAsync(CancellationToken ct)
     {
+        await (Transaction?.ConfirmAsync() ?? default);
         if (!IsEarly || Commits.Engine is not IEarlyEvents early)
         {
             return;
@@ -255,6 +276,7 @@ internal sealed class InvocationRun : IDisposable
     public void Dispose()
     {
         HasEnded = true;
+        Turns?.Release();
         Transaction?.Dispose();
         Transaction = null;
     }

@@ -1,0 +1,67 @@
+using Waverless.Kv;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>Ends an invocation that has read or written hot keys.</summary>
+/// <param name="run">The run that has ended.</param>
+/// <param name="database">Commits the function's database transaction. Null if there is none.</param>
+internal readonly struct ContendedCommit(InvocationRun run, DatabaseCommit? database)
+{
+    /// <summary>Commits in the run's turn. Returns only after the data that the run read is durable.</summary>
+    /// <param name="result">Result of the function.</param>
+    /// <param name="written">Hot keys that the run has written. Null if there are none.</param>
+    public async ValueTask<FunctionOutcome> FinishAsync(
+        InvocationResult result,
+        List<HotKey>? written
+    )
+    {
+        var (turns, transaction) = (run.EnsureTurns(), run.EnsureTransaction());
+        var final = new FinalCommit(run, shared: null);
+        FunctionOutcome outcome;
+        try
+        {
+            if (!transaction.IsConflicted)
+            {
+                var commits = result.IsCompleted && (database is not null || final.HasToCommit());
+                new Contention(run).RecordUses(turns, commits);
+                for (var i = 0; commits && i < written?.Count; i++)
+                {
+                    await turns.EnterWriteAsync(written[i]);
+                }
+            }
+
+            if (turns.Missed is not null)
+            {
+                _ = transaction.MarkConflicted();
+            }
+
+            // The function's rows would outlast the loss of a commit that the function has read.
+            if (database is not null && !await transaction.IsDurableAsync())
+            {
+                result = Lost(InvocationStatus.Unavailable);
+            }
+
+            outcome = await (database?.FinishAsync(result) ?? final.FinishAsync(result));
+        }
+        finally
+        {
+            turns.Release();
+        }
+
+        if (outcome.IsConflict || outcome.CompletionCommitted || await transaction.IsDurableAsync())
+        {
+            return outcome;
+        }
+
+        // A commit can be stored although the node got no confirmation for the commit before it.
+        return outcome.Result.Status == InvocationStatus.StorageFailed
+            ? new FunctionOutcome(Lost(InvocationStatus.StorageFailed), false)
+            : new FunctionOutcome(Lost(InvocationStatus.Unavailable), false);
+    }
+
+    private InvocationResult Lost(InvocationStatus status) =>
+        InvocationResult
+            .Fail(status, UnconfirmedState.DescribeLoss(run.Call.Home))
+            .WithFunction(run.Call.Address);
+}

@@ -1,0 +1,102 @@
+using Waverless.Apps;
+using Waverless.Invocations;
+
+namespace Waverless.Transactions;
+
+/// <summary>
+/// The turns of one run on hot keys. The lock of <see cref="KeyQueues"/> protects the properties that
+/// change.
+/// </summary>
+internal sealed class RunTurns(InvocationRun run, DeployedFunction function)
+{
+    private readonly KeyQueues _queues = run.Runner.HotKeys.Queues;
+
+    public string Function => run.Call.Address.Function;
+
+    public int Depth => run.Call.CallDepth;
+
+    public bool UsesDatabase => function.UsesTransaction;
+
+    /// <summary>All turns that the run has requested, including those that have ended.</summary>
+    public List<KeyTurn> Turns { get; } = [];
+
+    /// <summary>The key for which the run is waiting. Null if there is none.</summary>
+    public HotKey? Awaited => Turns is [.., { Node: not null } last] ? last.Key : null;
+
+    /// <summary>Number of calls to other functions that are in progress.</summary>
+    public int Calls { get; set; }
+
+    /// <summary>Whether the run has released or lost its turns.</summary>
+    public bool HasYielded { get; set; }
+
+    /// <summary>Timestamp at which the last request for a turn ended.</summary>
+    public long ResumedAt { get; set; }
+
+    /// <summary>Total time for which the run has waited.</summary>
+    public TimeSpan Waited { get; private set; }
+
+    /// <summary>The key whose turn did not come in time. Null if there is none.</summary>
+    public HotKey? Missed { get; private set; }
+
+    public KeyTurn? Find(HotKey key)
+    {
+        foreach (var turn in Turns)
+        {
+            if (turn.Key == key)
+            {
+                return turn;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Waits until the run may read a key. Returns whether the run has queued for it.</summary>
+    public async ValueTask<bool> EnterReadAsync(HotKey key)
+    {
+        var hasQueued = false;
+        while (Missed is null && _queues.RequestRead(this, key) is { } turn)
+        {
+            await WaitAsync(turn);
+            hasQueued = true;
+        }
+
+        return hasQueued;
+    }
+
+    /// <summary>Waits until the run may commit a write to a key.</summary>
+    public ValueTask EnterWriteAsync(HotKey key) =>
+        Missed is null && _queues.RequestWrite(this, key) is { } turn ? WaitAsync(turn) : default;
+
+    /// <summary>
+    /// Returns whether the run was cancelled, or is so close to its deadline that it would waste its turn.
+    /// </summary>
+    public bool MustStopWaiting(KeyTurn turn)
+    {
+        var (time, call) = (run.Runner.Time, run.Call);
+        var total = time.GetElapsedTime(call.StartTimestamp, call.Deadline.Timestamp);
+        var needed = turn.Mode == TurnMode.Write ? TimeSpan.Zero : turn.Key.RunTime + (total / 10);
+        var left = call.Deadline.Remaining(time);
+        return run.Attempt.Cancellation.IsCancellationRequested
+            || left == TimeSpan.Zero
+            || (left <= needed && left <= total / 2);
+    }
+
+    /// <inheritdoc cref="KeyQueues.CountCall"/>
+    public void CountCall(int change) => _queues.CountCall(this, change);
+
+    /// <inheritdoc cref="KeyQueues.Release"/>
+    public void Release() => _queues.Release(this);
+
+    private async ValueTask WaitAsync(KeyTurn turn)
+    {
+        var began = run.Runner.Time.GetTimestamp();
+        await turn.Task;
+        Waited += run.Runner.Time.GetElapsedTime(began);
+        if (turn.HasExpired)
+        {
+            Missed = turn.Key;
+            run.Call.CanRunAgain = false;
+        }
+    }
+}
