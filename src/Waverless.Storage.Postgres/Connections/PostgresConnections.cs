@@ -56,6 +56,8 @@ internal sealed class PostgresConnections : IAsyncDisposable
     /// <inheritdoc cref="SessionSettings.AfterFunction"/>
     public SessionSettings AfterFunction { get; }
 
+    public Log.ConfirmedRevisions Confirmed { get; } = new();
+
     /// <summary>Whether the node may keep a connection that waits for notifications.</summary>
     public bool CanListen => !Server.IsPooled && Sources.NodeShare >= 8;
 

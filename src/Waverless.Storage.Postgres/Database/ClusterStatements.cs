@@ -14,12 +14,15 @@ internal static class ClusterStatements
         UPDATE wv_cluster SET name = $1 WHERE NOT EXISTS (SELECT FROM wv_node)
         """;
 
-    /// <summary>Changes the format from 1 to 2 if all recent nodes have registered a certificate.</summary>
-    public const string Upgrade = $"""
-        UPDATE wv_cluster SET format = 2, authority = ''
+    /// <summary>Changes the format to 3 if all recent nodes have registered support for it.</summary>
+    public const string Upgrade = """
+        UPDATE wv_cluster SET format = 3, authority = ''
         WHERE NOT EXISTS (
             SELECT FROM wv_node n
-            WHERE seen > now() - interval '1 day' AND {Registry.RegistryStatements.Certificate} IS NULL
+            WHERE seen > now() - interval '1 day' AND NOT EXISTS (
+                SELECT FROM wv_record
+                WHERE partition = 0 AND key = convert_to('node/' || n.node || '/format', 'UTF8')
+            )
         )
         """;
 

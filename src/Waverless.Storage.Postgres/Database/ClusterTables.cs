@@ -10,7 +10,7 @@ internal sealed record ClusterTables
 {
     private const string DefaultName = "waverless";
 
-    /// <summary>Time for which hosts of format 1 can return after the last one was seen.</summary>
+    /// <summary>Time for which hosts of an earlier format can return after the last one was seen.</summary>
     private static readonly TimeSpan RollbackTimeout = TimeSpan.FromDays(1);
 
     public required int Format { get; init; }

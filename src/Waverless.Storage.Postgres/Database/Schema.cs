@@ -6,7 +6,10 @@ internal static class Schema
     /// <summary>
     /// Version of the tables. Nodes that support only older versions do not start.
     /// </summary>
-    public const int Format = 2;
+    public const int Format = 3;
+
+    /// <summary>The first format in which <c>wv_log</c> can contain staged commits.</summary>
+    public const int StagingFormat = 3;
 
     /// <summary>
     /// The format that nodes keep for as long as nodes of the previous release may run. It has the same
@@ -38,11 +41,12 @@ internal static class Schema
     /// <remarks>
     /// <para>
     /// No partition has the id 0. Under this id, <c>wv_record</c> holds the cluster's own records:
-    /// <c>origin</c>, <c>restored/PARTITION</c>, <c>node/NODE/certificate</c> and
+    /// <c>origin</c>, <c>restored/PARTITION</c>, <c>node/NODE/certificate</c>, <c>node/NODE/format</c> and
     /// <c>node/NODE/details</c>. Adding such a record needs no lock on a table and no right to alter it.
     /// </para>
     /// <para>
-    /// Log entries are short-lived, so they are not compressed.
+    /// Log entries are short-lived, so they are not compressed. The staged commits of a partition are
+    /// rows of <c>wv_log</c> with the negative id of the partition, and a ticket as their revision.
     /// </para>
     /// <para>
     /// The partition and node tables fill their pages only halfway. An updated row then stays on its

@@ -38,7 +38,8 @@ internal sealed class CheckpointWriter
     )
     {
         var begin = Statement.Of(LogStatements.BeginCheckpoint).With(head.Id).With(head.Epoch);
-        return await QueryAsync(connections, begin) is { } checkpoint
+        var fence = Statement.Of(LogStatements.LockStaging).With(head.Id);
+        return await QueryAsync(connections, fence, begin) is { } checkpoint
             ? new CheckpointWriter(connections, head, checkpoint)
             : null;
     }
@@ -100,12 +101,12 @@ internal sealed class CheckpointWriter
 
     private static async Task<long?> QueryAsync(
         ConnectionQuota connections,
-        NpgsqlBatchCommand statement
+        params NpgsqlBatchCommand[] statements
     )
     {
         var rows = await connections.RunAsync(
             (session, ct) =>
-                session.QueryAsync(static row => row.GetFieldValue<long?>(0), ct, statement),
+                session.QueryAsync(static row => row.GetFieldValue<long?>(0), ct, statements),
             StatementTimeout,
             CancellationToken.None
         );

@@ -44,6 +44,12 @@ internal sealed class LogEntry(
     /// </summary>
     public bool MayBeStored { get; set; }
 
+    /// <summary>The staged commits that the entry replaces. Null if there are none.</summary>
+    public long[]? Tickets { get; init; }
+
+    /// <summary>Whether the entry was not stored although the epoch and the revision were right.</summary>
+    public bool IsRefused { get; set; }
+
     /// <summary>Completes when the outcome is known. May be awaited only once.</summary>
     public ValueTask<LogOutcome> Task => new(this, _source.Version);
 
@@ -56,18 +62,21 @@ internal sealed class LogEntry(
     /// Returns a statement that appends the entry to the log. The statement inserts no row if the
     /// partition's epoch or revision is not the expected one.
     /// </summary>
-    public NpgsqlBatchCommand ToStatement() =>
-        Statement
+    public NpgsqlBatchCommand ToStatement()
+    {
+        var statement = Statement
             .Of(
-                Format == Database.Schema.FirstFormat
-                    ? LogStatements.AppendAndUpdate
-                    : LogStatements.Append
+                Tickets is not null ? LogStatements.AppendStaged
+                : Format == Database.Schema.FirstFormat ? LogStatements.AppendAndUpdate
+                : LogStatements.Append
             )
             .With(head.Id)
             .With(head.Epoch)
             .With(Before)
             .With(Revision)
             .With(records);
+        return Tickets is null ? statement : statement.With(Tickets);
+    }
 
     LogOutcome IValueTaskSource<LogOutcome>.GetResult(short token) => _source.GetResult(token);
 

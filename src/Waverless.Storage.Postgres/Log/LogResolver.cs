@@ -11,6 +11,9 @@ namespace Waverless.Storage.Postgres.Log;
 /// </summary>
 internal sealed class LogResolver(ConnectionQuota connections, TimeProvider time, ILogger logger)
 {
+    /// <summary>Cancelled tickets at which a partition is loaded again, which deletes them.</summary>
+    public const int CancelledTicketsMax = 10_000;
+
     /// <summary>Time after which the outcome of an append is reported as unknown.</summary>
     public static readonly TimeSpan ResolveTimeout = TimeSpan.FromSeconds(15);
 
@@ -18,7 +21,64 @@ internal sealed class LogResolver(ConnectionQuota connections, TimeProvider time
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Returns the outcome of an append. Never fails.</summary>
-    public async Task<LogOutcome> ResolveAsync(LogEntry entry)
+    public Task<LogOutcome> ResolveAsync(LogEntry entry) =>
+        RepeatAsync(entry.Head, entry, (session, ct) => TryAsync(session, entry, ct));
+
+    /// <summary>Returns whether a transaction without a response has committed. Never fails.</summary>
+    public Task<LogOutcome> ResolveTicketAsync(LogHead head, long ticket) =>
+        RepeatAsync(
+            head,
+            entry: null,
+            async (session, ct) =>
+            {
+                var rows = await session.QueryAsync(
+                    static row => (IsStaged: row.GetBoolean(0), Cancelled: row.GetInt64(1)),
+                    ct,
+                    Statement
+                        .Of(LogStatements.CancelTicket)
+                        .With(head.Id)
+                        .With(head.Epoch)
+                        .With(ticket)
+                );
+                return rows switch
+                {
+                    [{ IsStaged: true }] => LogOutcome.Written,
+                    [{ Cancelled: < CancelledTicketsMax }] => LogOutcome.TransactionFailed,
+                    _ => LogOutcome.Unknown,
+                };
+            }
+        );
+
+    /// <summary>Returns why <see cref="StagingStatements.Check"/> has failed. Never fails.</summary>
+    public Task<LogOutcome> ResolveRefusalAsync(LogHead head, long revision) =>
+        RepeatAsync(
+            head,
+            entry: null,
+            async (session, ct) =>
+            {
+                var rows = await session.QueryAsync(
+                    static row => row.GetInt64(0),
+                    ct,
+                    Statement.Of(LogStatements.ReadHead).With(head.Id).With(head.Epoch)
+                );
+                ct.ThrowIfCancellationRequested();
+                return rows is not [var stored] ? LogOutcome.NotOwner
+                    : stored < revision ? ReportLoss(head, stored, revision)
+                    : LogOutcome.TransactionFailed;
+            }
+        );
+
+    private LogOutcome ReportLoss(LogHead head, long stored, long expected)
+    {
+        PostgresLogMessages.HistoryLost(logger, head.Partition, stored, expected);
+        return LogOutcome.HistoryLost;
+    }
+
+    private async Task<LogOutcome> RepeatAsync(
+        LogHead head,
+        LogEntry? entry,
+        Func<Session, CancellationToken, Task<LogOutcome?>> attempt
+    )
     {
         var began = time.GetTimestamp();
         while (true)
@@ -27,8 +87,8 @@ internal sealed class LogResolver(ConnectionQuota connections, TimeProvider time
             {
                 var outcome = await connections
                     .RunAsync(
-                        (session, ct) => TryAsync(session, entry, ct),
-                        ResponseTimeout + LogEntry.TimeToSend(entry.Bytes),
+                        attempt,
+                        ResponseTimeout + LogEntry.TimeToSend(entry?.Bytes ?? 0),
                         CancellationToken.None
                     )
                     .ConfigureAwait(false);
@@ -39,10 +99,10 @@ internal sealed class LogResolver(ConnectionQuota connections, TimeProvider time
             }
             catch (Exception e)
             {
-                entry.MayBeStored = true;
+                entry?.MayBeStored = true;
                 if (e is not StorageException || time.GetElapsedTime(began) > ResolveTimeout)
                 {
-                    PostgresLogMessages.Unresolved(logger, entry.Head.Partition, e.Message);
+                    PostgresLogMessages.Unresolved(logger, head.Partition, e.Message);
                     return LogOutcome.Unknown;
                 }
             }
@@ -78,8 +138,12 @@ internal sealed class LogResolver(ConnectionQuota connections, TimeProvider time
 
         if (stored != entry.Before)
         {
-            PostgresLogMessages.HistoryLost(logger, entry.Head.Partition, stored, entry.Before);
-            return LogOutcome.HistoryLost;
+            return ReportLoss(entry.Head, stored, entry.Before);
+        }
+
+        if (entry is { IsRefused: true, Tickets: not null })
+        {
+            return ReportLoss(entry.Head, stored, entry.Revision);
         }
 
         if (entry.IsOfFunction)
@@ -87,6 +151,8 @@ internal sealed class LogResolver(ConnectionQuota connections, TimeProvider time
             return LogOutcome.TransactionFailed;
         }
 
-        return await session.ExecuteAsync(ct, entry.ToStatement()) == 1 ? LogOutcome.Written : null;
+        var isRefused = await session.ExecuteAsync(ct, entry.ToStatement()) == 0;
+        entry.IsRefused = isRefused;
+        return isRefused ? null : LogOutcome.Written;
     }
 }

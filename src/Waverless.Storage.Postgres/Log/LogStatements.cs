@@ -43,6 +43,54 @@ internal static class LogStatements
         """;
 
     /// <summary>
+    /// Like <see cref="Append"/>, and deletes the staged commits with the given tickets ($6). Changes no
+    /// row if a ticket is missing, because the rows of its function are then missing too.
+    /// </summary>
+    public const string AppendStaged = """
+        WITH added AS (
+            INSERT INTO wv_log (partition, revision, batch)
+            SELECT p.id, $4, $5 FROM wv_partition p
+            WHERE p.id = $1 AND p.epoch = $2 AND $3 = greatest(p.revision, (
+                SELECT max(l.revision) FROM wv_log l WHERE l.partition = $1 AND l.revision >= $3
+            )) AND cardinality($6) = (
+                SELECT count(*) FROM wv_log l WHERE l.partition = -$1 AND l.revision = ANY ($6)
+            )
+            FOR KEY SHARE OF p
+            RETURNING revision
+        )
+        DELETE FROM wv_log WHERE partition = -$1 AND revision = ANY ($6) AND EXISTS (SELECT FROM added)
+        """;
+
+    /// <summary>
+    /// Waits for the transactions that are staging a commit, and delays new ones. Precedes
+    /// <see cref="Claim"/> and <see cref="BeginCheckpoint"/>. See <see cref="StagingStatements"/>.
+    /// </summary>
+    public const string LockStaging = """
+        SELECT pg_advisory_xact_lock('wv_log'::regclass::oid::integer, $1::integer)
+        """;
+
+    public const string ReadStaged = """
+        SELECT revision, batch FROM wv_log WHERE partition = -$1 ORDER BY revision
+        """;
+
+    /// <summary>
+    /// Cancels a ticket ($3) with an empty row unless its commit is staged, so that a transaction that is
+    /// still on its way fails. Returns whether the commit is staged, and the number of cancelled tickets.
+    /// Returns no row if the epoch has changed. Always writes, like <see cref="Confirm"/>.
+    /// </summary>
+    public const string CancelTicket = """
+        INSERT INTO wv_log AS own (partition, revision, batch)
+        SELECT -id, $3, '' FROM wv_partition WHERE id = $1 AND epoch = $2 FOR KEY SHARE
+        ON CONFLICT (partition, revision) DO UPDATE SET batch = own.batch
+        RETURNING length(batch) > 0,
+            (SELECT count(*) FROM wv_log l WHERE l.partition = -$1 AND length(l.batch) = 0)
+        """;
+
+    /// <summary>Returns the revision of a partition if its epoch is unchanged.</summary>
+    public const string ReadHead =
+        $"SELECT {Head} FROM wv_partition p WHERE id = $1 AND epoch = $2";
+
+    /// <summary>
     /// Waits for the running writes to a partition, so that the next statement sees their rows.
     /// </summary>
     public const string Lock = "SELECT id FROM wv_partition WHERE id = $1 FOR UPDATE";

@@ -121,7 +121,7 @@ internal sealed class LogWriter(ConnectionQuota connections, LogResolver resolve
                         await session.ExecuteAsync(ct, statements).ConfigureAwait(false);
                         return Array.ConvertAll(
                             statements,
-                            static append => append.RecordsAffected == 1
+                            static append => append.RecordsAffected > 0
                         );
                     },
                     ResponseTimeout + LogEntry.TimeToSend(entries.Sum(static entry => entry.Bytes)),

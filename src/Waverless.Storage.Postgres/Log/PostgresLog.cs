@@ -19,7 +19,7 @@ internal sealed class PostgresLog(
     LogResolver resolver,
     NodeId self,
     int format
-) : ISharedLog
+) : ISharedLog, IStagingLog
 {
     /// <summary>
     /// Minimum average value size, in bytes, at which a checkpoint is read in key order. Sorted
@@ -28,6 +28,8 @@ internal sealed class PostgresLog(
     private const long OrderedValueBytesMin = 32 * 1024;
 
     private readonly LogWriter _writer = new(connections.Commits, resolver);
+
+    public bool CanStage => format >= Database.Schema.StagingFormat;
 
     private int Self => (int)self.Value;
 
@@ -83,9 +85,9 @@ internal sealed class PostgresLog(
             {
                 await using var transaction = await session.BeginAsync(ct);
                 await ReadRecordsAsync(session, head.Id, reader, ct);
-                await ReadEntriesAsync(session, head.Id, flushed, reader, ct);
+                var staged = await ReadEntriesAsync(session, head.Id, flushed, reader, ct);
                 await transaction.CommitAsync(ct);
-                return claimed;
+                return claimed with { Staged = staged };
             },
             Timeout.InfiniteTimeSpan,
             ct
@@ -130,9 +132,30 @@ internal sealed class PostgresLog(
             Format = format,
             IsOfFunction = within is FunctionTransaction,
         };
-        return within is FunctionTransaction transaction
-            ? transaction.AppendAsync(entry, _writer)
-            : _writer.AppendAsync(entry);
+        return connections.Confirmed.TrackAsync(
+            entry,
+            within is FunctionTransaction transaction
+                ? transaction.AppendAsync(entry, _writer)
+                : _writer.AppendAsync(entry)
+        );
+    }
+
+    public ValueTask<LogOutcome> StageAsync(
+        LogHead head,
+        StagedCommit commit,
+        ISharedTransaction within
+    ) => ((FunctionTransaction)within).StageAsync(head, commit, resolver);
+
+    public ValueTask<LogOutcome> AppendStagedAsync(
+        LogHead head,
+        ulong before,
+        ulong revision,
+        ReadOnlyMemory<byte> records,
+        long[] tickets
+    )
+    {
+        var entry = new LogEntry(head, before, revision, records) { Tickets = tickets };
+        return connections.Confirmed.TrackAsync(entry, _writer.AppendAsync(entry));
     }
 
     public async Task<bool> CheckpointAsync(
@@ -186,6 +209,7 @@ internal sealed class PostgresLog(
                             row.GetInt64(2)
                         ),
                     ct,
+                    Statement.Of(LogStatements.LockStaging).With(head.Id),
                     Statement.Of(LogStatements.Lock).With(head.Id),
                     Statement.Of(LogStatements.Claim).With(head.Id).With(Self)
                 ),
@@ -214,7 +238,11 @@ internal sealed class PostgresLog(
         await CopyReader.ReadAsync(copy, into, ct);
     }
 
-    private static Task<bool> ReadEntriesAsync(
+    /// <summary>
+    /// Reads the entries, and returns the staged commits. These can exist whatever format this node has
+    /// found, because a node that started later can have upgraded the tables.
+    /// </summary>
+    private static Task<List<StagedCommit>> ReadEntriesAsync(
         Session session,
         long partition,
         long after,
@@ -229,11 +257,17 @@ internal sealed class PostgresLog(
                     into.AddEntry(rows.GetFieldValue<byte[]>(0));
                 }
 
-                return true;
+                await rows.NextResultAsync(ct);
+                return await Session.RowsAsync(
+                    rows,
+                    static row => new StagedCommit(row.GetInt64(0), row.GetFieldValue<byte[]>(1)),
+                    ct
+                );
             },
             ct,
             // Sorting a long log would take minutes before the first entry arrives.
             Statement.Of("SET LOCAL enable_sort = off"),
-            Statement.Of(LogStatements.ReadEntries).With(partition).With(after)
+            Statement.Of(LogStatements.ReadEntries).With(partition).With(after),
+            Statement.Of(LogStatements.ReadStaged).With(partition)
         );
 }

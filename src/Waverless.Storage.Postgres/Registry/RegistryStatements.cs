@@ -39,7 +39,8 @@ internal static class RegistryStatements
 
     public const string PutCertificate = """
         INSERT INTO wv_record (partition, key, value)
-        VALUES (0, convert_to('node/' || $1 || '/certificate', 'UTF8'), $2)
+        VALUES (0, convert_to('node/' || $1 || '/certificate', 'UTF8'), $2),
+            (0, convert_to('node/' || $1 || '/format', 'UTF8'), '3')
         ON CONFLICT (partition, key) DO UPDATE SET value = excluded.value
         """;
 
@@ -53,7 +54,7 @@ internal static class RegistryStatements
         DELETE FROM wv_record
         WHERE partition = 0 AND key >= 'node/' AND key < 'node0' AND key <> ALL (
             SELECT convert_to('node/' || node || '/' || name, 'UTF8')
-            FROM wv_node, unnest(ARRAY['certificate', 'details']) AS name
+            FROM wv_node, unnest(ARRAY['certificate', 'details', 'format']) AS name
         )
         """;
 

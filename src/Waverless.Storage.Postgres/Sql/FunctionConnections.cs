@@ -1,6 +1,9 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Npgsql;
+using Waverless.Apps;
 using Waverless.Storage.Postgres.Connections;
+using Waverless.Storage.Postgres.Log;
 
 namespace Waverless.Storage.Postgres.Sql;
 
@@ -19,10 +22,19 @@ internal sealed class FunctionConnections(PostgresConnections node, ILogger logg
     private const long ReportIntervalMs = 60_000;
 
     private readonly SemaphoreSlim _free = new(SizeOf(node));
+    private readonly ConcurrentDictionary<FunctionAddress, CheckPolicy> _policies = new();
     private long _nextReport;
 
     /// <summary>The node's own connections to the same database.</summary>
     public PostgresConnections Node => node;
+
+    public StagingStatements Staging => field ??= new(node.Schema);
+
+    /// <summary>Whether several functions have a connection.</summary>
+    public bool IsBusy => SizeOf(node) - _free.CurrentCount > 1;
+
+    public CheckPolicy PolicyOf(FunctionAddress function) =>
+        _policies.GetOrAdd(function, static _ => new());
 
     /// <summary>Opens a connection. If all connections are in use, waits until one is free.</summary>
     /// <exception cref="NpgsqlException">The database cannot be reached.</exception>

@@ -70,7 +70,13 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
 
         // Without a level, Npgsql would request READ COMMITTED instead of the database's default.
         var transaction = _connection.BeginTransaction(_connections!.Node.Server.Isolation);
-        _transaction = new FunctionTransaction(_connection, transaction, _connections);
+        _transaction = new FunctionTransaction(
+            _connection,
+            transaction,
+            _connections,
+            context.Address,
+            context.Call.Home
+        );
         return transaction;
     }
 

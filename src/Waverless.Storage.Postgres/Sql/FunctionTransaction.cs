@@ -1,5 +1,7 @@
 using Npgsql;
+using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Log;
@@ -7,13 +9,15 @@ using Waverless.Storage.Postgres.Log;
 namespace Waverless.Storage.Postgres.Sql;
 
 /// <summary>
-/// The database transaction of a function. The log entry of the function's commit is written in the
-/// same transaction, so that either both are stored or neither.
+/// The database transaction of a function. The function's commit is written in the same transaction,
+/// as a log entry or a staged commit, so that either both are stored or neither.
 /// </summary>
 internal sealed class FunctionTransaction(
     NpgsqlConnection connection,
     NpgsqlTransaction transaction,
-    FunctionConnections connections
+    FunctionConnections connections,
+    FunctionAddress function,
+    PartitionId home
 ) : ISharedTransaction, IDisposable
 {
     /// <summary>
@@ -22,8 +26,11 @@ internal sealed class FunctionTransaction(
     /// </summary>
     private const string CheckConstraints = "SET CONSTRAINTS ALL IMMEDIATE";
 
-    /// <summary>Returns the id of the transaction. Null if it has changed nothing.</summary>
-    private const string FindId = "SELECT txid_current_if_assigned()";
+    /// <summary>Returns whether the transaction has changed data and has one snapshot, and its role.</summary>
+    private const string Inspect = """
+        SELECT txid_current_if_assigned() IS NOT NULL,
+            current_setting('transaction_isolation') <> 'read committed', current_setting('role')
+        """;
 
     /// <summary>
     /// Makes the database abort the transaction after 5 idle seconds. The abort releases the
@@ -40,7 +47,17 @@ internal sealed class FunctionTransaction(
     /// </summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
 
+    private readonly CheckPolicy _policy = connections.PolicyOf(function);
+    private readonly (long Epoch, long Revision) _began = connections.Node.Confirmed.Of(home);
     private StarvationGuard? _guard;
+    private bool _hasSnapshot;
+    private bool _isCheckNeedless;
+
+    public bool IsChecked { get; private set; }
+
+    public bool IsIndependent { get; set; }
+
+    public Action? OnStaged { get; set; }
 
     public TransactionFailure? Failure { get; private set; }
 
@@ -54,7 +71,7 @@ internal sealed class FunctionTransaction(
     /// </summary>
     public TransactionFailure Fail(TransactionFailure failure) => Failure ??= failure;
 
-    public async ValueTask<bool> CompleteAsync()
+    public async ValueTask<bool> CompleteAsync(bool mayDefer = false)
     {
         if (HasEnded())
         {
@@ -77,18 +94,28 @@ internal sealed class FunctionTransaction(
             return false;
         }
 
+        if (mayDefer && connections.IsBusy && _policy.TrySkip())
+        {
+            BeginWait();
+            return true;
+        }
+
         try
         {
             await using var batch = new NpgsqlBatch(connection, transaction);
             batch.BatchCommands.Add(new NpgsqlBatchCommand(CheckConstraints));
-            batch.BatchCommands.Add(new NpgsqlBatchCommand(FindId));
+            batch.BatchCommands.Add(new NpgsqlBatchCommand(Inspect));
             batch.BatchCommands.Add(connections.Node.AfterFunction.ToStatement(isLocal: true));
             await using var reader = await batch.ExecuteReaderAsync().ConfigureAwait(false);
             await reader.ReadAsync().ConfigureAwait(false);
-            var hasChanges = !await reader.IsDBNullAsync(0).ConfigureAwait(false);
+            var hasChanges = reader.GetBoolean(0);
+            _hasSnapshot = reader.GetBoolean(1);
+            _isCheckNeedless =
+                hasChanges && !_hasSnapshot && reader.GetString(2) == connections.Node.Server.Role;
             await reader.NextResultAsync().ConfigureAwait(false);
             await reader.DisposeAsync().ConfigureAwait(false);
-            _guard = connections.Node.Server.IsPooled ? new(connections.Node, GiveWay) : null;
+            IsChecked = true;
+            BeginWait();
             return hasChanges;
         }
         catch (Exception e) when (IsFailure(e))
@@ -132,6 +159,11 @@ internal sealed class FunctionTransaction(
             return LogOutcome.TransactionFailed;
         }
 
+        if (!IsChecked)
+        {
+            return DemandCheck("the commit cannot be staged");
+        }
+
         try
         {
             if (await SendAsync(entry).ConfigureAwait(false) == 0)
@@ -163,8 +195,88 @@ internal sealed class FunctionTransaction(
         }
     }
 
+    /// <summary>Stages a commit and commits the transaction, in one round trip.</summary>
+    public async ValueTask<LogOutcome> StageAsync(
+        LogHead head,
+        StagedCommit commit,
+        LogResolver resolver
+    )
+    {
+        if (!TryBeginCommit())
+        {
+            return LogOutcome.TransactionFailed;
+        }
+
+        var revision = _began.Epoch == head.Epoch ? _began.Revision : 0;
+        try
+        {
+            WhenIdle = SendAsync(head, commit, revision);
+            await WhenIdle
+                .WaitAsync(ResponseTimeout + LogEntry.TimeToSend(commit.Encoded.Length))
+                .ConfigureAwait(false);
+        }
+        catch (PostgresException e) when (IsRolledBack(e) && !StagingStatements.IsRefusal(e))
+        {
+            if (!IsChecked && IsPreventedByCheck(e))
+            {
+                return DemandCheck(e.MessageText);
+            }
+
+            Fail(e);
+            return LogOutcome.TransactionFailed;
+        }
+        catch (PostgresException e) when (IsRolledBack(e))
+        {
+            // Behind a pooler, the resolver can need this transaction's server connection.
+            WhenIdle = RollBackAsync();
+            var outcome = await resolver.ResolveRefusalAsync(head, revision).ConfigureAwait(false);
+            return outcome == LogOutcome.TransactionFailed && !IsChecked
+                ? DemandCheck("the function has changed its isolation level")
+                : RerunIfRolledBack(outcome);
+        }
+        catch (Exception e) when (IsFailure(e))
+        {
+            // A slow deferred trigger must not run under the time limit of a commit again.
+            _policy.Suspend();
+            return RerunIfRolledBack(
+                await resolver.ResolveTicketAsync(head, commit.Ticket).ConfigureAwait(false)
+            );
+        }
+
+        if (_isCheckNeedless)
+        {
+            _policy.Allow();
+        }
+
+        OnStaged?.Invoke();
+        return LogOutcome.Written;
+    }
+
     /// <summary>Ends the wait for the commit. Does not end the transaction.</summary>
     public void Dispose() => _guard?.Dispose();
+
+    private void BeginWait() =>
+        _guard = connections.Node.Server.IsPooled ? new(connections.Node, GiveWay) : null;
+
+    private static bool IsPreventedByCheck(PostgresException e) =>
+        e.SqlState
+            is PostgresErrorCodes.LockNotAvailable
+                or PostgresErrorCodes.InsufficientPrivilege
+                or PostgresErrorCodes.ReadOnlySqlTransaction
+                or PostgresErrorCodes.QueryCanceled;
+
+    /// <summary>Makes the function run again, with a check before its commit.</summary>
+    private LogOutcome DemandCheck(string reason)
+    {
+        _policy.Suspend();
+        Fail(
+            new TransactionFailure(
+                InvocationStatus.Conflict,
+                $"The transaction was rolled back: {reason}."
+            )
+        );
+        return LogOutcome.TransactionFailed;
+    }
 
     /// <summary>
     /// Returns false if the transaction has given way, or if an earlier attempt has failed because the
@@ -187,17 +299,17 @@ internal sealed class FunctionTransaction(
         );
         connections.ReportStarvation();
         WhenIdle = RollBackAsync();
+    }
 
-        async Task RollBackAsync()
+    private async Task RollBackAsync()
+    {
+        try
         {
-            try
-            {
-                await transaction.RollbackAsync().ConfigureAwait(false);
-            }
-            catch (Exception e) when (IsFailure(e))
-            {
-                // The database also rolls the transaction back when the connection is lost.
-            }
+            await transaction.RollbackAsync().ConfigureAwait(false);
+        }
+        catch (Exception e) when (IsFailure(e))
+        {
+            // The database also rolls the transaction back when the connection is lost.
         }
     }
 
@@ -214,9 +326,11 @@ internal sealed class FunctionTransaction(
     /// Uses another connection to determine whether the transaction was committed. If it was not, the
     /// function runs again.
     /// </summary>
-    private async Task<LogOutcome> FindAsync(LogEntry entry, LogWriter log)
+    private async Task<LogOutcome> FindAsync(LogEntry entry, LogWriter log) =>
+        RerunIfRolledBack(await log.FindAsync(entry).ConfigureAwait(false));
+
+    private LogOutcome RerunIfRolledBack(LogOutcome outcome)
     {
-        var outcome = await log.FindAsync(entry).ConfigureAwait(false);
         if (outcome is LogOutcome.NotOwner or LogOutcome.TransactionFailed)
         {
             Fail(
@@ -247,6 +361,20 @@ internal sealed class FunctionTransaction(
 
         await batch.ExecuteNonQueryAsync().ConfigureAwait(false);
         return append.RecordsAffected;
+    }
+
+    private async Task SendAsync(LogHead head, StagedCommit commit, long revision)
+    {
+        await using var batch = new NpgsqlBatch(connection, transaction) { Timeout = 0 };
+        batch.BatchCommands.Add(connections.Staging.Insert(head, commit, IsChecked));
+        batch.BatchCommands.Add(connections.Staging.Check(head, revision, _hasSnapshot));
+        batch.BatchCommands.Add(Statement.Of("COMMIT"));
+        if (!connections.Node.Server.IsPooled)
+        {
+            await batch.PrepareAsync().ConfigureAwait(false);
+        }
+
+        await batch.ExecuteNonQueryAsync().ConfigureAwait(false);
     }
 
     private Task SendCommitAsync()

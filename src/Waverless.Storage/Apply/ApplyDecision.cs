@@ -2,6 +2,19 @@ using Waverless.Kv;
 
 namespace Waverless.Storage.Apply;
 
+/// <summary>The steps that are performed for a commit.</summary>
+internal enum ApplyMode
+{
+    /// <summary>Checks the commit, and writes its records.</summary>
+    Whole,
+
+    /// <summary>Only checks the commit.</summary>
+    Check,
+
+    /// <summary>Writes the records of a commit that was checked at its store time.</summary>
+    Staged,
+}
+
 /// <summary>Kinds of decision about a commit.</summary>
 internal enum ApplyOutcome
 {

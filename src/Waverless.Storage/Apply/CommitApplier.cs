@@ -59,7 +59,12 @@ internal sealed class CommitApplier
     /// Accepts or rejects the next commit of the group. An accepted commit advances
     /// <paramref name="state"/>.
     /// </summary>
-    public ApplyDecision Apply(PartitionState state, Commit commit, SkippedOrdinals skipped)
+    public ApplyDecision Apply(
+        PartitionState state,
+        Commit commit,
+        SkippedOrdinals skipped,
+        ApplyMode mode = ApplyMode.Whole
+    )
     {
         skipped.Clear();
         _once.Clear();
@@ -71,7 +76,13 @@ internal sealed class CommitApplier
 
         _old.HeaderCache = state.HeaderCache;
         var storeTimeMs = _old.StoreTimeMs = StoreClock.Next(state.StoreTimeMs, commit.StoreTimeMs);
-        if (_check.Decide(state, commit, groupIsEmpty: _batch.Count == 0) is { } decision)
+        if (mode == ApplyMode.Staged)
+        {
+            _old.StoreTimeMs = commit.StoreTimeMs;
+            storeTimeMs = Math.Max(state.StoreTimeMs, commit.StoreTimeMs);
+            _check.Waive(commit);
+        }
+        else if (_check.Decide(state, commit, groupIsEmpty: _batch.Count == 0) is { } decision)
         {
             return decision;
         }
@@ -84,6 +95,11 @@ internal sealed class CommitApplier
         if (_deferred.Decide(state, commit, _check) is { } full)
         {
             return full;
+        }
+
+        if (mode == ApplyMode.Check)
+        {
+            return new ApplyDecision(ApplyOutcome.Applied, default);
         }
 
         var revision = state.LastRevision + 1;

@@ -100,6 +100,20 @@ internal sealed class CommitCheck(
             : null;
     }
 
+    /// <summary>Replaces <see cref="Decide"/> for a commit that is durable and must not fail.</summary>
+    public void Waive(Commit commit)
+    {
+        (Quota, TouchesCounted) = (null, false);
+        var reader = commit.Read();
+        while (reader.TryRead(out var o))
+        {
+            Capture(o);
+        }
+
+        Quota = Quota is null ? null : new Usage(long.MaxValue, long.MaxValue);
+        DeferredMax = null;
+    }
+
     /// <summary>Stores the quota or limits that an operation specifies, for later checks.</summary>
     private void Capture(in CommitOperation o)
     {
@@ -119,7 +133,8 @@ internal sealed class CommitCheck(
         }
     }
 
-    private static Usage QuotaOf(in CommitOperation o) =>
+    /// <summary>Returns the two limits of a <c>Quota</c> or <c>DeferredMax</c> operation.</summary>
+    public static Usage QuotaOf(in CommitOperation o) =>
         new(
             (long)Math.Min(o.Position.Revision, long.MaxValue),
             (long)Math.Min(o.Number, long.MaxValue)

@@ -48,10 +48,7 @@ internal sealed partial class Partition
     {
         for (var first = 0; first < group.Count; )
         {
-            var within = group[first].Commit.Transaction;
-            await queue
-                .WaitAsync(untilEmpty: within is not null)
-                .ConfigureAwait(log.KeepsScheduler);
+            await queue.WaitAsync(untilEmpty: false).ConfigureAwait(log.KeepsScheduler);
             if (log.IsLost)
             {
                 return;
@@ -73,15 +70,17 @@ internal sealed partial class Partition
                 Progress.Floor = _trimmer.TrimInto(_batch, GetState());
             }
 
-            if (within is not null && _batch.Count > 0)
+            if (_batch.Count > 0 && group[first].NeedsTransaction)
             {
+                var within = group[first].Commit.Transaction!;
+                await queue.WaitAsync(untilEmpty: true).ConfigureAwait(log.KeepsScheduler);
                 var outcome = await log.WriteAsync(_batch, before, GetState().LastRevision, within)
                     .ConfigureAwait(log.KeepsScheduler);
                 OnWritten(outcome);
                 Complete(group, first, end, outcome);
                 log.CheckpointIfDue(Progress.Last, queue.OpenConfirmed);
             }
-            else
+            else if (end > first)
             {
                 Add(new LoggedGroup(group.GetRange(first, end - first), before, GetState()), queue);
             }
@@ -133,6 +132,12 @@ internal sealed partial class Partition
     /// </summary>
     private void CompleteLogged(LoggedGroup group, WriteOutcome outcome)
     {
+        if (group.Settled is { } settled)
+        {
+            settled.SetResult(outcome);
+            return;
+        }
+
         HandleOutcome(group.Commits, 0, group.Commits.Count, outcome, group.IsAnnounced);
         if (outcome.IsWritten)
         {

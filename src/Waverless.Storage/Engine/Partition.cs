@@ -44,6 +44,7 @@ internal sealed partial class Partition
 
         Identity = new PartitionIdentity(id, unchecked(context.Incarnation + offset));
         _applier = new CommitApplier(context.Keyspace, Keys, Identity, context.Limits.Kv, _batch);
+        Reservations = head is null ? null : new Reservations(context, this, _applier, _batch);
         _trimmer = new ChangeLogTrimmer(context, Keys);
         Sequencer = new PartitionSequencer(this, context);
         var state = GetState();
@@ -86,6 +87,9 @@ internal sealed partial class Partition
     /// Commits that the shared log has not confirmed yet. Null without a shared log.
     /// </summary>
     public LogQueue? Queue { get; }
+
+    /// <summary>Commits that wait for database transactions. Null without a shared log.</summary>
+    public Reservations? Reservations { get; }
 
     /// <summary>Applies and writes a single commit.</summary>
     public CommitResult CommitOne(Commit commit)
@@ -164,7 +168,7 @@ internal sealed partial class Partition
     /// <summary>
     /// Applies commits from <paramref name="group"/>, starting at index <paramref name="first"/>.
     /// Stops at the first commit that must be written in a separate write batch. Returns the index of
-    /// the first commit that was not applied.
+    /// the first commit that was not applied. Removes reserved and blocked commits from the group.
     /// </summary>
     private int Apply(List<PendingCommit> group, int first)
     {
@@ -172,10 +176,7 @@ internal sealed partial class Partition
         for (var i = first; i < group.Count; i++)
         {
             var pending = group[i];
-            if (
-                i > first
-                && (pending.Commit.Transaction ?? group[first].Commit.Transaction) != null
-            )
+            if (i > first && (pending.NeedsTransaction || group[first].NeedsTransaction))
             {
                 // A commit that belongs to a database transaction must be written in its own batch.
                 return i;
@@ -187,7 +188,15 @@ internal sealed partial class Partition
                 return i;
             }
 
-            var decision = _applier.Apply(GetState(), pending.Commit, pending.Skipped);
+            var decided = Reservations is null
+                ? _applier.Apply(GetState(), pending.Commit, pending.Skipped)
+                : Reservations.Apply(GetState(), pending, isAlone: group.Count == 1);
+            if (decided is not { } decision)
+            {
+                group.RemoveAt(i--);
+                continue;
+            }
+
             if (decision.Outcome == ApplyOutcome.WriteGroupFirst)
             {
                 return i;

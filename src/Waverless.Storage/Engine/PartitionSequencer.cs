@@ -1,4 +1,5 @@
 using Waverless.Kv;
+using Waverless.Kv.Logs;
 using Waverless.Storage.Logs;
 
 namespace Waverless.Storage.Engine;
@@ -27,12 +28,17 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         {
             lock (_gate)
             {
-                return _queue.Count;
+                return _queue.Count + Held;
             }
         }
     }
 
-    /// <summary>Applies a commit after all commits that were accepted before it.</summary>
+    private int Held => partition.Reservations?.Count ?? 0;
+
+    /// <summary>
+    /// Applies a commit after all commits that were accepted before it, except those in
+    /// <see cref="Reservations"/> that it does not overlap.
+    /// </summary>
     public ValueTask<CommitResult> CommitAsync(Commit commit, CancellationToken ct)
     {
         if (ct.IsCancellationRequested)
@@ -59,7 +65,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
                 || (context.Sync && commit is { GuestThreads: null, MayBlock: false })
             )
             {
-                if (_queue.Count >= context.Limits.PendingCommitsMax)
+                if (_queue.Count + Held >= context.Limits.PendingCommitsMax)
                 {
                     return new(Overloaded());
                 }
@@ -91,6 +97,22 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         }
 
         return pending.Task;
+    }
+
+    /// <summary>Continues after a reservation has ended.</summary>
+    public void Resume()
+    {
+        lock (_gate)
+        {
+            if (_busy || !partition.Reservations!.HasReady)
+            {
+                return;
+            }
+
+            _busy = true;
+        }
+
+        _ = RunLoggedAsync(partition.Log!, partition.Queue!);
     }
 
     /// <summary>Rejects new commits and waits for the accepted ones.</summary>
@@ -183,13 +205,16 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
     private void MarkIdle()
     {
         _busy = false;
-        _idle?.TrySetResult();
-        _idle = null;
+        if (Held == 0)
+        {
+            _idle?.TrySetResult();
+            _idle = null;
+        }
     }
 
     private Task WhenIdle()
     {
-        if (!_busy)
+        if (!_busy && Held == 0)
         {
             return Task.CompletedTask;
         }
@@ -216,6 +241,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         var bytes = 0;
         lock (_gate)
         {
+            partition.Reservations?.TakeReady(_group);
             while (_queue.TryPeek(out var pending) && HasRoom(pending, bytes))
             {
                 _queue.Dequeue();
@@ -306,6 +332,11 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         {
             if (!pending.IsCompleted && !pending.IsLogged)
             {
+                if (pending.IsStaged)
+                {
+                    partition.Log!.MarkLost(LogOutcome.Unknown);
+                }
+
                 partition.DiscardState();
                 pending.Complete(result);
             }

@@ -1,6 +1,7 @@
 using System.Threading.Tasks.Sources;
 using Waverless.Kv;
 using Waverless.Storage.Apply;
+using Waverless.Storage.Logs;
 
 namespace Waverless.Storage.Engine;
 
@@ -67,12 +68,35 @@ internal sealed class PendingCommit : IValueTaskSource<CommitResult>
     /// </summary>
     public bool IsLogged { get; set; }
 
+    /// <summary>Null until the commit is compared with reservations.</summary>
+    public CommitFootprint? Footprint { get; set; }
+
+    /// <summary>Ticket of a reserved commit.</summary>
+    public long Ticket { get; set; }
+
+    /// <summary>Whether the commit is durable in its transaction, and must therefore be applied.</summary>
+    public bool IsStaged { get; set; }
+
+    /// <summary>Whether the commit belongs to a database transaction that is still open.</summary>
+    public bool NeedsTransaction => Commit.Transaction is not null && !IsStaged;
+
     /// <summary>Whether the caller has received the result.</summary>
     public bool IsCompleted { get; private set; }
 
     /// <summary>Completes the caller's task with a result.</summary>
     public void Complete(CommitResult result)
     {
+        if (IsStaged && !result.IsCommitted)
+        {
+            // The next load applies the commit. A rejection would make the caller repeat it.
+            result = result with
+            {
+                Status = CommitStatus.Unknown,
+                Rejection = CommitRejection.StorageFailed,
+                Reason = "storage: the partition was lost before the commit was confirmed",
+            };
+        }
+
         IsCompleted = true;
         _source.SetResult(result);
     }

@@ -103,7 +103,7 @@ internal sealed class LogQueue(
         var written = context.Keyspace.Write(batch, sync: false);
         if (!written.IsWritten)
         {
-            if (!isFirst && written.Status == CommitStatus.Rejected)
+            if (!isFirst && written.Status == CommitStatus.Rejected && TicketsOf([group]) is null)
             {
                 Withdraw(group);
                 return written;
@@ -344,8 +344,26 @@ internal sealed class LogQueue(
             : log.AppendAsync(
                 groups[0].BeforeRevision,
                 groups[^1].Revision,
-                RecordBatch.Join(records.ConvertAll(static group => group.Records))
+                RecordBatch.Join(records.ConvertAll(static group => group.Records)),
+                tickets: TicketsOf(records)
             );
+    }
+
+    private static long[]? TicketsOf(List<LoggedGroup> groups)
+    {
+        List<long>? tickets = null;
+        foreach (var group in groups)
+        {
+            foreach (var pending in group.Commits)
+            {
+                if (pending.IsStaged)
+                {
+                    (tickets ??= []).Add(pending.Ticket);
+                }
+            }
+        }
+
+        return tickets?.ToArray();
     }
 
     private void CompleteGroups(List<LoggedGroup> groups, WriteOutcome outcome)

@@ -28,6 +28,9 @@ internal sealed class LoggedGroup(List<PendingCommit> commits, ulong before, Par
     /// </summary>
     public DeferredCounts Deferred { get; } = state.Deferred;
 
+    /// <summary>Receives the outcome of a group without commits, which waits for earlier groups.</summary>
+    public TaskCompletionSource<WriteOutcome>? Settled { get; init; }
+
     /// <summary>Encoded records of the group. Empty if the commits change nothing.</summary>
     public ReadOnlyMemory<byte> Records { get; set; }
 

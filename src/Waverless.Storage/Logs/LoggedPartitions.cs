@@ -70,6 +70,11 @@ internal sealed class LoggedPartitions(
                 read = await SkipRevisionsAsync(read, import.Number, known);
             }
 
+            if (read.Staged.Count > 0)
+            {
+                read = await ApplyStagedAsync(read, import.Number, ct);
+            }
+
             var partition = import.Complete(read);
             partition.Log!.AddImported(reader);
             partition.Log.CheckpointIfDue(read.Revision, partition.Queue!.OpenConfirmed);
@@ -98,6 +103,66 @@ internal sealed class LoggedPartitions(
             batch.Memory,
             within: null
         );
+        return Advance(head, revision, batch, outcome);
+    }
+
+    /// <summary>Moves the commits that earlier owners have staged to the log.</summary>
+    private async Task<LogHead> ApplyStagedAsync(LogHead head, uint number, CancellationToken ct)
+    {
+        var (batch, keys) = (new RecordBatch(), new PartitionKeys(number));
+        var identity = new PartitionIdentity(head.Partition, head.Incarnation);
+        var applier = new CommitApplier(context.Keyspace, keys, identity, context.Limits.Kv, batch);
+        var state = PartitionState.Load(context.Keyspace, keys);
+        var left = new Queue<StagedCommit>(head.Staged);
+        while (left.Count > 0)
+        {
+            ct.ThrowIfCancellationRequested();
+            applier.StartGroup();
+            var tickets = new List<long>();
+            while (left.TryPeek(out var staged) && TryApply(staged))
+            {
+                tickets.Add(left.Dequeue().Ticket);
+            }
+
+            var log = (IStagingLog)source.Log;
+            var outcome = await log.AppendStagedAsync(
+                head,
+                head.Revision,
+                state.LastRevision,
+                batch.Memory,
+                [.. tickets]
+            );
+            head = Advance(head, state.LastRevision, batch, outcome);
+        }
+
+        return head with
+        {
+            Staged = [],
+        };
+
+        bool TryApply(StagedCommit staged)
+        {
+            var commit = new Commit();
+            if (
+                staged.Encoded.Length > 0
+                && !Commit.TryDecode(staged.Encoded, out commit, out var error)
+            )
+            {
+                throw new StorageException(
+                    StorageError.Failed,
+                    $"storage: staged commit {staged.Ticket} of {head.Partition} is damaged: {error}"
+                );
+            }
+
+            return (batch.Count == 0 || batch.Bytes < context.Limits.GroupBytesMax)
+                && applier.Apply(state, commit, new(), ApplyMode.Staged).Outcome
+                    != ApplyOutcome.WriteGroupFirst;
+        }
+    }
+
+    /// <summary>Writes an entry to the copy that is being loaded, if the log has stored the entry.</summary>
+    private LogHead Advance(LogHead head, ulong revision, RecordBatch batch, LogOutcome outcome)
+    {
         if (outcome != LogOutcome.Written)
         {
             throw new StorageException(

@@ -37,6 +37,12 @@ internal sealed class PartitionLog
     /// </summary>
     public bool IsLost => _isLost;
 
+    /// <inheritdoc cref="IStagingLog.CanStage"/>
+    public bool CanStage => _source.Log is IStagingLog { CanStage: true };
+
+    /// <summary>First ticket of this epoch. Late transactions of earlier owners have other tickets.</summary>
+    public long FirstTicket => (_head.Epoch & 0x3FFFFF) << 40;
+
     /// <summary>Whether continuations run on the caller's task scheduler.</summary>
     public bool KeepsScheduler => _source.KeepsScheduler;
 
@@ -59,20 +65,29 @@ internal sealed class PartitionLog
     /// <param name="within">
     /// Transaction of the function that commits. Null if there is none.
     /// </param>
+    /// <param name="tickets">The staged commits among these commits. Null if there are none.</param>
     public async ValueTask<LogOutcome> AppendAsync(
         ulong before,
         ulong revision,
         ReadOnlyMemory<byte> records,
-        ISharedTransaction? within = null
+        ISharedTransaction? within = null,
+        long[]? tickets = null
     )
     {
         var began = _context.Metrics?.Begin() ?? 0;
         var outcome = LogOutcome.Unknown;
         try
         {
-            outcome = await _source
-                .Log.AppendAsync(_head, before, revision, records, within)
-                .ConfigureAwait(KeepsScheduler);
+            var appending = tickets is null
+                ? _source.Log.AppendAsync(_head, before, revision, records, within)
+                : ((IStagingLog)_source.Log).AppendStagedAsync(
+                    _head,
+                    before,
+                    revision,
+                    records,
+                    tickets
+                );
+            outcome = await appending.ConfigureAwait(KeepsScheduler);
         }
         catch (StorageException)
         {
@@ -87,6 +102,29 @@ internal sealed class PartitionLog
         return outcome;
     }
 
+    /// <summary>Stages a commit in its transaction. Never fails. Thread-safe.</summary>
+    public async ValueTask<WriteOutcome> StageAsync(StagedCommit commit, ISharedTransaction within)
+    {
+        var outcome = LogOutcome.Unknown;
+        try
+        {
+            outcome = await ((IStagingLog)_source.Log)
+                .StageAsync(_head, commit, within)
+                .ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            _source.Health.Crash("commits", failure);
+        }
+
+        if (outcome is not (LogOutcome.Written or LogOutcome.TransactionFailed))
+        {
+            MarkLost(outcome);
+        }
+
+        return OutcomeOf(outcome);
+    }
+
     /// <summary>
     /// Writes the records of a function's transaction, first to the log and then to the local copy of
     /// the partition. Call this method only after all earlier commits are confirmed. The local write
@@ -99,6 +137,11 @@ internal sealed class PartitionLog
         ISharedTransaction within
     )
     {
+        if (_isLost)
+        {
+            return Unavailable();
+        }
+
         var outcome = await AppendAsync(before, revision, batch.Memory, within)
             .ConfigureAwait(KeepsScheduler);
         if (outcome is not (LogOutcome.Written or LogOutcome.TransactionFailed))
@@ -180,9 +223,8 @@ internal sealed class PartitionLog
     /// </summary>
     public void MarkLost(LogOutcome outcome)
     {
-        if (!_isLost)
+        if (!Interlocked.Exchange(ref _isLost, true))
         {
-            _isLost = true;
             _checkpoint.Close();
             _source.OnLost(_head.Partition, outcome);
         }

@@ -74,7 +74,7 @@ public sealed class FormatTests
             "UPDATE wv_node SET seen = seen - interval '25 hours'"
         );
         await using var later = await StartAsync();
-        Assert.Equal("2 false", await SqlDatabase.RunAsync(database, State));
+        Assert.Equal("3 false", await SqlDatabase.RunAsync(database, State));
         Assert.Equal("b", await later.Store("bank").GetTextAsync("doc", Ct));
         Assert.Equal(1, await SqlDatabase.CountAsync(database, "wv_node"));
         Assert.Equal(
@@ -91,10 +91,10 @@ public sealed class FormatTests
     {
         var database = SharedServer.NewSchema();
         await (await PostgresHost.StartAsync(database)).DisposeAsync();
-        Assert.Equal("2 false", await SqlDatabase.RunAsync(database, State));
-        await SqlDatabase.RunAsync(database, "UPDATE wv_cluster SET format = 3");
+        Assert.Equal("3 false", await SqlDatabase.RunAsync(database, State));
+        await SqlDatabase.RunAsync(database, "UPDATE wv_cluster SET format = 4");
         Assert.Contains(
-            "have format 3",
+            "have format 4",
             await PostgresHost.RefusalAsync(w => w.UsePostgres(database)),
             StringComparison.Ordinal
         );

@@ -137,6 +137,9 @@ internal sealed record LogHead(
     /// <see cref="Revision"/> may then have been issued.
     /// </summary>
     public bool IsRestored { get; init; }
+
+    /// <summary>The commits that earlier owners have not moved to the log, ordered by ticket.</summary>
+    public IReadOnlyList<StagedCommit> Staged { get; init; } = [];
 }
 
 /// <summary>First entry of a partition's log.</summary>

@@ -20,11 +20,26 @@ internal interface ISharedTransaction
     Task WhenIdle { get; }
 
     /// <summary>
+    /// Whether deferred constraints have been checked, so that the commit cannot wait for row locks.
+    /// </summary>
+    bool IsChecked { get; }
+
+    /// <summary>Whether the function has read nothing from its partition except its own events.</summary>
+    bool IsIndependent { get; set; }
+
+    /// <summary>Called when the transaction has committed with a staged commit. Must not throw.</summary>
+    Action? OnStaged { get; set; }
+
+    /// <summary>
     /// Checks deferred constraints after the function has ended. Sets <see cref="Failure"/> if the
     /// transaction cannot be committed.
     /// </summary>
-    /// <returns>Whether the transaction has changed data.</returns>
-    ValueTask<bool> CompleteAsync();
+    /// <param name="mayDefer">
+    /// Whether the check can be left to the commit, which saves a round trip. The caller must then commit
+    /// to the partition if the result is true, and be able to run the function again.
+    /// </param>
+    /// <returns>Whether the transaction may have changed data.</returns>
+    ValueTask<bool> CompleteAsync(bool mayDefer = false);
 
     /// <summary>
     /// Commits only the database transaction, without a commit to a partition. Sets

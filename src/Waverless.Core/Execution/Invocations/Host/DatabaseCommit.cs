@@ -12,6 +12,8 @@ internal sealed class DatabaseCommit(
     Func<ValueTask> release
 )
 {
+    private Task? _released;
+
     /// <summary>
     /// Whether the invocation must also commit to its partition. If true, the function's database
     /// transaction becomes part of that commit. If false, the transaction commits separately.
@@ -61,11 +63,17 @@ internal sealed class DatabaseCommit(
                 return await final.FinishAsync(result);
             }
 
-            var hasChanges = await shared.CompleteAsync();
+            var hasChanges = await shared.CompleteAsync(
+                mayDefer: run.Call.CanRunAgain && (IsBoundToPartition || final.HasToCommit())
+            );
             if (shared.Failure is null)
             {
                 if (final.HasToCommit() || (hasChanges && IsBoundToPartition))
                 {
+                    shared.IsIndependent = run is { Transaction: null, Calls: null };
+
+                    // The next function can use the connection while this commit gets its revision.
+                    shared.OnStaged = () => _released = ReleaseAsync(shared.WhenIdle, release);
                     return await final.CommitAtomicAsync(run.EnsureTransaction(), result);
                 }
 
@@ -78,7 +86,7 @@ internal sealed class DatabaseCommit(
         }
         finally
         {
-            var released = ReleaseAsync(shared.WhenIdle, release);
+            var released = _released ?? ReleaseAsync(shared.WhenIdle, release);
             if (shared.WhenIdle.IsCompleted)
             {
                 await released;

@@ -1,0 +1,71 @@
+using Npgsql;
+using Waverless.Kv.Logs;
+using Waverless.Storage.Postgres.Connections;
+
+namespace Waverless.Storage.Postgres.Log;
+
+/// <summary>
+/// The statements that stage a commit in a function's transaction. They are sent together with
+/// <c>COMMIT</c>, so a failed condition must raise an error.
+/// </summary>
+/// <remarks>
+/// The fence against a new owner is a shared advisory lock. A shared row lock would create a multixact
+/// for each commit, and could starve the new owner. The epoch is read by a second statement, whose
+/// snapshot is newer than the lock. A transaction with a single snapshot must lock the row as well.
+/// </remarks>
+internal sealed class StagingStatements
+{
+    private const string Refusal = "waverless: the commit was not staged";
+
+    private readonly string _insert;
+    private readonly string _check;
+    private readonly string _checkInSnapshot;
+
+    public StagingStatements(string schema)
+    {
+        var tables = Statement.Quote(schema);
+
+        // Without the lock timeout, a deferred constraint could wait for a transaction that waits for
+        // this commit's reservation. The server cannot detect that deadlock.
+        _insert = $"""
+            INSERT INTO {tables}.wv_log (partition, revision, batch) VALUES ($1, $2, $3)
+            RETURNING pg_advisory_xact_lock_shared(tableoid::integer, (-partition)::integer),
+                set_config('lock_timeout', $4, true),
+                set_config('statement_timeout', '0', true),
+                set_config('enable_seqscan', 'off', true)
+            """;
+        _check = Check("AND current_setting('transaction_isolation') = 'read committed'");
+        _checkInSnapshot = Check("FOR KEY SHARE OF p");
+
+        string Check(string fence) =>
+            $"""
+                SELECT (CASE WHEN NOT EXISTS (
+                    SELECT FROM {tables}.wv_partition p
+                    WHERE p.id = $1 AND p.epoch = $2 AND (p.revision >= $3 OR EXISTS (
+                        SELECT FROM {tables}.wv_log l WHERE l.partition = $1 AND l.revision = $3
+                    )) {fence}
+                ) THEN '{Refusal}' END)::integer, set_config('enable_seqscan', NULL, true)
+                """;
+    }
+
+    /// <summary>Returns whether an error comes from the conditions of <see cref="Check"/>.</summary>
+    public static bool IsRefusal(PostgresException error) =>
+        error.MessageText.Contains(Refusal, StringComparison.Ordinal);
+
+    /// <summary>Returns the statement that stores the commit and takes the fence's lock.</summary>
+    public NpgsqlBatchCommand Insert(LogHead head, StagedCommit commit, bool isChecked) =>
+        Statement
+            .Of(_insert)
+            .With(-head.Id)
+            .With(commit.Ticket)
+            .With(commit.Encoded)
+            .With(isChecked ? "0" : "100ms");
+
+    /// <summary>Returns a statement that fails if the epoch has ended or a revision is lost.</summary>
+    public NpgsqlBatchCommand Check(LogHead head, long revision, bool hasSnapshot) =>
+        Statement
+            .Of(hasSnapshot ? _checkInSnapshot : _check)
+            .With(head.Id)
+            .With(head.Epoch)
+            .With(revision);
+}
