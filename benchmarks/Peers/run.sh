@@ -13,7 +13,7 @@ TEMPORAL=${TEMPORAL:-temporal}
 ROUNDS=${ROUNDS:-3}
 BUDGET=${BUDGET:-480} # seconds; a round that would end later is left out
 SHRINK=${SHRINK:-1} # divides all sizes, for a smoke test
-ROWS=${ROWS:-start chain messages sql flow flows long fan calls spread hot locked} # also: beside
+ROWS=${ROWS:-start chain messages sql flush flow flows long fan calls burst spread hot locked} # also: beside
 FAST=${FAST-wl wl-disk wl-pg wolverine orleans npgsql} # up together, measured in turns
 SLOW=${SLOW-hangfire temporal}                         # they poll, so each runs alone, one round
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 TEMPORAL_VERSION_CHECK_DISABLED=1 LC_ALL=C
@@ -148,7 +148,7 @@ memory() {
 size() { # of row $2 for product $1: a count, or seconds
   local n
   case $1/$2 in
-    */long | */fan | */calls) n=1000 ;;
+    */long | */fan | */calls | */burst) n=1000 ;;
     */spread | */hot | */locked | */beside) n=2 ;;
     temporal/chain | hangfire/chain) n=1 ;;
     temporal/flow | hangfire/flow) n=5 ;;
@@ -157,7 +157,7 @@ size() { # of row $2 for product $1: a count, or seconds
     hangfire/messages) n=640 ;;
     */chain) n=5 ;;
     */messages) n=20000 ;;
-    */sql) n=5000 ;;
+    */sql | */flush) n=5000 ;;
     */flow) n=51 ;;
     wl/flows | wl-disk/flows) n=3000 ;;
     wl-pg*/flows) n=1500 ;;
@@ -173,13 +173,19 @@ post() { # post PRODUCT CONNECTIONS SECONDS PATH KEYS
   wrk -t1 -c"$2" -d"$3s" --timeout 10s -s "$here/post.lua" "http://127.0.0.1:${port[$1]}" -- "$4" "$5" | grep RESULT
 }
 
+delay_flushes() { # by $1 microseconds, or as usual with "default"
+  sql -c "alter system set commit_delay = $1" -c "alter system set commit_siblings = 0" -c 'select pg_reload_conf()' >/dev/null
+  sleep 0.1
+}
+
 # measure PRODUCT ROW DIVISOR [warm-up]
 measure() {
   value=-
   local name=$1 row=${4:+warm-}$2 n began host0 all0 host1 all1 ok seconds p99 max errors drain hot
   n=$(size "$1" "$2" "$3")
-  case $name/$2 in temporal/spread | temporal/hot | temporal/beside | hangfire/long) return ;; wl*/locked) ;; */locked) return ;; esac
+  case $name/$2 in temporal/spread | temporal/hot | temporal/beside | temporal/burst | hangfire/long | hangfire/burst) return ;; wl*/locked) ;; */locked) return ;; esac
   [[ $2 =~ spread|hot|locked|beside ]] && bench "$name" mark 0 >/dev/null
+  [ "$2" = flush ] && delay_flushes 1000
   read -r host0 all0 < <(ticks "$name")
   began=$(now)
   case $2 in
@@ -204,10 +210,16 @@ measure() {
       record "$row-p99" "$name" "$p99" "max=${max}ms hot: $(<"$data/beside")"
       record errors "$name" "$errors" "$row"
       ;;
+    flush) value=$(bench "$name" sql "$n") ;;
+    burst)
+      value=$(bench "$name" messages "$n")
+      [[ $value == [0-9]* ]] && value=$(awk "BEGIN { print 1000 * $n / $value }")
+      ;;
     *) value=$(bench "$name" "$2" "$n") ;;
   esac
   read -r host1 all1 < <(ticks "$name")
   record "$row" "$name" "$value" "n=$n wall=$(($(now) - began))ms host-cpu=$(((host1 - host0) * 10))ms machine-cpu=$(((all1 - all0) * 10))ms"
+  [ "$2" != flush ] || delay_flushes default
 }
 
 group() { # group ROUNDS PRODUCT...
@@ -255,11 +267,13 @@ table() {
       line("chain", "chain of 100 hops, ms")
       line("messages", "messages/s")
       line("sql", "messages/s, own SQL row")
+      line("flush", "  with 1 ms more per flush")
       line("flow", "workflow of 10 steps, ms")
       line("flows", "workflows/s, 64 at once")
       line("long", "workflow of 1,000 steps, ms")
       line("fan", "fan-out to 1,000 steps, ms")
       line("calls", "fan-out to 1,000 handlers, ms")
+      line("burst", "  1,000 messages without a workflow, ms")
       split("spread hot locked", http, " "); split("10,000 keys;one key;one key, LockAsync", titles, ";")
       for (h = 1; h <= 3; h++) {
         line(http[h], "POST, " titles[h] ", requests/s")
