@@ -77,6 +77,8 @@ IRow[] rows =
     new PostgresReadRow(),
     new PostgresStopRow(),
     new PostgresLoadRow(),
+    new PartitionsRow(),
+    new ThreeHostsRow(),
     new WordCountRow(),
     new ColdStartRow(),
     new ReadyRow(),

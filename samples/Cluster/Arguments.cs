@@ -90,7 +90,7 @@ internal sealed record Arguments
                 return Node > 0;
             case "--code":
                 Code = Number(value);
-                return Code is 1 or 2;
+                return Code is 1 or 2 or 3;
             case "--file":
                 File = value;
                 return value.Length > 0;

@@ -72,6 +72,10 @@ internal static class ClusterCheck
                 "a rolling update to changed code fails no request",
                 () => UpdateStep.RunAsync(cluster)
             ),
+            (
+                "an app is repartitioned under load while a host is killed",
+                new RepartitionStep(cluster).RunAsync
+            ),
         ];
 
     private static async Task<string> AnyNodeAnswersAsync(LocalCluster cluster)

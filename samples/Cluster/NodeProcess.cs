@@ -40,7 +40,13 @@ internal static class NodeProcess
             if (arguments.Postgres is { } connectionString)
             {
                 waverless.UsePostgres(connectionString);
-                NewsApp.Add(waverless, arguments.Code);
+                NewsApp.Add(waverless, Math.Min(2, arguments.Code));
+                DeskApp.Add(
+                    waverless,
+                    arguments.Code < 3
+                        ? RepartitionStep.PartitionsBefore
+                        : RepartitionStep.PartitionsAfter
+                );
             }
         });
         if (arguments.Postgres is not null)

@@ -56,7 +56,7 @@ internal sealed class PostgresCluster : LocalCluster
         Task.WhenAll(Enumerable.Range(0, Arguments.Workers).Select(_ => AddAsync()));
 
     /// <summary>Starts another host.</summary>
-    /// <param name="code">Version of its <see cref="NewsApp"/>.</param>
+    /// <param name="code">Version of its code. 2 changes <see cref="NewsApp"/>, and 3 the desk.</param>
     public Task AddAsync(int code = 1) =>
         AddAsync(
             new ChildNode([

@@ -5,7 +5,7 @@ using ClusterSample;
 // --postgres [CONNECTION_STRING]: keeps the data in PostgreSQL, by default in a temporary server.
 // --check: checks the guarantees of a cluster, and exits with 0 if all of them hold.
 // --workers N: number of workers. --transport quic|tcp: transport between nodes.
-// --data D [--node N] [--file F] [--code 1|2]: runs one node. The sample itself passes these options.
+// --data D [--node N] [--file F] [--code 1|2|3]: runs one node. The sample itself passes these options.
 if (!Arguments.TryParse(args, out var arguments, out var complaint))
 {
     await Console.Error.WriteLineAsync(complaint);

@@ -195,6 +195,13 @@ internal sealed class ClusterConnection : IClusterConnection
     public bool IsServed(PartitionId partition) => Owners.IsServed(partition);
 
     /// <inheritdoc/>
+    public bool HasFailover => Apps is not null;
+
+    /// <inheritdoc/>
+    public IEnumerable<int> OtherVersionsOf(DeployedApp app) =>
+        Apps?.OtherVersionsOf(app.Manifest.Name, app.Version.Hash) ?? [];
+
+    /// <inheritdoc/>
     public IClusterMember Join(NodeServices services) => new ClusterMember(this, services);
 
     /// <summary>Starts to report the load of this node to the other nodes.</summary>

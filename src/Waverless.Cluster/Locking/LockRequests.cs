@@ -132,7 +132,10 @@ internal sealed class LockRequests(
             }
 
             var name = new LockName(
-                new PartitionId(request.Target.App, (int)request.Target.Number),
+                new PartitionId(request.Target.App, (int)request.Target.Number)
+                {
+                    Epoch = request.Target.Layout,
+                },
                 new KvKey(request.Key.ToByteArray())
             );
 

@@ -127,6 +127,7 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners owners, Time
             App = partition.App,
             Number = (uint)partition.Number,
             Epoch = map.Epoch,
+            Layout = partition.Epoch,
         };
 
     private static bool CanRetry<T>(in PeerResponse<T> response, int attempt, bool mayRepeat)

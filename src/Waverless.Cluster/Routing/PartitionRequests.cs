@@ -221,7 +221,10 @@ internal sealed class PartitionRequests(
 
         try
         {
-            var partition = new PartitionId(target!.App, (int)target.Number);
+            var partition = new PartitionId(target!.App, (int)target.Number)
+            {
+                Epoch = target.Layout,
+            };
             var reply = await serve(partition);
 
             // If the partition moved to another node during the read, the result may be incomplete.

@@ -115,4 +115,20 @@ internal sealed class ClusterApps(PartitionOwners owners)
 
         return null;
     }
+
+    /// <inheritdoc cref="Repartitioning.ILayoutPeers.OtherVersionsOf"/>
+    public IEnumerable<int> OtherVersionsOf(string app, string version) =>
+        _roster is not { } roster
+            ? [0]
+            : roster
+                .Nodes.Where(node =>
+                    node.IsLive
+                    && node != roster.Self
+                    && (
+                        node.Host is null
+                            ? node.IsMember
+                            : node.Find(app) is { } other && other.Version != version
+                    )
+                )
+                .Select(node => node.Find(app)?.Partitions ?? 0);
 }

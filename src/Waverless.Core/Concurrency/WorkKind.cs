@@ -66,6 +66,13 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
     public static WorkKind IndexBuild { get; } =
         new("index_build", "Indexing or migrating", "Queries that need a new index fail.");
 
+    public static WorkKind Repartition { get; } =
+        new(
+            "repartition",
+            "Repartitioning app",
+            "The app stays in its former partitions, or is paused."
+        );
+
     public static WorkKind History { get; } =
         new("history", "Writing the", "Invocations are missing from the history.");
 

@@ -2,6 +2,7 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Locks;
+using Waverless.Repartitioning;
 
 namespace Waverless.Nodes;
 
@@ -9,7 +10,7 @@ namespace Waverless.Nodes;
 /// Connects a node to the other nodes of its cluster. The connection is created before the node's
 /// services, because they use it. A single node has no connection.
 /// </summary>
-internal interface IClusterConnection : IDisposable
+internal interface IClusterConnection : ILayoutPeers, IDisposable
 {
     /// <summary>
     /// Store of the whole cluster. Forwards requests for partitions that other nodes own.
@@ -38,9 +39,6 @@ internal interface IClusterConnection : IDisposable
 
     /// <summary>Returns whether this node owns a partition.</summary>
     bool IsLocal(PartitionId partition);
-
-    /// <summary>Returns whether this node owns a partition and currently serves it.</summary>
-    bool IsServed(PartitionId partition);
 
     /// <summary>
     /// Offers this node's services to the other nodes. Called once. The services become available

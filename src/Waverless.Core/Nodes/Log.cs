@@ -19,12 +19,4 @@ internal static partial class Log
         "Triggers are paused, so events stay queued. Use ITriggerSwitch to resume the triggers."
     )]
     public static partial void TriggersPaused(ILogger logger);
-
-    [LoggerMessage(
-        1502,
-        LogLevel.Warning,
-        "The partition settings of app '{App}' have changed since the last start, and the data on "
-            + "other nodes could not be checked: {Why}"
-    )]
-    public static partial void DataUnchecked(ILogger logger, string app, string why);
 }

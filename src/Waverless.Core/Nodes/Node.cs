@@ -9,6 +9,7 @@ using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Locks;
+using Waverless.Repartitioning;
 using Waverless.Runtime;
 using Waverless.Scheduling.Warming;
 using Waverless.Timers;
@@ -29,7 +30,6 @@ internal sealed class Node : IAsyncDisposable
     private readonly NodeWrites _writes;
     private readonly NodeExecution _execution;
     private readonly NodeTimers _timers;
-    private readonly PartitionLayoutCheck _layouts;
     private int _stops;
     private int _disposals;
 
@@ -46,7 +46,7 @@ internal sealed class Node : IAsyncDisposable
             app => Member?.MayArrive(app) == true
         );
         _timers = new NodeTimers(_node, _events, _writes);
-        _layouts = new PartitionLayoutCheck(_node.LocalEngine, _node.Parts);
+        Layouts = CreateLayouts(_node, _events, _writes, _timers);
         _events.Parts.Metrics.Observe(
             _node.Backlog,
             _events.Queues,
@@ -61,12 +61,13 @@ internal sealed class Node : IAsyncDisposable
         Detached = new DetachedCalls(_writes.Commits, Jobs.Queue, _execution.Runner.Budget, ready);
         KeyHistory = new KeyHistory(_node.LocalEngine);
         Triggers = new TriggerSwitch(_events.Queues, _timers.Deadlines, _node.LocalEngine, ready);
-        Deployer = CreateDeployer(_node, _events, _timers, _layouts);
+        Deployer = CreateDeployer(_node, _events, _timers, Layouts);
         Member = _node.Connection?.Join(
             new NodeServices(_node, _events, _writes, _execution, _timers)
             {
                 Deployer = Deployer,
                 Triggers = Triggers,
+                Layouts = Layouts,
             }
         );
     }
@@ -89,6 +90,8 @@ internal sealed class Node : IAsyncDisposable
     public IClusterMember? Member { get; }
 
     public AppDeployer Deployer { get; }
+
+    public Repartitioner Layouts { get; }
 
     public Backlog Backlog => _node.Backlog;
 
@@ -218,11 +221,10 @@ internal sealed class Node : IAsyncDisposable
             Log.TriggersPaused(_node.Parts.Loggers.CreateLogger<Node>());
         }
 
-        await _layouts.StartAsync(deploy);
+        await deploy();
         if (Member is not null)
         {
             await Member.StartAsync(ct);
-            await _layouts.CheckClusterAsync(Catalog, ct);
         }
 
         await _events.Handover.OpenAllAsync(ct);
@@ -351,7 +353,7 @@ internal sealed class Node : IAsyncDisposable
         NodeFoundation node,
         NodeEvents events,
         NodeTimers timers,
-        PartitionLayoutCheck layouts
+        Repartitioner layouts
     ) =>
         new(
             node.Catalog,
@@ -366,6 +368,7 @@ internal sealed class Node : IAsyncDisposable
             node.Parts.Loggers.CreateLogger<AppDeployer>(),
             app =>
             {
+                layouts.OnAppChanged(app);
                 timers.OnAppChanged(app);
 
                 // Resume the app's suspended functions, because the new version may have fixed
@@ -377,4 +380,32 @@ internal sealed class Node : IAsyncDisposable
             Metrics = new DeploymentMetrics(node.Parts.Meters),
             DataCheck = layouts,
         };
+
+    private static Repartitioner CreateLayouts(
+        NodeFoundation node,
+        NodeEvents events,
+        NodeWrites writes,
+        NodeTimers timers
+    ) =>
+        new(
+            new LayoutParts
+            {
+                Events = events.Parts,
+                Queues = events.Queues,
+                Handover = events.Handover,
+                Known = node.Parts.Layouts,
+                Locks = writes.Locks,
+                Limits = node.Parts.Settings.Kv,
+                Readiness = node.Readiness,
+                Peers = node.Connection,
+                Resume = partition =>
+                {
+                    timers.Deadlines.Open(partition);
+                    writes.Collector.CheckIfLocal(partition);
+                },
+                Delays = node.Parts.DelayClock ?? node.Parts.Time,
+                Logger = node.Parts.Loggers.CreateLogger("Waverless.Repartitioning"),
+            },
+            node.LocalEngine
+        );
 }

@@ -4,6 +4,7 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Locks;
+using Waverless.Repartitioning;
 using Waverless.Scheduling.Warming;
 using Waverless.Timers;
 
@@ -63,7 +64,13 @@ internal sealed class NodeServices(
     /// <summary>
     /// Called when an app has changed on other nodes, or when its timers have a new owner.
     /// </summary>
-    public void AppChanged(string app) => timers.OnAppChanged(app);
+    public void AppChanged(string app)
+    {
+        Layouts.OnAppChanged(app);
+        timers.OnAppChanged(app);
+    }
+
+    public required Repartitioner Layouts { get; init; }
 
     public required AppDeployer Deployer { get; init; }
 

@@ -56,7 +56,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     )
     {
         var address = AddressOf(function);
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, address.App, ct);
         var catalog = commits.Catalog;
         var deployed = WorkflowMessage.EnsureDeployed(catalog, address);
         var message = WorkflowMessage.Start(
@@ -148,7 +148,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     {
         CallerContext.Leave();
         var address = AddressOf(function);
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, address.App, ct);
         return (await LocationOf(address, id).ReadAsync(ct)).Status;
     }
 
@@ -160,7 +160,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     {
         CallerContext.Leave();
         var address = AddressOf(function);
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, address.App, ct);
         var signal = WorkflowInput.SignalOf(
             address.Function,
             id,
@@ -199,7 +199,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         var wanted = query ?? new WorkflowQuery();
         ArgumentOutOfRangeException.ThrowIfLessThan(wanted.Limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(wanted.Limit, WorkflowQuery.PageMax);
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, wanted.App, ct);
         return await new WorkflowScan(commits.Engine, wanted).ReadAsync(commits.Catalog, ct);
     }
 

@@ -25,6 +25,8 @@ internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems a
                 ? HealthCheckResult.Degraded(
                     string.Join(" ", failing.Take(NamedMax).Select(work => work.Text))
                 )
+            : node.Layouts.Changes.FirstOrDefault(change => change.IsBlocking) is { } change
+                ? HealthCheckResult.Degraded(change.Text)
             : node.Triggers.ArePaused
                 ? HealthCheckResult.Degraded(
                     "Triggers are paused. Calls are served, but events wait until the triggers "

@@ -46,8 +46,7 @@ internal sealed class PartitionLayoutFile(string folder, ILogger logger) : IPart
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // The app works without the file. However, after a restart the node cannot detect
-                // that the app's partition settings have changed.
+                // The app works without the file. Its first partition also stores the layout.
                 Log.PackageFileFailed(logger, e, _file);
             }
         }
@@ -84,11 +83,17 @@ internal sealed class PartitionLayoutFile(string folder, ILogger logger) : IPart
 /// </param>
 internal sealed record StoredLayout(int Partitions, Dictionary<string, int>? Keys)
 {
+    /// <inheritdoc cref="AppManifest.IsKeyed"/>
+    public bool IsKeyed { get; init; }
+
     public static StoredLayout Of(PartitionLayout layout) =>
         new(
             layout.Count,
             layout.Rules.ToDictionary(rule => rule.Pattern.Text, rule => rule.Placeholder)
-        );
+        )
+        {
+            IsKeyed = layout.IsKeyed,
+        };
 
     /// <summary>Returns the settings, or null if they are not valid.</summary>
     public PartitionLayout? ToLayout()
@@ -109,7 +114,7 @@ internal sealed record StoredLayout(int Partitions, Dictionary<string, int>? Key
         }
 
         return Partitions is > 0 and <= AppManifest.PartitionsMax
-            ? new PartitionLayout(Partitions, rules)
+            ? new PartitionLayout(Partitions, rules, IsKeyed)
             : null;
     }
 }

@@ -21,7 +21,7 @@ internal sealed class KeysView(Node node, IStoreMaintenance maintenance)
             .ToLookup(one => one.Id.App, one => one.Keys);
         var all = node.Catalog.Current.Apps.Values.Select(app => new KvAppInfo(
             app.Manifest.Name,
-            app.Manifest.Partitions,
+            app.Partitions.Count,
             kept[app.Manifest.Name].Sum(keys => keys.Count),
             kept[app.Manifest.Name].Sum(keys => keys.Bytes)
         ));

@@ -21,6 +21,7 @@ internal sealed class NodeAlerts(Node node, NodeDetails facts, StoreHealth store
         FailureAlerts()
             .Take(FailingMax)
             .Concat(BackgroundAlerts())
+            .Concat(LayoutAlerts())
             .Concat(QueueAlerts())
             .Concat(MachineAlerts());
 
@@ -63,6 +64,15 @@ internal sealed class NodeAlerts(Node node, NodeDetails facts, StoreHealth store
                     Count = work.Failures,
                 }
             );
+
+    private IEnumerable<Alert> LayoutAlerts() =>
+        node.Layouts.Changes.Select(change =>
+            OfNode(change.IsBlocking, "repartitioning", change.Text) with
+            {
+                App = change.App,
+                Link = $"apps/{change.App}",
+            }
+        );
 
     private IEnumerable<Alert> QueueAlerts()
     {

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Storage.Keyspaces;
+using Waverless.Storage.Relocation;
 
 namespace Waverless.Storage.Apply;
 
@@ -46,7 +47,10 @@ internal sealed class CommitApplier
         _check = new CommitCheck(keyspace, keys, limits, _old);
         _usage = new UsageMeter(keyspace, keys, _old);
         _deferred = new DeferredMeter(keys, _old);
+        Fence = new FenceKeeper(keys, _old, batch, identity.Id.App);
     }
+
+    public FenceKeeper Fence { get; }
 
     /// <summary>Clears the batch and starts a new group of commits.</summary>
     public void StartGroup()
@@ -82,7 +86,10 @@ internal sealed class CommitApplier
             storeTimeMs = Math.Max(state.StoreTimeMs, commit.StoreTimeMs);
             _check.Waive(commit);
         }
-        else if (_check.Decide(state, commit, groupIsEmpty: _batch.Count == 0) is { } decision)
+        else if (
+            (Fence.Decide(commit) ?? _check.Decide(state, commit, _batch.Count == 0)) is
+            { } decision
+        )
         {
             return decision;
         }
@@ -102,14 +109,19 @@ internal sealed class CommitApplier
             return new ApplyDecision(ApplyOutcome.Applied, default);
         }
 
-        var revision = state.LastRevision + 1;
+        var revision = Fence.Apply(state, commit);
         var records = _batch.Count;
         _changes.Begin(storeTimeMs);
-        var ordinal = 0;
+        var (ordinal, number) = (0, revision);
         var reader = commit.Read();
         while (reader.TryRead(out var operation))
         {
-            Write(state, operation, revision, ref ordinal, skipped);
+            if (operation.Tag == CommitTag.Relocate)
+            {
+                number = operation.Number == 0 ? revision : operation.Number;
+            }
+
+            Write(state, operation, number, ref ordinal, skipped);
         }
 
         if (_batch.Count == records && IsErasure(commit))
@@ -123,7 +135,9 @@ internal sealed class CommitApplier
 
         _usage.Apply(state, _batch);
         _deferred.Apply(state, _batch);
-        var log = _changes.Encoded;
+        var log = commit.IsRelocation
+            ? _changes.Encoded[..ChangeRecord.TimeBytes]
+            : _changes.Encoded;
         var key = _batch.Put(PartitionKeys.PrefixBytes + sizeof(ulong), log.Length, out var record);
         _keys.ChangeLog(key, revision);
         log.CopyTo(record);

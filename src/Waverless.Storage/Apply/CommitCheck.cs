@@ -56,7 +56,7 @@ internal sealed class CommitCheck(
         // Events, completions and system records are not counted: the platform adds them as a
         // consequence of the counted operations.
         var operations = commit.ConditionCount + commit.MutationCount - commit.SystemCount;
-        if (operations > limits.BatchOperationsMax)
+        if (operations > limits.BatchOperationsMax && !commit.IsRelocation)
         {
             return TooLarge($"{operations} operations", $"{limits.BatchOperationsMax} operations");
         }
@@ -66,7 +66,8 @@ internal sealed class CommitCheck(
         var reader = commit.Read();
         while (reader.TryRead(out var o))
         {
-            if (Validate(o) is { } rejection)
+            // A record that moves may have been stored under higher limits.
+            if (Validate(o) is { } rejection && !commit.IsRelocation)
             {
                 return rejection;
             }

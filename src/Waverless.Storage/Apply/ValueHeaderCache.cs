@@ -67,7 +67,7 @@ internal sealed class ValueHeaderCache
                 continue;
             }
 
-            if (o.Tag is CommitTag.Put or CommitTag.PutUntil)
+            if (o.Tag is CommitTag.Put or CommitTag.PutUntil && !commit.IsRelocation)
             {
                 var deadlineMs = o.Tag == CommitTag.Put ? 0 : o.DeadlineMs;
                 header = new OldValue(revision, deadlineMs, o.Value.Length);

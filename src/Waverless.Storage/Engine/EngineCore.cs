@@ -79,6 +79,7 @@ internal sealed class EngineCore
     /// <summary>See <see cref="IStorageEngine.CommitAsync"/>.</summary>
     public ValueTask<CommitResult> CommitAsync(PartitionId p, Commit commit, CancellationToken ct)
     {
+        commit.Epoch = p.Epoch;
         if (_logged is { } logged)
         {
             var known = _directory.Find(p);

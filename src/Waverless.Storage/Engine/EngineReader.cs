@@ -2,6 +2,7 @@ using System.Buffers;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Storage.Logs;
+using Waverless.Storage.Relocation;
 
 namespace Waverless.Storage.Engine;
 
@@ -48,12 +49,12 @@ internal sealed class EngineReader(
     )
     {
         var partition = directory.Find(p);
-        if (_closed || partition is null || !partition.HasReached(how))
+        if (_closed || partition is null or { Fence.IsMoving: true } || !partition.HasReached(how))
         {
             return GetSlowAsync(p, key, how, into, ct);
         }
 
-        return new(Get(partition, key, how, into));
+        return new(Get(p, partition, key, how, into));
     }
 
     /// <summary>See <see cref="IStorageEngine.ScanAsync"/>.</summary>
@@ -71,6 +72,13 @@ internal sealed class EngineReader(
             return new KvPage([], null);
         }
 
+        var fence = partition.Fence;
+        if (fence is { IsMoving: true })
+        {
+            return await MovingReads.ScanAsync(SnapshotAsync(p, how, ct), range, how.Area);
+        }
+
+        fence?.ThrowIfRejected(p);
         using var confirmed = partition.OpenConfirmed(how);
         var page = RangeReader.Scan(
             confirmed ?? context.Keyspace,
@@ -81,7 +89,7 @@ internal sealed class EngineReader(
             context.Limits.Kv
         );
         context.ThrowIfStale();
-        return page;
+        return partition.Fence == fence ? page : await ScanAsync(p, range, how, ct);
     }
 
     /// <summary>See <see cref="IStorageEngine.SnapshotAsync"/>.</summary>
@@ -102,6 +110,7 @@ internal sealed class EngineReader(
         // commits, but it must contain the commit with this revision.
         var number = partition.LastFor(how);
         var time = ReadTime.Of(context, partition).Frozen();
+        var fence = partition.Fence;
         var view = partition.OpenConfirmed(how) ?? context.Keyspace.OpenSnapshot();
         var snapshot = new ReadSnapshot(view, partition.Keys, number, time, context.Limits.Kv)
         {
@@ -113,6 +122,15 @@ internal sealed class EngineReader(
             snapshot.Unconfirmed = how.IncludesUnconfirmed
                 ? partition.Queue?.GetUnconfirmed()
                 : null;
+            if (fence is { IsMoving: true } || partition.Fence != fence)
+            {
+                snapshot.Hidden = HiddenRecords.In(view, partition.Keys, p);
+            }
+            else
+            {
+                fence?.ThrowIfRejected(p);
+            }
+
             return snapshot;
         }
         catch
@@ -131,9 +149,25 @@ internal sealed class EngineReader(
     )
     {
         ThrowIfClosed();
-        return directory.Find(p) is { } partition
-            ? new(DeadlineReader.Read(context.Keyspace, partition.Keys, fromMs, untilMs, limit))
-            : new((IReadOnlyList<ExpiringKey>)[]);
+        if (directory.Find(p) is not { } partition)
+        {
+            return new((IReadOnlyList<ExpiringKey>)[]);
+        }
+
+        using var view = partition.Fence is { IsMoving: true }
+            ? context.Keyspace.OpenSnapshot()
+            : null;
+        var hidden = view is null ? null : HiddenRecords.In(view, partition.Keys, p);
+        return new(
+            DeadlineReader.Read(
+                view ?? context.Keyspace,
+                partition.Keys,
+                fromMs,
+                untilMs,
+                limit,
+                hidden
+            )
+        );
     }
 
     /// <summary>See <see cref="IStorageEngine.ReadEventsAsync"/>.</summary>
@@ -192,7 +226,13 @@ internal sealed class EngineReader(
             : new ValueTask(WaitForRevisionAsync(p, new ReadOptions(needed), ct).AsTask());
     }
 
-    private KvRead Get(Partition partition, KvKey key, ReadOptions how, IBufferWriter<byte> into)
+    private KvRead Get(
+        PartitionId p,
+        Partition partition,
+        KvKey key,
+        ReadOptions how,
+        IBufferWriter<byte> into
+    )
     {
         var time = ReadTime.Of(context, partition);
         var read =
@@ -208,6 +248,7 @@ internal sealed class EngineReader(
                 )
                 : ValueReader.Get(context.Keyspace, partition.Keys, how.Area, key.Span, time, into);
         context.ThrowIfStale();
+        partition.Fence?.ThrowIfRejected(p);
         return read;
     }
 
@@ -222,7 +263,9 @@ internal sealed class EngineReader(
         ThrowIfClosed();
         if (await WaitForRevisionAsync(p, how, ct) is { } partition)
         {
-            return Get(partition, key, how, into);
+            return partition.Fence is { IsMoving: true }
+                ? await MovingReads.GetAsync(SnapshotAsync(p, how, ct), key, how.Area, into)
+                : Get(p, partition, key, how, into);
         }
 
         context.ThrowIfStale();

@@ -20,7 +20,8 @@ internal interface ICoreEngine
         IStoreIdentity,
         IStoreTimes,
         IEarlyEvents,
-        ILoggedEngine
+        ILoggedEngine,
+        IRepartitionable
 {
     /// <summary>The opened engine.</summary>
     /// <exception cref="InvalidOperationException">The engine was not opened.</exception>

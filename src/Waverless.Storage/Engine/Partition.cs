@@ -1,6 +1,7 @@
 using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
+using Waverless.Kv.Transfer;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Keyspaces;
 using Waverless.Storage.Logs;
@@ -34,7 +35,7 @@ internal sealed partial class Partition
     )
     {
         _context = context;
-        Id = id;
+        Id = id with { Epoch = 0 };
         Keys = new PartitionKeys(number);
         if (head is not null)
         {
@@ -74,6 +75,9 @@ internal sealed partial class Partition
     /// threads can read both.
     /// </summary>
     public PartitionProgress Progress { get; }
+
+    /// <inheritdoc cref="Relocation.FenceKeeper.Current"/>
+    public PartitionFence? Fence => _applier.Fence.Current;
 
     /// <summary>Sequencer that orders the commits.</summary>
     public PartitionSequencer Sequencer { get; }
@@ -159,6 +163,7 @@ internal sealed partial class Partition
         if (_state is null)
         {
             _state = PartitionState.Load(_context.Keyspace, Keys);
+            _applier.Fence.Load(_context.Keyspace);
             _state.HeaderCache = Log is null ? new ValueHeaderCache() : null;
         }
 
@@ -253,6 +258,12 @@ internal sealed partial class Partition
 
     private WriteOutcome Write()
     {
+        if (Fence is { Phase: FencePhase.Cleaning })
+        {
+            // The batch may restart the change log. Watchers must notice that before it is written.
+            Progress.Floor = GetState().ChangeLogFloor;
+        }
+
         var outcome = _context.Write(_batch);
         OnWritten(outcome);
         return outcome;
@@ -296,7 +307,11 @@ internal sealed partial class Partition
         {
             Progress.Deferred = state.Deferred;
             Progress.Advance(state.LastRevision, state.StoreTimeMs);
-            if (_touched is null && Log is null)
+            if (
+                _touched is null
+                && Log is null
+                && Fence?.Phase is not (FencePhase.Frozen or FencePhase.Closed)
+            )
             {
                 _trimmer.TrimIfDue(state, Progress);
             }

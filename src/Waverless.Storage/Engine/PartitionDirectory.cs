@@ -29,7 +29,7 @@ internal sealed class PartitionDirectory(EngineContext context)
     private bool _closed;
 
     /// <summary>Ids of the partitions that contain data or once contained data.</summary>
-    public IReadOnlyCollection<PartitionId> Ids => [.. _partitions.Keys];
+    public IReadOnlyCollection<PartitionId> Ids => [.. _partitions.Select(entry => entry.Value.Id)];
 
     /// <summary>All partitions of the engine.</summary>
     public ICollection<Partition> All => _partitions.Values;

@@ -2,6 +2,7 @@ using System.Text;
 using Waverless.Kv;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Keyspaces;
+using Waverless.Storage.Relocation;
 
 namespace Waverless.Storage.Integrity;
 
@@ -19,6 +20,7 @@ internal sealed class PartitionCheck(
     private readonly EventIndexCheck _events = new(id, defects);
     private readonly HistoryCheck _history = new(id, keys, snapshot, defects);
     private readonly DeadlineCheck _deadlines = new(id, keys, snapshot, defects);
+    private readonly bool _isMoving = HiddenRecords.FenceIn(snapshot, keys) is { IsMoving: true };
     private ulong _newest;
     private Usage _counted;
     private Usage? _stored;
@@ -88,7 +90,8 @@ internal sealed class PartitionCheck(
             defects.Add($"{id}: the stored counts are {deferred}; expected {_deferred}");
         }
 
-        if (_newest > _history.Last)
+        // Copies from other partitions keep their revisions.
+        if (_newest > _history.Last && !_isMoving)
         {
             defects.Add(
                 $"{id}: a record has revision {_newest}, but the newest commit is {_history.Last}"

@@ -1,5 +1,6 @@
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 using Waverless.Storage.Apply;
 
 namespace Waverless.Storage.Logs;
@@ -32,6 +33,9 @@ internal sealed class CommitFootprint
     /// Newest revision on which the operations depend. <see cref="ulong.MaxValue"/> if it is not known.
     /// </summary>
     public ulong DependsOn { get; private set; }
+
+    /// <summary>Whether the commit replaces the fence, which has allowed all reserved commits.</summary>
+    public bool SetsFence { get; private set; }
 
     /// <summary>Upper bound of the capacity that the commit takes.</summary>
     public Growth Growth { get; private set; }
@@ -158,6 +162,7 @@ internal sealed class CommitFootprint
     private void AddMutation(in CommitOperation o)
     {
         AddHash(ref _changed, (int)o.Area, o.Key);
+        SetsFence |= o.Area == KeyArea.System && o.Key.SequenceEqual(PartitionFence.Key);
         if (o.Area == KeyArea.Data)
         {
             (_changedKeys ??= []).Add(o.Key.ToArray());

@@ -134,7 +134,7 @@ internal sealed class Reservations(
             growth += earlier.Growth;
         }
 
-        if (own.IsNearLimit(state, growth))
+        if (own.SetsFence || own.IsNearLimit(state, growth))
         {
             return _isDraining = true;
         }

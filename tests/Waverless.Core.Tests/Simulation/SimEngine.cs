@@ -1,6 +1,7 @@
 using System.Buffers;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 using Waverless.Storage;
 
 namespace Waverless.Simulation;
@@ -8,6 +9,7 @@ namespace Waverless.Simulation;
 /// <summary>The in-memory storage engine with a trace, faults and crashes.</summary>
 internal sealed class SimEngine(Sim sim, MemoryDisk disk)
     : IStorageEngine,
+        IRepartitionable,
         IDeferredWork,
         IStoreTimes
 {

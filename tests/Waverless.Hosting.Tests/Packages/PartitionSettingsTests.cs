@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Waverless.Apps;
 using Waverless.Hosting.Support;
 using Waverless.Kv;
+using Waverless.Maintenance;
 
 namespace Waverless.Hosting.Packages;
 
@@ -18,24 +19,23 @@ public sealed class PartitionSettingsTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task An_upload_that_changes_the_partition_count_of_stored_data_is_rejected()
+    public async Task An_upload_that_changes_the_partition_count_moves_the_data()
     {
         await using (var node = await TestNode.StartAsync(_ => { }, _settings))
         {
             await InstallAsync(node, 16);
             await FillAsync(node);
-            await RejectedAsync(() => InstallAsync(node, 32));
-            Assert.Equal(16, PartitionsOf(node));
+            await InstallAsync(node, 32);
         }
 
         await using var next = await TestNode.StartAsync(_ => { }, _settings);
-        Assert.Equal(16, PartitionsOf(next));
-        await RejectedAsync(() => InstallAsync(next, 1));
-        Assert.Equal("x", await next.Store("fn2").GetTextAsync("cart_7"));
+        await MovedAsync(next, 32);
+        await InstallAsync(next, 1);
+        await MovedAsync(next, 1);
     }
 
     [Fact]
-    public async Task A_host_app_that_changes_the_partition_count_of_stored_data_fails_the_start()
+    public async Task A_host_app_that_changes_the_partition_count_moves_the_data_after_the_start()
     {
         Write(16);
         await using (var node = await StartOwnAsync())
@@ -44,11 +44,8 @@ public sealed class PartitionSettingsTests : IDisposable
         }
 
         Write(32);
-        await RejectedAsync(StartOwnAsync);
-
-        Write(16);
-        await using var same = await StartOwnAsync();
-        Assert.Equal("x", await same.Store("fn2").GetTextAsync("cart_7"));
+        await using var next = await StartOwnAsync();
+        await MovedAsync(next, 32);
     }
 
     [Fact]
@@ -74,14 +71,8 @@ public sealed class PartitionSettingsTests : IDisposable
         }
     }
 
-    private static async Task RejectedAsync(Func<Task> deploy)
-    {
-        var rejected = await Assert.ThrowsAsync<AppRejectedException>(deploy);
-        Assert.Contains("stored with 'partition: 16'", rejected.Message, StringComparison.Ordinal);
-    }
-
     private static int PartitionsOf(TestNode node) =>
-        node.Node.Catalog.Current.Apps["fn2"].Manifest.Partitions;
+        node.Node.Catalog.Current.Apps["fn2"].Partitions.Count;
 
     private Task<TestNode> StartOwnAsync() =>
         TestNode.StartAsync(builder => builder.AddApps(_folder["own"]), _settings);
@@ -102,5 +93,18 @@ public sealed class PartitionSettingsTests : IDisposable
             _folder["own/fn2/app.yaml"],
             $"    kvs: {{'cart_{{}}': {{ops: [get], partition: 0}}}}\npartition: {partitions}\n"
         );
+    }
+
+    private static async Task MovedAsync(TestNode node, int partitions)
+    {
+        await Eventually.HoldsAsync(() => !node.Node.Layouts.Changes.Any());
+        Assert.Equal(partitions, PartitionsOf(node));
+        for (var i = 0; i < 20; i++)
+        {
+            Assert.Equal("x", await node.Store("fn2").GetTextAsync($"cart_{i}"));
+        }
+
+        var report = await node.Services.GetRequiredService<IStoreMaintenance>().VerifyAsync();
+        Assert.Empty(report.Defects);
     }
 }

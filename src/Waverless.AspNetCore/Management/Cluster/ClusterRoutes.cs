@@ -68,12 +68,10 @@ internal sealed class ClusterRoutes(NodeAccess node)
     {
         var wanted = context.Request.Query["app"].ToString();
         var apps = node
-            .Catalog.Apps.Values.Select(app => app.Manifest)
-            .Where(app => wanted.Length == 0 || app.Name == wanted)
-            .OrderBy(app => app.Name, StringComparer.Ordinal);
+            .Catalog.Apps.Values.Select(app => app.Partitions).Where(app => wanted.Length == 0 || app.App == wanted).OrderBy(app => app.App, StringComparer.Ordinal);
         var map = cluster.Owners.Map;
         var partitions = apps.SelectMany(app =>
-                Enumerable.Range(0, app.Partitions).Select(i => new PartitionId(app.Name, i))
+                Enumerable.Range(0, app.Count).Select(app.IdOf)
             )
             .ToLookup(
                 one => cluster.Owners.OwnerOf(one, map),

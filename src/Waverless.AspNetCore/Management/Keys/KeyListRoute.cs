@@ -39,7 +39,7 @@ internal sealed class KeyListRoute(NodeAccess node)
             return;
         }
 
-        var last = app.Manifest.Partitions - 1;
+        var last = app.Partitions.Count - 1;
         var isOne = query.TryGetNumber("partition", 0, last, 0, out var partition);
         var at = (Partition: (int)partition, Token: (string?)null);
         if (

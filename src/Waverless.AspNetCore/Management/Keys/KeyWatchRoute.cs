@@ -30,7 +30,7 @@ internal sealed class KeyWatchRoute(NodeAccess node, EventStreams streams)
 
         KvKey prefix = context.Request.Query["prefix"].ToString();
         var partitions = Enumerable
-            .Range(0, app.Manifest.Partitions)
+            .Range(0, app.Partitions.Count)
             .Select(number => new PartitionId(name, number));
         return streams.ServeAsync(
             context,

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Waverless.Apps;
 
 /// <summary>
@@ -7,12 +9,31 @@ namespace Waverless.Apps;
 internal sealed class AppCatalog
 {
     private readonly Lock _writer = new();
+    private readonly ConcurrentDictionary<string, LayoutGate> _gates = new(StringComparer.Ordinal);
     private CatalogSnapshot _current = CatalogSnapshot.Empty;
 
     /// <summary>Raised after an app was deployed or removed.</summary>
     public event Action? Changed;
 
     public CatalogSnapshot Current => Volatile.Read(ref _current);
+
+    /// <summary>Whether <see cref="LayoutGate.IsChanging"/> is true for any app.</summary>
+    public bool HasChangingLayouts { get; private set; }
+
+    /// <summary>Returns the gate of an app, which all its versions share.</summary>
+    public LayoutGate GateOf(string app) => _gates.GetOrAdd(app, static _ => new());
+
+    public void SetChanging(LayoutGate gate, bool isChanging)
+    {
+        lock (_writer)
+        {
+            if (gate.IsChanging != isChanging)
+            {
+                gate.IsChanging = isChanging;
+                HasChangingLayouts = isChanging || _gates.Any(other => other.Value.IsChanging);
+            }
+        }
+    }
 
     /// <summary>
     /// Adds an app version. Returns the version that it replaced, or null if there was none.

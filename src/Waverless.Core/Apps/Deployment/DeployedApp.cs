@@ -92,6 +92,8 @@ internal sealed class DeployedApp
     /// </summary>
     public KeyPartitioner Partitions { get; set; }
 
+    public LayoutGate LayoutGate { get; init; } = new();
+
     /// <summary>Finds a function by its name or by one of its former names.</summary>
     public bool TryFind(string name, [NotNullWhen(true)] out DeployedFunction? function) =>
         Functions.TryGetValue(name, out function) || _byFormerName.TryGetValue(name, out function);

@@ -1,29 +1,14 @@
 namespace Waverless.Apps;
 
-/// <summary>
-/// Rejects an app version if its partition settings would make existing keys unreachable. The app
-/// would look for these keys in the wrong partition.
-/// </summary>
+/// <summary>Connects the versions of an app to the partitions in which its data is stored.</summary>
 internal interface IDataCheck
 {
     /// <summary>Checks a version before it replaces the current one.</summary>
-    /// <param name="next">Manifest of the version.</param>
-    /// <param name="current">Manifest of the deployed version. Null if there is none.</param>
-    /// <param name="isTrial">
-    /// Whether this node validates the version on behalf of the cluster. False if the version has
-    /// already been validated.
-    /// </param>
-    /// <param name="ct">Cancels the check.</param>
     /// <exception cref="AppRejectedException">
-    /// Existing keys would be in the wrong partition.
+    /// Existing keys would be in the wrong partition, and the engine cannot move them.
     /// </exception>
-    ValueTask CheckAsync(
-        AppManifest next,
-        AppManifest? current,
-        bool isTrial,
-        CancellationToken ct
-    );
+    ValueTask CheckAsync(AppManifest next);
 
-    /// <summary>Called after a version was deployed.</summary>
-    void Deployed(AppManifest manifest);
+    /// <summary>Sets <see cref="DeployedApp.Partitions"/> right before the version serves calls.</summary>
+    ValueTask PrepareAsync(DeployedApp app);
 }

@@ -8,21 +8,21 @@ namespace Waverless.Apps;
 /// </summary>
 internal sealed class PartitionLayout
 {
-    /// <summary>Maximum number of patterns that <see cref="Describe"/> lists.</summary>
-    private const int NamedMax = 5;
-
     private readonly KeyPartitioner _partitioner;
 
     /// <param name="count">Number of partitions.</param>
     /// <param name="rules">
     /// Partition rules. Each rule names a key pattern and the placeholder that selects the partition.
     /// </param>
-    public PartitionLayout(int count, IEnumerable<PartitionRule> rules)
+    /// <param name="isKeyed">See <see cref="AppManifest.IsKeyed"/>.</param>
+    public PartitionLayout(int count, IEnumerable<PartitionRule> rules, bool isKeyed = false)
     {
         // With a single partition, partition rules have no effect.
         Rules =
-            count == 1 ? [] : [.. rules.OrderBy(rule => rule.Pattern.Text, StringComparer.Ordinal)];
-        _partitioner = new KeyPartitioner(count, Rules);
+            count == 1 && !isKeyed
+                ? []
+                : [.. rules.OrderBy(rule => rule.Pattern.Text, StringComparer.Ordinal)];
+        _partitioner = new KeyPartitioner(count, Rules) { IsKeyed = isKeyed };
     }
 
     /// <summary>The layout of an app with one partition.</summary>
@@ -30,74 +30,75 @@ internal sealed class PartitionLayout
 
     public int Count => _partitioner.Count;
 
+    public bool IsKeyed => _partitioner.IsKeyed;
+
+    public bool IsSingle => Count == 1 && !IsKeyed;
+
     /// <summary>The rules, sorted by pattern.</summary>
     public ImmutableArray<PartitionRule> Rules { get; }
 
     public static PartitionLayout Of(AppManifest manifest) =>
-        manifest.Partitions == 1
+        manifest is { Partitions: 1, IsKeyed: false }
             ? Single
-            : new PartitionLayout(manifest.Partitions, KeyPartitioner.RulesOf(manifest));
+            : new PartitionLayout(
+                manifest.Partitions,
+                KeyPartitioner.RulesOf(manifest),
+                manifest.IsKeyed
+            );
 
     public int PartitionOf(ReadOnlySpan<byte> key) => _partitioner.PartitionOf(key);
 
     public bool IsSameAs(PartitionLayout other) =>
-        Count == other.Count && Rules.SequenceEqual(other.Rules);
+        Count == other.Count && IsKeyed == other.IsKeyed && Rules.SequenceEqual(other.Rules);
 
     /// <summary>
-    /// Returns the partitions of <paramref name="before"/> that may contain keys that belong to a
-    /// different partition in this layout.
+    /// Returns the layout that data in this layout needs for a version of the app. The rules of keys that
+    /// the version does not use stay, so that a rollback finds those keys.
     /// </summary>
-    public IEnumerable<int> PartitionsMovedFrom(PartitionLayout before)
-    {
-        // Adding a rule moves only keys that had no rule before. Such keys are all in partition 0.
-        var onlyAdds = Count == before.Count && !before.Rules.Except(Rules).Any();
-        return Enumerable.Range(0, onlyAdds ? 1 : before.Count);
-    }
+    public PartitionLayout NeededBy(AppManifest version) =>
+        new(version.Partitions, RulesFor(version), version.IsKeyed);
 
-    /// <summary>
-    /// Returns non-overlapping prefixes that cover the keys whose partition has changed. Only keys
-    /// that the app uses are considered.
-    /// </summary>
-    /// <param name="before">The earlier layout.</param>
-    /// <param name="used">Patterns of the keys that the app uses.</param>
-    public IReadOnlyList<string> PrefixesMovedFrom(
-        PartitionLayout before,
-        IReadOnlyList<KeyPattern> used
-    )
-    {
-        var changed =
-            Count == before.Count
-                ? Rules.Except(before.Rules).Concat(before.Rules.Except(Rules))
-                : Rules.Union(before.Rules);
-        var moved = changed.Where(rule => used.Any(rule.Pattern.Intersects));
-        var prefixes = new List<string>();
-        foreach (var prefix in moved.Select(PrefixOf).Order(StringComparer.Ordinal))
+    /// <summary>Returns whether this layout keeps all keys together that a version expects together.</summary>
+    public bool CanRun(AppManifest version) =>
+        IsSingle
+        || (
+            IsKeyed == version.IsKeyed
+            && (Count == 1 || RulesFor(version).ToHashSet().SetEquals(Rules))
+        );
+
+    public PartitionLayout With(IEnumerable<PartitionRule> added) =>
+        new(Count, Rules.Union(added), IsKeyed);
+
+    public KeyPartitioner ToPartitioner(
+        string app,
+        uint epoch,
+        ImmutableArray<FormerLayout> former
+    ) =>
+        new(Count, Rules)
         {
-            if (prefixes.Count == 0 || !prefix.StartsWith(prefixes[^1], StringComparison.Ordinal))
-            {
-                prefixes.Add(prefix);
-            }
-        }
+            App = app,
+            IsKeyed = IsKeyed,
+            Epoch = epoch,
+            Former = former,
+        };
 
-        return prefixes;
-    }
-
-    /// <summary>
-    /// Describes this layout in the syntax of a manifest. If <paramref name="other"/> has the same
-    /// number of partitions, rules that both layouts contain are omitted.
-    /// </summary>
-    public string Describe(PartitionLayout other)
+    private IEnumerable<PartitionRule> RulesFor(AppManifest version)
     {
-        var rules = Count == other.Count ? Rules.Except(other.Rules).ToList() : [.. Rules];
-        var named = rules
-            .Take(NamedMax)
-            .Select(rule => $"'partition: {rule.Placeholder}' for the keys '{rule.Pattern}'");
-        return string.Join(", ", named.Prepend($"'partition: {Count}' for the app"))
-            + (rules.Count > NamedMax ? ", ..." : "");
+        var declared = KeyPartitioner.RulesOf(version);
+        var unpartitioned = version
+            .Functions.SelectMany(function => function.Kvs)
+            .Select(grant => grant.Pattern)
+            .Where(pattern => pattern.App is null)
+            .Concat(version.Shares.Select(share => share.Pattern))
+            .Where(pattern => !declared.Any(rule => rule.Pattern.Intersects(pattern)));
+        return declared.Union(
+            Rules
+                .Except(declared)
+                .Where(rule =>
+                    !declared.Any(rule.ConflictsWith) && !unpartitioned.Any(rule.Pattern.Intersects)
+                )
+        );
     }
-
-    private static string PrefixOf(PartitionRule rule) =>
-        System.Text.Encoding.UTF8.GetString(rule.Pattern.LiteralPrefix);
 }
 
 /// <summary>Selects the partition of the keys that match a pattern.</summary>
@@ -105,4 +106,24 @@ internal sealed class PartitionLayout
 /// <param name="Placeholder">
 /// Index of the placeholder whose value selects the partition, starting at 0.
 /// </param>
-internal readonly record struct PartitionRule(KeyPattern Pattern, int Placeholder);
+internal readonly record struct PartitionRule(KeyPattern Pattern, int Placeholder)
+{
+    /// <summary>Returns whether a key can match both rules, and get different partition keys.</summary>
+    public bool ConflictsWith(PartitionRule other) =>
+        Pattern.Intersects(other.Pattern) && Head() != other.Head();
+
+    /// <summary>Returns the parts of the pattern around the partition key.</summary>
+    public (string Before, string After) Split()
+    {
+        var parts = Pattern.Text.Split(["{}", "{*}"], Placeholder + 2, StringSplitOptions.None);
+        return (string.Join("{}", parts[..^1]), parts[^1]);
+    }
+
+    // The pattern up to the separator after its partition key.
+    private string Head()
+    {
+        var after = Split().After;
+        return Pattern.Text[..^after.Length]
+            + string.Concat(after.TakeWhile(c => char.IsAsciiLetterOrDigit(c) || c == '-'));
+    }
+}

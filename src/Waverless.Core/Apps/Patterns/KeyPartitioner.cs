@@ -36,8 +36,6 @@ internal sealed class KeyPartitioner
     /// <summary>Earlier layouts of the app, newest first.</summary>
     public ImmutableArray<FormerLayout> Former { get; init; } = [];
 
-    /// <summary>Patterns that select a partition.</summary>
-    public ImmutableArray<PartitionRule> Rules => _rules;
 
     /// <summary>Number of partitions.</summary>
     public int Count { get; }

@@ -43,7 +43,7 @@ internal sealed class PendingEvent
 
     public EventState State { get; }
 
-    public EventRecord Record { get; }
+    public EventRecord Record { get; set; }
 
     public EventId Id { get; }
 

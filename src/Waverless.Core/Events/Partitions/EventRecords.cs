@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 
 namespace Waverless.Events;
 
@@ -42,7 +43,7 @@ internal sealed class EventRecords(
         try
         {
             var result = await engine.CommitAsync(partition, commit, CancellationToken.None);
-            if (!result.IsCommitted)
+            if (!result.IsCommitted && !PartitionFence.IsReason(result.Reason))
             {
                 Log.BookkeepingRefused(logger, partition, result.Reason);
             }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Kv;
 
@@ -16,6 +17,7 @@ internal sealed class PartitionInbox : IDisposable
         StringComparer.Ordinal
     );
     private readonly EventParts _parts;
+    private readonly LayoutGate _layout;
     private readonly Lock _countLock = new();
     private long _count;
     private volatile bool _isHeld;
@@ -28,7 +30,8 @@ internal sealed class PartitionInbox : IDisposable
 
     public PartitionInbox(PartitionId id, EventParts parts)
     {
-        Id = id;
+        Id = id with { Epoch = 0 };
+        _layout = parts.Catalog.GateOf(id.App);
         _parts = parts;
         Ownership = new PartitionOwnership(parts.Stopping);
         Completions = new CompletionBuffer(parts, FlushLater, Ownership);
@@ -44,7 +47,7 @@ internal sealed class PartitionInbox : IDisposable
     /// <summary>
     /// Whether new events may not start, because another node is taking over the partition.
     /// </summary>
-    public bool IsHeld => _isHeld || Ownership.HasEnded;
+    public bool IsHeld => _isHeld || Ownership.HasEnded || !_layout.IsOpen;
 
     /// <summary>Whether no event of the partition is running.</summary>
     public bool IsIdle => _lanes.Values.All(lane => lane.IsIdle);

@@ -90,10 +90,10 @@ internal sealed class AppDeployer(
             loader.Check(version.Package.Manifest);
             var tried = _validated.Take(version.App, version.Hash);
             var loaded = tried?.Loaded ?? await LoadAsync(version, ct);
-            var app = await PrepareAsync(version, loaded, current, prepare, ct);
+            var app = await PrepareAsync(version, loaded, prepare);
             await WarmUpAsync(app, Math.Max(current?.Warmth.Instances ?? 0, tried?.Instances ?? 0));
+            await DataCheck.PrepareAsync(app);
             var replaced = catalog.Switch(app);
-            DataCheck.Deployed(app.Manifest);
             Log.Deployed(logger, version.App, version.Hash);
             Metrics.Deployed();
             deployed(version.App);
@@ -139,7 +139,7 @@ internal sealed class AppDeployer(
         try
         {
             loader.Check(version.Package.Manifest);
-            await DataCheck.CheckAsync(version.Package.Manifest, current?.Manifest, mustStart, ct);
+            await DataCheck.CheckAsync(version.Package.Manifest);
             var starts = mustStart || current?.Warmth.Instances > 0;
             var tried = await LoadAndStartAsync(version, starts, ct);
             Discard(_validated.Store(version.App, tried));
@@ -248,22 +248,18 @@ internal sealed class AppDeployer(
     private async Task<DeployedApp> PrepareAsync(
         AppVersion version,
         ILoadedApp loaded,
-        DeployedApp? current,
-        Action? prepare,
-        CancellationToken ct
+        Action? prepare
     )
     {
         try
         {
             // Check again that the new version can access the app's existing data. The app may have
             // stored data for the first time while the new version was loading.
-            await DataCheck.CheckAsync(
-                version.Package.Manifest,
-                current?.Manifest,
-                isTrial: false,
-                ct
-            );
-            var app = new DeployedApp(version, loaded, loader.FindManifest, time);
+            await DataCheck.CheckAsync(version.Package.Manifest);
+            var app = new DeployedApp(version, loaded, loader.FindManifest, time)
+            {
+                LayoutGate = catalog.GateOf(version.App),
+            };
             prepare?.Invoke();
             return app;
         }

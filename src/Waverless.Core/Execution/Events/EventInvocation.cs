@@ -33,7 +33,7 @@ internal static class EventInvocation
             App = function.App,
             Function = function.Manifest,
             FunctionIndex = function.Index,
-            Home = home,
+            Home = home.Epoch == 0 ? function.App.Partitions.IdOf(home.Number) : home,
             PartitionKey = WorkKeys.Of(function, record) is { } key
                 ? PartitionKeyText.Normalize(key)
                 : null,

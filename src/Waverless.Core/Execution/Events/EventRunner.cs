@@ -84,10 +84,16 @@ internal sealed partial class EventRunner(
             return;
         }
 
-        if (placer?.MustRunRemotely(function) == true)
+        if (
+            placer?.MustRunRemotely(function) == true
+            || (
+                events.Count > 1
+                && MisplacedEvents.ArePossible(function.App)
+                && await waiter.On(MisplacedEvents.AnyAsync(parts, function.App, lane, events))
+            )
+        )
         {
-            // The function must run on another node. Batches cannot be sent there, so each event is
-            // sent separately.
+            // Batches cannot be sent to another node or partition, so each event is sent separately.
             function.App.Leave();
             if (events is [var only])
             {
@@ -192,6 +198,16 @@ internal sealed partial class EventRunner(
         if (pending.IsConsumed)
         {
             return new FunctionOutcome(InvocationResult.Completed(), CompletionCommitted: true);
+        }
+
+        if (
+            MisplacedEvents.ArePossible(function.App)
+            && batch is null or { Pending.Count: 1 }
+            && await waiter.On(MisplacedEvents.ForwardAsync(parts, function.App, lane, pending))
+                is { } forwarded
+        )
+        {
+            return forwarded;
         }
 
         if (!function.Statistics.IsQuick)

@@ -84,7 +84,12 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
     {
         foreach (var holder in Holders())
         {
-            if (holder.Name.Partition == partition)
+            // After a repartitioning, the locked key can be in any partition of its app.
+            var locked = holder.Name.Partition;
+            if (
+                locked == partition
+                || (locked.App == partition.App && locked.Epoch < partition.Epoch)
+            )
             {
                 commit.RequirePresent(holder.Record, KeyArea.System);
             }

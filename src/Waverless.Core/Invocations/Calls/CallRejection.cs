@@ -39,4 +39,23 @@ internal static class CallRejection
             InvocationStatus.Cancelled,
             $"The caller disconnected before '{function}' started."
         );
+
+    /// <summary>Waits while the app of a function is paused. Returns null if the call can start.</summary>
+    public static async ValueTask<InvocationResult?> WhilePausedAsync(
+        DeployedFunction function,
+        TimeSpan? timeout,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            return await function.App.LayoutGate.WaitAsync(timeout, ct) is { } reason
+                ? InvocationResult.Fail(InvocationStatus.Unavailable, reason)
+                : null;
+        }
+        catch (OperationCanceledException)
+        {
+            return Cancelled(function.Address);
+        }
+    }
 }

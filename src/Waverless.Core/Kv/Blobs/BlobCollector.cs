@@ -142,7 +142,7 @@ internal sealed class BlobCollector : IDisposable
     {
         if (_states.AddOrUpdate(partition, 1, static (_, state) => state + 1) == 1)
         {
-            _tasks.Start(() => RunAsync(partition));
+            _tasks.Start(() => RunAsync(partition with { Epoch = 0 }));
         }
     }
 

@@ -103,6 +103,9 @@ public sealed class Commit
     /// </summary>
     internal bool MayBlock { get; set; }
 
+    /// <summary><see cref="PartitionId.Epoch"/> of the commit's partition. Set by the engine.</summary>
+    internal uint Epoch { get; set; }
+
     /// <summary>Id by which the store detects that a commit is repeated.</summary>
     public CommandId CommandId => _buffer.CommandId;
 

@@ -37,7 +37,7 @@ internal struct CommitMark
             case CommitTag.Quota:
                 ReadsBeforeWrite = true;
                 break;
-            case CommitTag.DeferredMax or CommitTag.Writer:
+            case CommitTag.DeferredMax or CommitTag.Writer or CommitTag.Relocate:
                 break;
             case <= CommitTag.Expire:
                 Mutations++;

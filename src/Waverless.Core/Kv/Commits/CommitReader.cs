@@ -72,6 +72,7 @@ public ref struct CommitReader
             CommitTag.Quota => ReadQuota(ref o),
             CommitTag.DeferredMax => ReadQuota(ref o) && ReadIsReserve(ref o),
             CommitTag.Writer => ReadValue(ref o),
+            CommitTag.Relocate => ReadNumber(ref o),
             CommitTag.Put => ReadKey(ref o) && ReadValue(ref o),
             CommitTag.PutUntil or CommitTag.PutFor => ReadKey(ref o)
                 && ReadValue(ref o)

@@ -51,6 +51,12 @@ public enum CommitTag : byte
     /// </summary>
     Writer = 8,
 
+    /// <summary>
+    /// The commit moves records between partitions, so its changes are not logged. The following values
+    /// keep the given revision number, unless it is 0. Only the built-in engines receive this operation.
+    /// </summary>
+    Relocate = 9,
+
     /// <summary>Writes a value.</summary>
     Put = 16,
 

@@ -22,6 +22,7 @@ internal static class CommitTagExtensions
                 or CommitTag.DeferredMax
                 or CommitTag.RequireEvent
                 or CommitTag.Writer
+                or CommitTag.Relocate
             );
 
     /// <summary>Returns whether the operation writes a value.</summary>

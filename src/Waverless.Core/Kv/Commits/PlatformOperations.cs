@@ -58,6 +58,14 @@ internal static class PlatformOperations
         public void EraseHistory(ReadOnlySpan<byte> key, ulong after, ulong until) =>
             commit.Buffer.Begin(CommitTag.Forget).Bytes(key).Number(after).Number(until);
 
+        /// <summary>Whether the first operation is <see cref="CommitTag.Relocate"/>.</summary>
+        public bool IsRelocation =>
+            commit.Encoded[Commit.HeaderBytes..].StartsWith((byte)CommitTag.Relocate);
+
+        /// <inheritdoc cref="CommitTag.Relocate"/>
+        public void Relocate(ulong revision) =>
+            commit.Buffer.Begin(CommitTag.Relocate).Number(revision);
+
         /// <summary>Adds an operation that was read from another commit.</summary>
         /// <param name="operation">The operation.</param>
         /// <param name="encoded">Encoded bytes of the operation.</param>

@@ -43,7 +43,11 @@ internal sealed class SystemCommits(
     }
 
     private AppQuota? QuotaOf(CatalogSnapshot snapshot, string app) =>
-        snapshot.Apps.TryGetValue(app, out var deployed)
-            ? deployed.QuotaPerPartition ?? quota?.PerPartition(deployed.Manifest.Partitions)
-            : quota;
+        snapshot.Apps.TryGetValue(app, out var deployed) ? QuotaOf(deployed) : quota;
+
+    // While the layout changes, one partition can hold all data of the app.
+    private AppQuota? QuotaOf(DeployedApp app) =>
+        app.LayoutGate.IsChanging
+            ? app.Manifest.Quota ?? quota
+            : app.QuotaPerPartition ?? quota?.PerPartition(app.Manifest.Partitions);
 }

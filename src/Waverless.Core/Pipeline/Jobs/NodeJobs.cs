@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
@@ -33,7 +34,11 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
     {
         CallerContext.Leave();
         var chosen = options ?? JobOptions.Default;
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(
+            ready,
+            FunctionAddress.TryParse(function, out var target) ? target.App : null,
+            ct
+        );
         var id = JobMessage.NewId(commits.Catalog, commits.Jobs, null, function, chosen, payload);
         var message = JobMessage.Create(id, function, payload.ToArray(), chosen);
         var trace = Activity.Current is { } activity ? TraceRef.From(activity.Context) : default;
@@ -62,7 +67,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
             return null;
         }
 
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, parsed.Home.App, ct);
         return (await ReadAsync(parsed, parsed.Home, ct)).Job;
     }
 
@@ -78,7 +83,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         async ValueTask<Job?> Find()
         {
             CallerContext.Leave();
-            await ready.EnsureOpen().OrCancelledAsync(ct);
+            await commits.OpenAsync(ready, parsed.Home.App, ct);
             (var job, _, home) = await ReadAsync(parsed, home, ct);
             return job;
         }
@@ -104,7 +109,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
             );
         }
 
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, wanted.App, ct);
         return await new JobScan(commits.Engine, wanted).ReadAsync(commits.Catalog, ct);
     }
 
@@ -116,7 +121,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
             return false;
         }
 
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, parsed.Home.App, ct);
         while (true)
         {
             var (job, number, home) = await ReadAsync(parsed, parsed.Home, ct);

@@ -26,11 +26,13 @@ internal sealed class AppKvStore(
 
     public AppLayouts Layouts => AppLayouts.Of(commits.Catalog, app);
 
+    private bool IsOpen => ready.IsReady && commits.ChangingGateOf(app) is not { IsOpen: false };
+
     public async ValueTask<AppLayouts> GetLayoutsAsync(CancellationToken ct)
     {
-        if (!ready.IsReady)
+        if (!IsOpen)
         {
-            await ready.EnsureOpen().OrCancelledAsync(ct);
+            await commits.OpenAsync(ready, app, ct);
         }
 
         return Layouts;
@@ -46,7 +48,7 @@ internal sealed class AppKvStore(
     )
     {
         using var outside = CallerContext.Suspend();
-        return ready.IsReady
+        return IsOpen
             ? commits.Metrics.Watch(
                 app,
                 commits.Metrics.Begin(),
@@ -62,7 +64,7 @@ internal sealed class AppKvStore(
     {
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(keys);
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, app, ct);
         var began = commits.Metrics.Begin();
         var places = keys.Select(key => (key, commits.PartitionOf(app, key.Span), key)).ToList();
         var entries = await SnapshotReads.ReadAsync(commits.Engine, places, ct);
@@ -77,14 +79,14 @@ internal sealed class AppKvStore(
     )
     {
         CallerContext.Leave();
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, app, ct);
         return await StorePartition.ScanAsync(commits, app, Layouts, partition, range, ct);
     }
 
     public async ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
     {
         CallerContext.Leave();
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, app, ct);
         return await StorePartition.ScanAsync(commits, app, Layouts, null, range, ct);
     }
 
@@ -93,7 +95,7 @@ internal sealed class AppKvStore(
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(scan);
         ArgumentOutOfRangeException.ThrowIfLessThan(scan.Range.Limit, 1);
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, app, ct);
         var layouts = Layouts;
 
         // The token of a merged scan names no partition, so it stays valid in every layout.
@@ -143,7 +145,7 @@ internal sealed class AppKvStore(
     {
         using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(batch);
-        return ready.IsReady ? Commit(batch, ct) : CommitWhenReadyAsync(batch, ct);
+        return IsOpen ? Commit(batch, ct) : CommitWhenReadyAsync(batch, ct);
     }
 
     public async ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default)
@@ -183,7 +185,7 @@ internal sealed class AppKvStore(
     )
     {
         CallerContext.Leave();
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, app, ct);
         var engine = commits.Engine;
         using var snapshot = await engine.SnapshotAsync(IdOf(Layouts, partition), default, ct);
         var incarnation = (snapshot as ISnapshotIncarnation)?.Incarnation ?? engine.Incarnation;
@@ -200,7 +202,7 @@ internal sealed class AppKvStore(
     )
     {
         CallerContext.Leave();
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, app, ct);
         return blobs.OpenWrite(commits.PartitionOf(app, key.Span), key);
     }
 
@@ -210,7 +212,7 @@ internal sealed class AppKvStore(
     )
     {
         CallerContext.Leave();
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, app, ct);
         return await blobs.OpenReadAsync(commits.PartitionOf(app, key.Span), key, ct);
     }
 
@@ -238,7 +240,7 @@ internal sealed class AppKvStore(
     )
     {
         CallerContext.Leave();
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, app, ct);
         var id = IdOf(Layouts, partition);
         await foreach (var change in commits.Engine.WatchAsync(id, after, ct).WithCancellation(ct))
         {
@@ -294,7 +296,7 @@ internal sealed class AppKvStore(
         CancellationToken ct
     )
     {
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, app, ct);
         var name = new LockName(commits.PartitionOf(app, key.Span), new KvKey(key.Span.ToArray()));
         while (true)
         {
@@ -374,13 +376,16 @@ internal sealed class AppKvStore(
         CancellationToken ct
     )
     {
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, app, ct);
         return await GetAsync(key, into, ct);
     }
 
     private async ValueTask<CommitResult> CommitWhenReadyAsync(KvBatch batch, CancellationToken ct)
     {
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        return await Commit(batch, ct);
+        return
+            commits.ChangingGateOf(app) is { } gate && await gate.WaitAsync(null, ct) is { } reason
+            ? CommitResult.Rejected(CommitRejection.Unavailable, reason)
+            : await Commit(batch, ct);
     }
 }

@@ -4,6 +4,7 @@ using Waverless.Events;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv.Messages;
+using Waverless.Kv.Transfer;
 using Waverless.Scheduling.Characters;
 using Waverless.Timers;
 
@@ -51,6 +52,8 @@ internal sealed class CommitPipeline(
 
     public CatalogSnapshot Catalog => catalog.Current;
 
+    public bool HasChangingLayouts => catalog.HasChangingLayouts;
+
     /// <summary>Returns the partition of a key. Partition 0 if the app is not deployed.</summary>
     public PartitionId PartitionOf(string app, ReadOnlySpan<byte> key) =>
         catalog.Current.Apps.TryGetValue(app, out var deployed)
@@ -84,6 +87,18 @@ internal sealed class CommitPipeline(
     /// <param name="origin">Writer of the commit.</param>
     /// <param name="ct">Cancels the wait for the start of the commit.</param>
     public ValueTask<CommitResult> CommitAsync(
+        string app,
+        PartitionId? home,
+        Commit commit,
+        in CommitOrigin origin,
+        CancellationToken ct
+    ) =>
+        HasChangingLayouts
+            ? LayoutWaits.CommitAsync(this, app, home, commit, origin, ct)
+            : CommitNowAsync(app, home, commit, origin, ct);
+
+    /// <summary>Like <see cref="CommitAsync"/>, but does not wait for a repartitioning.</summary>
+    public ValueTask<CommitResult> CommitNowAsync(
         string app,
         PartitionId? home,
         Commit commit,
@@ -334,6 +349,14 @@ internal sealed class CommitPipeline(
             }
 
             var owner = PartitionOf(app, operation.Key);
+            if (known && partition.Epoch != 0 && partition.Epoch < owner.Epoch)
+            {
+                return CommitResult.Rejected(
+                    CommitRejection.Unavailable,
+                    PartitionFence.ReasonFor(app)
+                );
+            }
+
             if (known && owner != partition)
             {
                 return KvRejection.CrossPartition(partition, owner);
@@ -399,7 +422,13 @@ internal sealed class CommitPipeline(
 
             var overloaded =
                 backlog.GetRejection(message.Resolve(app).App, origin.IsRoot)
-                ?? CheckDelayedLimit(snapshot, app, partition, message, origin.IsRoot);
+                ?? new DelayedLimit(engine, deferred).Check(
+                    snapshot,
+                    app,
+                    partition,
+                    message,
+                    origin.IsRoot
+                );
             if (overloaded is not null)
             {
                 return overloaded;
@@ -431,39 +460,6 @@ internal sealed class CommitPipeline(
         }
 
         return null;
-    }
-
-    /// <summary>
-    /// Returns a rejection if a delayed message targets another partition that already has the
-    /// maximum number of delayed messages. Otherwise, returns null.
-    /// </summary>
-    /// <remarks>
-    /// The store checks only the commit's own partition. Concurrent commits can exceed the maximum,
-    /// so the target partition also enforces a higher, hard limit.
-    /// </remarks>
-    private CommitResult? CheckDelayedLimit(
-        CatalogSnapshot snapshot,
-        string app,
-        PartitionId partition,
-        Message message,
-        bool isRoot
-    )
-    {
-        if (message.Options.Delay <= TimeSpan.Zero || engine is not IDeferredWork work)
-        {
-            return null;
-        }
-
-        var home = message.PartitionIn(snapshot, app);
-        if (home == partition)
-        {
-            return null;
-        }
-
-        var max = deferred.For(isRoot).Messages;
-        return work.DeferredIn(home).Messages >= max
-            ? KvRejection.Delayed(home, max, isReserve: !isRoot)
-            : null;
     }
 
     private CommitResult? AddEvents(

@@ -55,7 +55,7 @@ internal sealed class AppTimers(
     {
         CallerContext.Leave();
         TimerKeys.CheckName(name);
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, app, ct);
         var (home, scope) = Locate(partition);
         var key = TimerKeys.TimerOf(name, scope);
         var into = new ArrayBufferWriter<byte>();
@@ -78,7 +78,7 @@ internal sealed class AppTimers(
     {
         CallerContext.Leave();
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, app, ct);
         var (home, scope) = Locate(partition);
         var prefix = scope is null ? TimerKeys.All.ToArray() : TimerKeys.TimerOf("", scope);
         var range = KvRange.Prefix(new KvKey(prefix), limit);
@@ -146,7 +146,7 @@ internal sealed class AppTimers(
             return null;
         }
 
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, app, ct);
         var (home, into) = (Locate(partition).Home, new ArrayBufferWriter<byte>());
         var key = TimerKeys.TimerOf(name ?? function, isDeclared: name is null);
         await commits.Engine.GetAsync(home, new KvKey(key), ReadOptions.System, into, ct);
@@ -200,7 +200,7 @@ internal sealed class AppTimers(
         CancellationToken ct
     )
     {
-        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await commits.OpenAsync(ready, app, ct);
         var home = Locate(partition).Home;
         if (partition != 0 && Layout is { IsKeyed: true })
         {

@@ -30,6 +30,10 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
     /// <summary>Whether due deadlines are processed.</summary>
     public bool IsRunning => _running && !_parts.Events.IsHeld;
 
+    /// <summary>Like <see cref="IsRunning"/>, but false while the app of a partition is paused.</summary>
+    public bool IsRunningIn(PartitionId partition) =>
+        IsRunning && _parts.Catalog.GateOf(partition.App).IsOpen;
+
     public void OnCommitted(
         PartitionId p,
         Revision revision,

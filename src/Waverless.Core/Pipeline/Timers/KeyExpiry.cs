@@ -1,5 +1,6 @@
 using Waverless.Diagnostics;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 
 namespace Waverless.Timers;
 
@@ -35,7 +36,7 @@ internal sealed class KeyExpiry(DeadlineParts parts)
             default,
             CancellationToken.None
         );
-        if (!result.IsCommitted)
+        if (!result.IsCommitted && !PartitionFence.IsReason(result.Reason))
         {
             Log.ExpiryRefused(parts.Logger, partition, result.Reason);
         }

@@ -48,6 +48,8 @@ internal sealed class PartitionDeadlines : IDisposable
         );
     }
 
+    private bool IsRunning => _driver.IsRunningIn(_id);
+
     /// <summary>
     /// Called when a deadline has been committed. Must not block, because the store waits for this
     /// call.
@@ -104,7 +106,7 @@ internal sealed class PartitionDeadlines : IDisposable
     /// </remarks>
     private bool TryBeginSweep()
     {
-        if (_disposed || !_driver.IsRunning || _dueMs == long.MaxValue)
+        if (_disposed || !IsRunning || _dueMs == long.MaxValue)
         {
             return false;
         }
@@ -172,7 +174,7 @@ internal sealed class PartitionDeadlines : IDisposable
         try
         {
             var limit = FirstPageSize;
-            while (_driver.IsRunning && !Volatile.Read(ref _disposed))
+            while (IsRunning && !Volatile.Read(ref _disposed))
             {
                 var nowMs = _driver.Parts.NowMs;
                 var page = await _driver.Parts.Engine.ReadExpiringAsync(
@@ -219,7 +221,7 @@ internal sealed class PartitionDeadlines : IDisposable
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            if (_driver.IsRunning && !_disposed)
+            if (IsRunning && !_disposed)
             {
                 Log.SweepFailed(_driver.Parts.Logger, failure, _id);
                 Report(failure.Message);

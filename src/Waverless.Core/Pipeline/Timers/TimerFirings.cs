@@ -1,6 +1,7 @@
 using System.Buffers;
 using Waverless.Diagnostics;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 
 namespace Waverless.Timers;
 
@@ -70,7 +71,7 @@ internal sealed class TimerFirings(DeadlineParts parts)
             Failpoints.Hit(Failpoint.TimersFired);
             if (result.Status != CommitStatus.ConditionFailed)
             {
-                if (!result.IsCommitted)
+                if (!result.IsCommitted && !PartitionFence.IsReason(result.Reason))
                 {
                     Log.FiringRefused(parts.Logger, partition, result.Reason);
                 }

@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 
 namespace Waverless.Timers;
 
@@ -243,7 +244,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
             default,
             CancellationToken.None
         );
-        if (!result.IsCommitted)
+        if (!result.IsCommitted && !PartitionFence.IsReason(result.Reason))
         {
             Log.SetupRefused(parts.Logger, partition, result.Reason);
             parts.Tasks.Health.Fail(

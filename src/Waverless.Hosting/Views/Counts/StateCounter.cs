@@ -78,11 +78,13 @@ internal sealed class StateCounter(
     private async Task CountAsync()
     {
         var counts = new StateCounts(time.GetUtcNow());
-        foreach (var app in node.Catalog.Current.Apps.Values.Select(app => app.Manifest))
+        foreach (var app in node.Catalog.Current.Apps.Values.Select(app => app.Partitions))
         {
-            for (var number = 0; number < app.Partitions; number++)
+            // Ended jobs stay in the partitions of earlier layouts.
+            var count = app.Former.Select(former => former.Partitions.Count).Append(app.Count).Max();
+            for (var number = 0; number < count; number++)
             {
-                var partition = new PartitionId(app.Name, number);
+                var partition = new PartitionId(app.App, number);
                 try
                 {
                     if (node.Cluster?.Owners.IsServed(partition) != false)

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Waverless.Kv;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Keyspaces;
+using Waverless.Storage.Relocation;
 
 namespace Waverless.Storage.Engine;
 
@@ -16,7 +17,8 @@ internal static class DeadlineReader
         PartitionKeys keys,
         long fromMs,
         long untilMs,
-        int limit
+        int limit,
+        HiddenRecords? hidden = null
     )
     {
         var found = new List<ExpiringKey>();
@@ -28,6 +30,14 @@ internal static class DeadlineReader
             if (deadlineMs > untilMs)
             {
                 break;
+            }
+
+            if (
+                hidden?.Contains((KeyArea)listed[sizeof(long)], listed[(sizeof(long) + 1)..])
+                == true
+            )
+            {
+                continue;
             }
 
             found.Add(

@@ -1,6 +1,7 @@
 using Waverless.Kv;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Keyspaces;
+using Waverless.Storage.Relocation;
 
 namespace Waverless.Storage.Engine;
 
@@ -16,7 +17,8 @@ internal static class RangeReader
         KeyArea area,
         in KvRange range,
         in ReadTime time,
-        KvLimits limits
+        KvLimits limits,
+        HiddenRecords? hidden = null
     )
     {
         var limit = Math.Min(range.Limit, limits.PageEntriesMax);
@@ -37,12 +39,12 @@ internal static class RangeReader
         {
             var stored = cursor.Value;
             var deadlineMs = StoredValue.DeadlineMs(stored);
-            if (time.HasPassed(deadlineMs))
+            var key = cursor.Key[PartitionKeys.PrefixBytes..];
+            if (time.HasPassed(deadlineMs) || hidden?.Contains(area, key) == true)
             {
                 continue;
             }
 
-            var key = cursor.Key[PartitionKeys.PrefixBytes..];
             var value = StoredValue.Bytes(stored);
             bytes += key.Length + value.Length;
             if (entries.Count == limit || (entries.Count > 0 && bytes > limits.PageBytesMax))

@@ -2,6 +2,7 @@ using System.Buffers;
 using Waverless.Kv;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Keyspaces;
+using Waverless.Storage.Relocation;
 
 namespace Waverless.Storage.Engine;
 
@@ -17,6 +18,9 @@ internal sealed class ReadSnapshot(
     /// <inheritdoc />
     public required uint Incarnation { get; init; }
 
+    /// <summary>Records that reads skip. Null if there are none.</summary>
+    public HiddenRecords? Hidden { get; set; }
+
     /// <inheritdoc />
     public UnconfirmedState? Unconfirmed { get; set; }
 
@@ -29,11 +33,16 @@ internal sealed class ReadSnapshot(
         KeyArea area,
         IBufferWriter<byte> into,
         CancellationToken ct
-    ) => new(ValueReader.Get(view, keys, area, key.Span, time, into));
+    ) =>
+        new(
+            Hidden?.Contains(area, key.Span) == true
+                ? KvRead.Absent
+                : ValueReader.Get(view, keys, area, key.Span, time, into)
+        );
 
     /// <inheritdoc />
     public ValueTask<KvPage> ScanAsync(KvRange range, KeyArea area, CancellationToken ct) =>
-        new(RangeReader.Scan(view, keys, area, range, time, limits));
+        new(RangeReader.Scan(view, keys, area, range, time, limits, Hidden));
 
     /// <inheritdoc />
     public void Dispose() => view.Dispose();

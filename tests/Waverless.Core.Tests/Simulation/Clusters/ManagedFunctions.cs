@@ -19,7 +19,10 @@ internal sealed class ManagedFunctions(
     public IEnumerable<AppVersion> Versions =>
         ManagedApps
             .ToPackages(functions)
-            .Select(package => new AppVersion(AppPackage.Create(Spread(package.Manifest)), null));
+            .Select(package => new AppVersion(
+                AppPackage.Create(Change(Spread(package.Manifest))),
+                null
+            ));
 
     public IFunctionRuntime Runtime(TimeProvider time) =>
         new ManagedRuntime(
@@ -43,4 +46,6 @@ internal sealed class ManagedFunctions(
         {
             Kvs = [.. function.Kvs.Select(grant => grant with { PartitionPlaceholder = 0 })],
         };
+
+    public Func<AppManifest, AppManifest> Change { get; init; } = manifest => manifest;
 }

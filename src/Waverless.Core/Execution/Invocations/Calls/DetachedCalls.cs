@@ -33,7 +33,7 @@ internal sealed class DetachedCalls(
     {
         try
         {
-            await ready.EnsureOpen().OrCancelledAsync(ct);
+            await commits.OpenAsync(ready, request.Function.App, ct);
             return await CheckAsync(request, ct);
         }
         catch (OperationCanceledException)

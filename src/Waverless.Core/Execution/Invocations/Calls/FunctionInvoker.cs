@@ -114,6 +114,14 @@ internal sealed class FunctionInvoker(
         CancellationToken ct
     )
     {
+        if (
+            function.App.LayoutGate.IsChanging
+            && (!function.IsStateless || request.IdempotencyKey is not null)
+        )
+        {
+            return RunDuringChangeAsync(function, request, ct);
+        }
+
         // Whether a .NET function uses a database transaction is known only when the function runs.
         return
             router is not null
@@ -172,6 +180,52 @@ internal sealed class FunctionInvoker(
         }
 
         return result;
+    }
+
+    /// <summary>
+    /// Runs a call while its app is repartitioned. The call waits while the app is paused, and runs again if
+    /// the layout has changed before its commit.
+    /// </summary>
+    private async ValueTask<InvocationResult> RunDuringChangeAsync(
+        DeployedFunction function,
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
+        var gate = function.App.LayoutGate;
+        var since = gate.Time!.GetTimestamp();
+        for (var found = function; ; )
+        {
+            if (gate.IsOpen)
+            {
+                var result = await PlaceAsync(found!, request, ct);
+                if (
+                    !result.HasMoved
+                    || request.Payload.Reader is not null
+                    || !await gate.TryDelayAsync(since)
+                )
+                {
+                    return result;
+                }
+            }
+            else
+            {
+                // The version is released, so that the node can stop or deploy during the wait.
+                found!.App.Leave();
+                if (
+                    await CallRejection.WhilePausedAsync(function, request.Timeout, ct) is
+                    { } paused
+                )
+                {
+                    return paused;
+                }
+            }
+
+            if (finder.Enter(request.Function, null, isNested: false, out found) is { } refused)
+            {
+                return refused;
+            }
+        }
     }
 
     /// <summary>Runs a call, and then releases its app version and its concurrency slot.</summary>

@@ -53,6 +53,21 @@ internal sealed class NestedCalls(
         PayloadBudget.Lease? lease = null;
         try
         {
+            // A running function of the same app continues, because the pause waits for it.
+            if (
+                function is { App.LayoutGate.IsOpen: false, IsStateless: false }
+                && caller.Address.App != callee.App
+                && await CallRejection.WhilePausedAsync(
+                    function,
+                    caller.Deadline.Remaining(runner.Time),
+                    ct
+                )
+                    is { } paused
+            )
+            {
+                return paused;
+            }
+
             var key = KeyOf(caller, function!, payload);
             if (key.NeedsPayload)
             {

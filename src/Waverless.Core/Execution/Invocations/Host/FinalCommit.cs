@@ -1,6 +1,7 @@
 using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
+using Waverless.Kv.Transfer;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;
@@ -213,6 +214,8 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
                 when committed.Rejection == CommitRejection.TransactionFailed
                     && shared?.Failure is { } failure:
                 return Rejected(failure);
+            case CommitStatus.Rejected when PartitionFence.IsReason(committed.Reason):
+                return new FunctionOutcome(run.Repartitioned(), false);
             case CommitStatus.Rejected
                 when committed.Rejection == CommitRejection.Unavailable
                     && shared is not null

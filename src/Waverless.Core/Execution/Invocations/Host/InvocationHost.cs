@@ -225,6 +225,11 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
             result = result with { ContentType = type };
         }
 
+        if (run.IsOutdated(result))
+        {
+            result = run.Repartitioned();
+        }
+
         var written = new Contention(run).FindWritten();
         if (written is not null || run.Turns is not null)
         {
@@ -305,6 +310,14 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
 
         run.Calls ??= new CallLog(run.Call);
         var recorder = new CallRecorder(run.Runner, run.Call, run.Calls);
-return recorder.CallAsync(function, payload, idempotencyKey, partitionKey, run.Trace, run, ct);
+        return recorder.CallAsync(
+            function,
+            payload,
+            idempotencyKey,
+            partitionKey,
+            run.Trace,
+            run,
+            ct
+        );
     }
 }

@@ -122,33 +122,15 @@ internal static class KeyedApps
         rules.SelectMany(
             (rule, index) =>
                 from other in rules.Take(index)
-                where HeadOf(rule) != HeadOf(other) && rule.Pattern.Intersects(other.Pattern)
+                where rule.ConflictsWith(other)
                 select $"A key can match both {Describe(other)} and {Describe(rule)}, which give it "
                     + "different partition keys. Change a pattern, or rename its placeholder."
         );
 
-    /// <summary>
-    /// Returns a pattern up to the separator after its partition key. Rules with the same head find the
-    /// same partition key.
-    /// </summary>
-    private static string HeadOf(PartitionRule rule)
-    {
-        var (before, after) = Split(rule);
-        return before
-            + "{}"
-            + string.Concat(after.TakeWhile(c => char.IsAsciiLetterOrDigit(c) || c == '-'));
-    }
-
     private static string Describe(PartitionRule rule)
     {
-        var (before, after) = Split(rule);
+        var (before, after) = rule.Split();
         return $"'{before}{{key}}{after}'";
-    }
-
-    private static (string Before, string After) Split(PartitionRule rule)
-    {
-        var parts = rule.Pattern.Text.Split("{}", rule.Placeholder + 2);
-        return (string.Join("{}", parts[..^1]), parts[^1]);
     }
 
     /// <summary>Checks that a function with a key can get that key, and can write its data.</summary>

@@ -1,0 +1,111 @@
+using Waverless.Apps;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Kv.Transfer;
+using Waverless.Repartitioning;
+using Waverless.Workflows;
+
+namespace Waverless.Events;
+
+/// <summary>
+/// Forwards an event that is due in another partition than its key selects. The sender may have had an earlier
+/// layout, or may lack the app.
+/// </summary>
+internal static class MisplacedEvents
+{
+    /// <summary>Returns whether the events of an app must be checked before they run.</summary>
+    public static bool ArePossible(DeployedApp app) =>
+        app.Declared.IsKeyed || !app.Partitions.Former.IsEmpty;
+
+    /// <summary>Returns the outcome of an event that must not run here. Otherwise null.</summary>
+    public static async ValueTask<FunctionOutcome?> ForwardAsync(
+        EventParts parts,
+        DeployedApp app,
+        FunctionLane lane,
+        PendingEvent pending
+    )
+    {
+        var (layout, at) = (app.Partitions, lane.Inbox.Id);
+        try
+        {
+            (var partition, pending.Record) = await WorkPlacement.OfEventAsync(
+                app,
+                layout,
+                parts.Engine,
+                at,
+                lane.Function,
+                pending.Record
+            );
+            if (partition == at.Number)
+            {
+                return null;
+            }
+
+            var store = new LayoutStore(at.App, parts.Engine, parts.Tasks, parts.Stopping);
+            if (
+                await new EventForwarding(store, app, at.Number, layout).PrepareAsync(
+                    lane.Function,
+                    pending
+                )
+                is not { } commit
+            )
+            {
+                return null;
+            }
+
+            commit.Ownership = lane.Inbox.Ownership;
+            commit.Stamp(default, parts.NowMs, 0);
+            var result = await parts.Engine.CommitAsync(
+                layout.IdOf(at.Number),
+                commit,
+                CancellationToken.None
+            );
+            if (result.IsCommitted || result.FailedCondition == 0)
+            {
+                // The cascade ends when the event has run in its partition.
+                pending.Record = pending.Record with
+                {
+                    Cascade = default,
+                };
+                return new FunctionOutcome(InvocationResult.Completed(), CompletionCommitted: true);
+            }
+        }
+        catch (StorageException)
+        {
+            // The event waits, and uses no attempt.
+        }
+
+        return new FunctionOutcome(
+            InvocationResult.Fail(InvocationStatus.Unavailable, PartitionFence.ReasonFor(at.App)),
+            false
+        );
+    }
+
+    /// <summary>Returns whether the events of a batch must run singly, so that each is checked.</summary>
+    public static async ValueTask<bool> AnyAsync(
+        EventParts parts,
+        DeployedApp app,
+        FunctionLane lane,
+        List<PendingEvent> batch
+    )
+    {
+        // Workflows and their calls have no batches, so the store is not read.
+        foreach (var pending in batch)
+        {
+            var (partition, _) = await WorkPlacement.OfEventAsync(
+                app,
+                app.Partitions,
+                parts.Engine,
+                lane.Inbox.Id,
+                lane.Function,
+                pending.Record
+            );
+            if (partition != lane.Inbox.Id.Number)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,96 @@
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Kv.Transfer;
+
+namespace Waverless.Kv;
+
+/// <summary>Lets host code and commits wait while an app is paused for its repartitioning.</summary>
+internal static class LayoutWaits
+{
+    /// <summary>Maximum time for which a list of all apps waits for one of them.</summary>
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Waits until the node is ready and the app is not paused.</summary>
+    /// <param name="commits">The node's pipeline.</param>
+    /// <param name="ready">The node's readiness.</param>
+    /// <param name="app">Name of the app. Null for all apps.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="StorageException">The app is still paused after a timeout.</exception>
+    public static async ValueTask OpenAsync(
+        this CommitPipeline commits,
+        NodeReadiness ready,
+        string? app,
+        CancellationToken ct
+    )
+    {
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        if (app is null)
+        {
+            foreach (var deployed in commits.Catalog.Apps.Values)
+            {
+                await deployed.LayoutGate.WaitAsync(ListTimeout, ct);
+            }
+        }
+        else if (
+            commits.ChangingGateOf(app) is { } gate
+            && await gate.WaitAsync(null, ct) is { } reason
+        )
+        {
+            throw new StorageException(StorageError.Unavailable, reason);
+        }
+    }
+
+    /// <summary>Returns the gate of an app whose layout is changing. Otherwise null.</summary>
+    public static LayoutGate? ChangingGateOf(this CommitPipeline commits, string app) =>
+        commits.HasChangingLayouts
+        && commits.Catalog.Apps.GetValueOrDefault(app)?.LayoutGate is { IsChanging: true } gate
+            ? gate
+            : null;
+
+    /// <summary>Commits a batch, and repeats it in the new layout if its keys select its partition.</summary>
+    public static async ValueTask<CommitResult> CommitAsync(
+        CommitPipeline commits,
+        string app,
+        PartitionId? home,
+        Commit commit,
+        CommitOrigin origin,
+        CancellationToken ct
+    )
+    {
+        // Later messages could overtake a message that goes to a former partition of another app.
+        foreach (
+            var target in (origin.Messages ?? [])
+                .Select(message => message.Resolve(app).App)
+                .Distinct()
+        )
+        {
+            if (
+                target != app
+                && commits.ChangingGateOf(target) is { } other
+                && commit.Transaction is null
+            )
+            {
+                await other.WaitAsync(null, ct);
+            }
+        }
+
+        var gate = home is null ? commits.ChangingGateOf(app) : null;
+        var (operations, since) = (commit.Mark(), gate?.Time!.GetTimestamp() ?? 0);
+        while (true)
+        {
+            var result = await commits.CommitNowAsync(app, home, commit, origin, ct);
+            if (
+                gate is null
+                || result.Status != CommitStatus.Rejected
+                || !PartitionFence.IsReason(result.Reason)
+                || !await gate.TryDelayAsync(since)
+                || await gate.WaitAsync(null, ct) is not null
+            )
+            {
+                return result;
+            }
+
+            commit.ResetTo(operations);
+        }
+    }
+}

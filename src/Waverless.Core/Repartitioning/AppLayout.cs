@@ -1,0 +1,328 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Events;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Transfer;
+using Waverless.Timers;
+using Waverless.Workflows;
+
+namespace Waverless.Repartitioning;
+
+/// <summary>
+/// Keeps the layout of one app current on this node. While the stored layout is not the declared one, the node
+/// polls the plan and does its steps for the partitions that the node owns.
+/// </summary>
+internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedApp first)
+{
+    private static readonly TimeSpan PausePollInterval = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<int, PartitionMover> _movers = [];
+    private volatile DeployedApp _app = first;
+    private volatile LayoutPlan? _plan;
+
+    // The versions for which the plan was last amended and applied, and for which the movers exist.
+    private DeployedApp? _amended;
+    private DeployedApp? _applied;
+    private DeployedApp? _moving;
+    private bool _hasFailed;
+    private long _pausedAt;
+
+    // 0: idle. 1: running. 2: running, and the plan must be read again.
+    private int _state;
+
+    /// <summary>The repartitioning of the app. Null if its data has the declared layout.</summary>
+    public LayoutChange? Change =>
+        _plan is { } plan && !IsSettled(plan, _app)
+            ? new LayoutChange(store.App, plan.Step, IsBlocking: !plan.Layout.CanRun(_app.Manifest))
+            : null;
+
+    /// <summary>Gives a version its layout, before the version serves calls.</summary>
+    public async ValueTask PrepareAsync(DeployedApp app)
+    {
+        app.LayoutGate.Time = parts.Delays;
+        _app = app;
+        if (parts.Peers is null)
+        {
+            try
+            {
+                await RefreshAsync(app);
+                return;
+            }
+            catch (StorageException)
+            {
+                // The loop tries again, and reports the failure.
+            }
+        }
+
+        Apply(null);
+    }
+
+    /// <summary>Reads the plan again if it can have changed.</summary>
+    public void Wake()
+    {
+        if (
+            (parts.Peers is not null || _app.LayoutGate.IsChanging)
+            && Interlocked.Exchange(ref _state, 2) == 0
+        )
+        {
+            parts.Tasks.Start(RunAsync);
+        }
+    }
+
+    private static bool IsSettled(LayoutPlan plan, DeployedApp app) =>
+        plan.Step == LayoutStep.None && plan.Layout.NeededBy(app.Manifest).IsSameAs(plan.Layout);
+
+    private async Task RunAsync()
+    {
+        await parts.Readiness.Task;
+        do
+        {
+            Interlocked.Exchange(ref _state, 1);
+            while (
+                !parts.Tasks.IsStopping
+                && parts.Events.Catalog.Current.Apps.ContainsKey(store.App)
+                && await TryStepAsync()
+            )
+            {
+                await Task.Yield();
+            }
+        } while (Interlocked.CompareExchange(ref _state, 0, 1) != 1);
+    }
+
+    /// <summary>Does a part of the work, or waits. Returns false if the app has its layout.</summary>
+    private async Task<bool> TryStepAsync()
+    {
+        try
+        {
+            var app = _app;
+            var plan = await RefreshAsync(app);
+            var isSettled = IsSettled(plan, app);
+            if (isSettled || app != _moving)
+            {
+                _movers.Clear();
+                _moving = app;
+            }
+
+            if (!isSettled && !await WorkAsync(plan, app))
+            {
+                await parts.Tasks.DelayAsync(plan.IsPaused ? PausePollInterval : PollInterval);
+            }
+
+            parts.Tasks.Health.Clear(WorkKind.Repartition, store.App);
+            return !isSettled;
+        }
+        catch (Exception failure)
+            when (!parts.Tasks.IsStopping && failure is not OutOfMemoryException)
+        {
+            _movers.Clear();
+            _hasFailed = true;
+            Apply(null);
+            if (failure is not StorageException || Change is not null || !_app.LayoutGate.IsOpen)
+            {
+                Log.StepFailed(parts.Logger, failure, store.App);
+                parts.Tasks.Health.Fail(WorkKind.Repartition, store.App, failure.Message);
+            }
+
+            await parts.Tasks.DelayAsync(
+                Change is null && _app.LayoutGate.IsOpen ? 10 * PollInterval : PollInterval
+            );
+            return true;
+        }
+    }
+
+    private async ValueTask<LayoutPlan> RefreshAsync(DeployedApp app)
+    {
+        var plan = await store.ReadPlanAsync() ?? await CreatePlanAsync(app);
+        if (
+            _amended != app
+            && plan is { Layout.IsSingle: false, Step: LayoutStep.None or LayoutStep.Clean }
+        )
+        {
+            plan = await new LayoutSurvey(store).AmendAsync(plan, app.Manifest);
+            _amended = app;
+        }
+
+        Apply(plan);
+        return plan;
+    }
+
+    private async ValueTask<LayoutPlan> CreatePlanAsync(DeployedApp app)
+    {
+        var declared = PartitionLayout.Of(app.Manifest);
+        var known = _plan?.Layout ?? parts.Known.Find(store.App);
+        if (declared.IsSingle && known?.IsSingle != false)
+        {
+            // An app that declares nothing stores no plan.
+            return LayoutPlan.First(declared);
+        }
+
+        known ??= await new LayoutSurvey(store).InferAsync(
+            declared,
+            parts.Peers?.OtherVersionsOf(app) ?? []
+        );
+        return await store.SaveAsync(LayoutPlan.First(known));
+    }
+
+    /// <summary>Continues the plan. Returns whether more work can be done at once.</summary>
+    private async Task<bool> WorkAsync(LayoutPlan plan, DeployedApp app)
+    {
+        var isLeader = parts.IsServed(store.IdOf(0));
+
+        // Only the code that declares the next layout can find the partition keys of waiting work.
+        var isAble =
+            plan.Step > LayoutStep.Copy
+            || (
+                plan.Step != LayoutStep.None
+                && plan.Layout.NeededBy(app.Manifest).IsSameAs(plan.Other)
+            );
+        var steps = new List<Task<bool>>();
+        for (var number = 0; number < plan.Involved; number++)
+        {
+            // Other nodes may never have seen a plan that is cancelled.
+            if (
+                !isAble
+                || !(plan.Step == LayoutStep.Undo ? isLeader : parts.IsServed(store.IdOf(number)))
+            )
+            {
+                _movers.Remove(number);
+                continue;
+            }
+
+            _movers.TryAdd(number, new PartitionMover(parts, store, app, number));
+            steps.Add(_movers[number].ContinueAsync(plan));
+            if (!plan.IsPaused)
+            {
+                // One partition at a time leaves room for the app.
+                await steps[^1];
+            }
+        }
+
+        var hasMore = (await Task.WhenAll(steps)).Contains(true);
+        if (isLeader && await new LayoutLeader(parts, store).DecideAsync(plan, app) is { } next)
+        {
+            await store.SaveAsync(next);
+            return true;
+        }
+
+        return hasMore;
+    }
+
+    /// <summary>Sets the layout and the gate of the app.</summary>
+    /// <param name="read">The stored plan. Null to keep the plan that was read last.</param>
+    private void Apply(LayoutPlan? read)
+    {
+        bool isResumed;
+        lock (_lock)
+        {
+            var (app, before) = (_app, _plan);
+            var plan = _plan =
+                read is null || (read.Revision < before?.Revision && parts.Peers is null)
+                    ? before
+                    : read;
+            if (plan is not null && plan.Revision == before?.Revision && app == _applied)
+            {
+                return;
+            }
+
+            _applied = app;
+            var usable = plan ?? Assume(app);
+            app.Partitions = (usable ?? LayoutPlan.First(PartitionLayout.Single)).ToPartitioner(
+                store.App
+            );
+            app.LayoutGate.Epoch = plan?.Epoch ?? 0;
+            parts.Events.Catalog.SetChanging(app.LayoutGate, plan is null || !IsSettled(plan, app));
+            var isOpen = usable is { IsPaused: false } && usable.Layout.CanRun(app.Manifest);
+            isResumed = isOpen && !app.LayoutGate.IsOpen;
+            if (isOpen)
+            {
+                app.LayoutGate.Open();
+            }
+            else
+            {
+                app.LayoutGate.Close(Change?.Text ?? $"Partition {store.IdOf(0)} is unavailable.");
+            }
+
+            if (plan is not null)
+            {
+                Record(before, plan);
+            }
+        }
+
+        if (isResumed)
+        {
+            Resume();
+        }
+    }
+
+    /// <summary>
+    /// Returns a layout to use while partition 0 is unavailable, or null. The fences of the partitions reject
+    /// the layout if it is outdated.
+    /// </summary>
+    private LayoutPlan? Assume(DeployedApp app)
+    {
+        var declared = PartitionLayout.Of(app.Manifest);
+        return !_hasFailed ? null
+            : (parts.Known.Find(store.App) ?? (declared.IsSingle ? declared : null)) is { } known
+                ? LayoutPlan.First(known)
+            : declared.IsKeyed || parts.Peers is not { HasFailover: false } ? null
+            : new LayoutPlan(PartitionFence.Assumed, declared);
+    }
+
+    private void Record(LayoutPlan? before, LayoutPlan plan)
+    {
+        if (
+            parts.Known.Find(store.App) is { } known
+                ? !known.IsSameAs(plan.Layout)
+                : !plan.Layout.IsSingle || parts.Peers is { HasFailover: false }
+        )
+        {
+            parts.Known.Save(store.App, plan.Layout);
+        }
+
+        if (plan.IsPaused && before is not { IsPaused: true })
+        {
+            _pausedAt = parts.Delays.GetTimestamp();
+        }
+        else if (!plan.IsPaused && before is { IsPaused: true })
+        {
+            var pauseMs = (long)parts.Delays.GetElapsedTime(_pausedAt).TotalMilliseconds;
+            Log.Switched(parts.Logger, store.App, plan.Layout.Count, pauseMs);
+        }
+
+        if (plan.Step == LayoutStep.Copy && before?.Step != LayoutStep.Copy)
+        {
+            Log.Copying(parts.Logger, store.App, plan.Layout.Count, plan.Other.Count);
+        }
+        else if (plan.Step == LayoutStep.None && before is { Step: not LayoutStep.None })
+        {
+            Log.Ended(parts.Logger, store.App, plan.Layout.Count);
+        }
+    }
+
+    private void Resume()
+    {
+        for (var number = 0; number < PartitionId.CountMax; number++)
+        {
+            foreach (var lane in parts.Queues.Find(store.IdOf(number))?.Lanes ?? [])
+            {
+                lane.Wake();
+            }
+        }
+
+        foreach (
+            var partition in store
+                .Engine.Partitions.Where(partition => partition.App == store.App)
+                .OrderBy(partition => partition.Number)
+        )
+        {
+            parts.Resume(partition);
+        }
+    }
+}

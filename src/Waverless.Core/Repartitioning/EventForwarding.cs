@@ -1,0 +1,153 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Events;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Transfer;
+using Waverless.Timers;
+using Waverless.Workflows;
+
+namespace Waverless.Repartitioning;
+
+/// <summary>Sends stored events to the partitions in which they belong, through the outbox.</summary>
+internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at, KeyPartitioner to)
+{
+    private const int PageMax = 256;
+
+    /// <summary>Forwards all events in the given state that belong elsewhere, in their order.</summary>
+    /// <param name="state">State of the events.</param>
+    /// <param name="fence">Revision number of the partition's fence. Later events stay.</param>
+    public async Task ForwardAllAsync(EventState state, ulong fence)
+    {
+        foreach (
+            var function in await store.Engine.ReadEventFunctionsAsync(
+                store.IdOf(at),
+                state,
+                default
+            )
+        )
+        {
+            var query = new EventQuery(function, state) { BytesMax = 1024 * 1024 };
+            await foreach (var page in PagesAsync(query))
+            {
+                var commit = LayoutStore.NewCommit();
+                LayoutStore.Require(commit, PartitionFence.Key, fence);
+                var moves = await Task.WhenAll(
+                    page.Select(stored =>
+                        stored.Position.Revision < fence
+                        && EventRecord.Decode(stored.Record.Span) is { } record
+                            ? PrepareAsync(
+                                function,
+                                new PendingEvent(store.IdOf(at), stored.Position, state, record)
+                            )
+                            : Task.FromResult<Commit?>(null)
+                    )
+                );
+                foreach (var move in moves.OfType<Commit>())
+                {
+                    commit.Append(move);
+                }
+
+                if (commit.EventCount > 0)
+                {
+                    await store.CommitAsync(at, commit);
+                }
+
+                await Task.Yield();
+            }
+        }
+    }
+
+    /// <summary>Returns whether the outbox has events for other partitions of the app.</summary>
+    public async Task<bool> IsSendingAsync() =>
+        await PagesAsync(new EventQuery("", EventState.Outbox))
+            .AnyAsync(page => page.Any(stored => stored.Target?.Partition.App == store.App));
+
+    /// <summary>
+    /// Returns the commit that forwards an event, or null if the event stays. The first condition of the
+    /// commit is that the event exists. The records that the event needs are copied before.
+    /// </summary>
+    public async Task<Commit?> PrepareAsync(string function, PendingEvent pending)
+    {
+        var (partition, record) = await WorkPlacement.OfEventAsync(
+            app,
+            to,
+            store.Engine,
+            store.IdOf(at),
+            function,
+            pending.Record
+        );
+        if (partition == at)
+        {
+            return null;
+        }
+
+        var (name, position) = (Encoding.UTF8.GetBytes(function), pending.Position);
+        var commit = new Commit();
+        commit.RequireEvent(name, pending.State, position);
+        commit.Complete(name, pending.State, position);
+        commit.AddEvent(
+            EventCondition.Always,
+            default,
+            store.IdOf(partition),
+            name,
+            pending.State,
+            position.DueMs,
+            position.Priority,
+            record with
+            {
+                Source = pending.Id,
+                KeyRevision = record.KeyRevision == 0 ? position.Revision : record.KeyRevision,
+            }
+        );
+        if (pending.Job is { Caller: null } job)
+        {
+            await CopyAsync(new KvKey(JobRecords.StoreKeyOf(job.Key)), partition, commit);
+        }
+
+        await foreach (
+            var call in store.AllAsync(
+                at,
+                KeyArea.System,
+                KvRange.Prefix($"call/{function}/{pending.Id}/")
+            )
+        )
+        {
+            await CopyAsync(call.Key, partition, commit);
+        }
+
+        return commit;
+    }
+
+    private async Task CopyAsync(KvKey key, int partition, Commit forward)
+    {
+        // The copy is read first, so that a late attempt cannot overwrite the result of the event.
+        var earlier = await store.GetAsync(partition, KeyArea.System, key);
+        if (await store.GetAsync(at, KeyArea.System, key) is { } entry)
+        {
+            var copy = LayoutStore.NewCommit();
+            LayoutStore.Require(copy, key.Span, earlier?.Number ?? 0);
+            LayoutStore.Put(copy, KeyArea.System, entry);
+            await store.CommitAsync(partition, copy);
+            LayoutStore.Require(forward, key.Span, entry.Number);
+            forward.Delete(key.Span, KeyArea.System);
+        }
+    }
+
+    private async IAsyncEnumerable<IReadOnlyList<StoredEvent>> PagesAsync(EventQuery query)
+    {
+        var after = default(EventPosition);
+        while (
+            await store.Engine.ReadEventsAsync(store.IdOf(at), query, after, PageMax, default)
+                is [.., var last] page
+        )
+        {
+            yield return page;
+            after = last.Position;
+        }
+    }
+}

@@ -1,0 +1,202 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Events;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Transfer;
+using Waverless.Timers;
+using Waverless.Workflows;
+
+namespace Waverless.Repartitioning;
+
+/// <summary>Does the steps of a repartitioning for one partition. Each step can be repeated.</summary>
+internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, DeployedApp app, int at)
+{
+    /// <summary>
+    /// Maximum number of times that the changed records are copied before the app pauses. The rest is copied
+    /// during the pause.
+    /// </summary>
+    public const int PassesMax = 8;
+
+    /// <summary>Time that running functions get to end. Atomic ones run again in the new layout.</summary>
+    public static readonly TimeSpan DrainTimeout = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Maximum wait for an outbox. Events that arrive later are forwarded when they are due.</summary>
+    public static readonly TimeSpan OutboxTimeout = TimeSpan.FromSeconds(20);
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
+
+    private RecordCopier? _copier;
+    private ulong _reported;
+
+    private PartitionId Id => store.IdOf(at);
+
+    /// <summary>Continues the current step of a plan. Returns whether more work is waiting.</summary>
+    public async Task<bool> ContinueAsync(LayoutPlan plan)
+    {
+        var hasMore = plan.Step == LayoutStep.Copy && await CopyNextAsync(plan);
+        if (_reported == plan.Revision || (hasMore && _copier!.Passes < PassesMax))
+        {
+            return hasMore;
+        }
+
+        var (fence, revision) = await store.ReadFenceAsync(at, plan);
+        var report = FrozenReport.Empty;
+        switch (plan.Step)
+        {
+            case LayoutStep.Prepare:
+                _copier = null;
+                await store.SetFenceAsync(at, revision, new(plan.Epoch, FencePhase.Copying));
+                break;
+            case LayoutStep.Drain:
+                // Operations of host code are not counted, and are short.
+                await parts.Tasks.DelayAsync(6 * PollInterval);
+                await WaitAsync(
+                    () =>
+                        Task.FromResult(
+                            app.Admitted != default || parts.Queues.Find(Id) is { IsIdle: false }
+                        ),
+                    DrainTimeout
+                );
+                await (parts.Queues.Find(Id)?.FlushAllAsync() ?? default);
+                break;
+            case LayoutStep.Freeze:
+                report = await FreezeAsync(plan, revision);
+                break;
+            case LayoutStep.Seal when at < plan.Layout.Count:
+                await store.SetFenceAsync(at, revision, fence!);
+                break;
+            case LayoutStep.Events when at < plan.Layout.Count:
+                var events = ForwardingOf(plan);
+                await events.ForwardAllAsync(EventState.Due, revision);
+                await events.ForwardAllAsync(EventState.Ready, revision);
+                await WaitAsync(events.IsSendingAsync, OutboxTimeout);
+                break;
+            case LayoutStep.Switch when fence?.Epoch == plan.Epoch:
+                await SwitchAsync(plan, revision);
+                break;
+            case LayoutStep.Clean when fence is { IsMoving: true }:
+                await ForwardingOf(plan).ForwardAllAsync(EventState.Delayed, revision);
+                await CleanAsync(fence, revision);
+                break;
+            case LayoutStep.Undo:
+                fence = new(plan.Epoch, FencePhase.Undoing);
+                await CleanAsync(fence, await store.SetFenceAsync(at, revision, fence));
+                break;
+            default:
+                break;
+        }
+
+        await store.ReportAsync(at, plan, report);
+        _reported = plan.Revision;
+        return hasMore;
+    }
+
+    private EventForwarding ForwardingOf(LayoutPlan plan) =>
+        new(
+            store,
+            app,
+            at,
+            plan.IsPaused
+                ? plan.Other.ToPartitioner(store.App, 0, [])
+                : plan.ToPartitioner(store.App)
+        );
+
+    private async Task<bool> CopyNextAsync(LayoutPlan plan)
+    {
+        if (at >= plan.Layout.Count)
+        {
+            return false;
+        }
+
+        if (_copier is null)
+        {
+            _copier = new RecordCopier(store, app, at, plan, parts.Limits);
+            await _copier.OpenAsync();
+        }
+
+        return await _copier.CopyNextAsync();
+    }
+
+    private async Task<FrozenReport> FreezeAsync(LayoutPlan plan, ulong revision)
+    {
+        // Functions that still run lose their events and their locks.
+        parts.Handover.Drop(Id);
+        await parts.Locks.RevokeAsync(Id);
+        revision = await store.SetFenceAsync(at, revision, new(plan.Epoch, FencePhase.Frozen));
+        parts.Queues.OutboxOf(Id).Signal();
+        while (await CopyNextAsync(plan))
+        {
+            await Task.Yield();
+        }
+
+        await WaitAsync(ForwardingOf(plan).IsSendingAsync, OutboxTimeout);
+        return await FrozenReport.OfAsync(store, at, plan, revision);
+    }
+
+    private async Task SwitchAsync(LayoutPlan plan, ulong revision)
+    {
+        // No event may arrive while the lanes are replaced.
+        revision = await store.SetFenceAsync(at, revision, new(plan.Epoch, FencePhase.Closed));
+        parts.Handover.Drop(Id);
+        await parts.Handover.RunAsync(
+            Id,
+            await parts.Handover.BeginAsync(store.Engine, Id, default)
+        );
+
+        var commit = new Commit();
+        commit.Relocate(plan.Frozen.Revision);
+        commit.Relocate(0);
+        if (at < plan.Other.Count)
+        {
+            plan.Frozen.AddIndexes(commit);
+        }
+
+        await store.SetFenceAsync(at, revision, new(plan.Epoch + 1, FencePhase.Cleaning), commit);
+    }
+
+    /// <summary>Deletes the hidden records and all marks.</summary>
+    private async Task CleanAsync(PartitionFence fence, ulong revision)
+    {
+        // In reverse order, system records come before data. The app may need their keys again.
+        var range = KvRange.Prefix(new KvKey(RelocationMarks.Prefix.ToArray())) with
+        {
+            Reverse = true,
+        };
+        while (
+            await store.ScanAsync(at, KeyArea.System, range) is { Entries: [.., var last] marks }
+        )
+        {
+            var commit = LayoutStore.NewCommit();
+            LayoutStore.Require(commit, PartitionFence.Key, revision);
+            foreach (var mark in marks)
+            {
+                commit.Delete(mark.Key.Span, KeyArea.System);
+                if (RelocationMarks.Is(fence.Hidden, mark.Key.Span))
+                {
+                    var (area, key) = RelocationMarks.RecordOf(mark.Key);
+                    commit.Delete(key.Span, area);
+                }
+            }
+
+            await store.CommitAsync(at, commit);
+            range = range with { To = last.Key };
+            await Task.Yield();
+        }
+
+        await store.SetFenceAsync(at, revision, fence with { Phase = FencePhase.Stable });
+    }
+
+    private async Task WaitAsync(Func<Task<bool>> isBusy, TimeSpan timeout)
+    {
+        var since = parts.Delays.GetTimestamp();
+        while (await isBusy() && parts.Delays.GetElapsedTime(since) < timeout)
+        {
+            await parts.Tasks.DelayAsync(PollInterval);
+        }
+    }
+}

@@ -1,0 +1,84 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Events;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Transfer;
+using Waverless.Timers;
+using Waverless.Workflows;
+
+namespace Waverless.Repartitioning;
+
+/// <summary>Gives each deployed app the layout of its data, and repartitions the data if needed.</summary>
+/// <param name="parts">The components of the node.</param>
+/// <param name="local">The node's own store.</param>
+internal sealed class Repartitioner(LayoutParts parts, IStorageEngine local) : IDataCheck
+{
+    private readonly ConcurrentDictionary<string, AppLayout> _apps = new(StringComparer.Ordinal);
+
+    /// <summary>The apps whose data does not have the declared layout yet.</summary>
+    public IEnumerable<LayoutChange> Changes =>
+        _apps.Values.Select(app => app.Change).OfType<LayoutChange>();
+
+    /// <inheritdoc/>
+    public async ValueTask CheckAsync(AppManifest next)
+    {
+        if (local is IRepartitionable)
+        {
+            return;
+        }
+
+        var before = parts.Known.Find(next.Name) ?? PartitionLayout.Single;
+        if (
+            await new LayoutSurvey(StoreOf(next.Name, local)).FindMovingAsync(
+                before,
+                before.NeededBy(next)
+            ) is
+            { } key
+        )
+        {
+            throw new AppRejectedException(
+                next.Name,
+                AppRejectionCode.ManifestInvalid,
+                [
+                    $"The key '{KvRejection.FormatKey(key.Span)}' was stored with other partition settings, "
+                        + $"and {local.GetType().Name} cannot repartition data. Keep the old settings, or "
+                        + "deploy the new version under another app name.",
+                ]
+            );
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask PrepareAsync(DeployedApp app)
+    {
+        var name = app.Manifest.Name;
+        if (local is IRepartitionable)
+        {
+            return _apps
+                .GetOrAdd(name, _ => new AppLayout(parts, StoreOf(name, parts.Events.Engine), app))
+                .PrepareAsync(app);
+        }
+
+        if (
+            PartitionLayout.Of(app.Manifest) is var layout
+            && !layout.IsSameAs(parts.Known.Find(name) ?? PartitionLayout.Single)
+        )
+        {
+            parts.Known.Save(name, layout);
+        }
+
+        return default;
+    }
+
+    /// <summary>Called when the version of an app, or the owner of its data, has changed.</summary>
+    public void OnAppChanged(string app) => _apps.GetValueOrDefault(app)?.Wake();
+
+    private LayoutStore StoreOf(string app, IStorageEngine engine) =>
+        new(app, engine, parts.Tasks, parts.Events.Stopping);
+}
