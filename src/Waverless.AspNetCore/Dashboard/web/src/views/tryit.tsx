@@ -17,6 +17,7 @@ const types: [string, string][] = [
 /** Form that calls a function with a payload. */
 export function TryIt({ of }: { of: FunctionInfo }) {
   const [payload, setPayload] = useState('');
+  const [partition, setPartition] = useState('');
   const [type, setType] = useState(types[0]![0]);
   const [answer, setAnswer] = useState<InvokeResult | null>(null);
   const [error, setError] = useState<Error | null>(null);
@@ -27,7 +28,12 @@ export function TryIt({ of }: { of: FunctionInfo }) {
     setError(null);
     try {
       setAnswer(
-        await post<InvokeResult>(`functions/${part(app)}/${part(name)}/invoke`, {}, payload, type),
+        await post<InvokeResult>(
+          `functions/${part(app)}/${part(name)}/invoke`,
+          partition ? { partition } : {},
+          payload,
+          type,
+        ),
       );
     } catch (failure) {
       setError(failure as Error);
@@ -59,6 +65,14 @@ export function TryIt({ of }: { of: FunctionInfo }) {
         />
         <div class="row">
           <Choice label="Payload type" value={type} options={types} onChange={setType} />
+          <input
+            class="field"
+            aria-label="Partition key"
+            placeholder="Partition key"
+            spellcheck={false}
+            value={partition}
+            onInput={(event) => setPartition(event.currentTarget.value)}
+          />
           <Button type="submit" kind="primary" icon="play" disabled={busy}>
             Call
           </Button>
