@@ -96,7 +96,7 @@ internal static class WorkKeys
         return !layout.IsKeyed;
     }
 
-    /// <summary>Returns the first partition key in the data keys of a commit. Null if there is none.</summary>
+    /// <summary>Returns the first partition key in the data keys of a commit, or null.</summary>
     public static string? InCommit(KeyPartitioner declared, Commit commit)
     {
         var reader = commit.Read();

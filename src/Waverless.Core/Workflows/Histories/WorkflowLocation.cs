@@ -47,7 +47,7 @@ internal sealed class WorkflowLocation(
     /// <summary>Returns whether a layout can have workflows outside the partition of their id.</summary>
     public static bool HasPointers(KeyPartitioner layout) => layout.IsKeyed || layout.Epoch > 1;
 
-    /// <summary>Returns a new id that selects a partition, so that a workflow there needs no pointer.</summary>
+    /// <summary>Returns a new id that selects a partition. A workflow there needs no pointer.</summary>
     public static string NewIdIn(KeyPartitioner layout, int partition, JobRecords ids)
     {
         var id = ids.NewKey();

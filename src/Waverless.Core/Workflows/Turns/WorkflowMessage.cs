@@ -46,7 +46,7 @@ internal static class WorkflowMessage
         TimeSpan delay = default
     ) => Create(function, id, new WorkflowInput(WorkflowInputKind.Start), input, delay);
 
-    /// <summary>Returns a start with its partition key and, if the options have no id, its final id.</summary>
+    /// <summary>Returns a start with its partition key and its final id.</summary>
     /// <exception cref="ArgumentException">The options have a key, but the app declares none.</exception>
     public static Message Bind(
         Message start,

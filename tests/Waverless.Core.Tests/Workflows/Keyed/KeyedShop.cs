@@ -3,7 +3,6 @@ using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
-using Waverless.Nodes;
 using Waverless.Runtime;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;

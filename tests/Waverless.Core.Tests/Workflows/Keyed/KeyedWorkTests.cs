@@ -2,7 +2,6 @@ using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Simulation;
 using Waverless.Timers;
 using static Waverless.Workflows.KeyedShop;
 
@@ -146,7 +145,7 @@ public sealed class KeyedWorkTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.DeadLetter)]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void Failure_continuations_and_dead_letter_handlers_get_the_key_of_the_failed_event()
     {
         var app = new KeyedShop();
@@ -250,7 +249,7 @@ public sealed class KeyedWorkTests
         );
 
     [Fact]
-    [ExpectsLog(LogId.DeadLetter)]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void A_message_without_a_key_cannot_set_a_timer() =>
         Run(async shop =>
         {
