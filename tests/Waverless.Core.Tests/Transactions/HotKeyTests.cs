@@ -235,6 +235,28 @@ public sealed class HotKeyTests
     }
 
     [Fact]
+    public void A_cancelled_call_leaves_the_queue_and_writes_nothing()
+    {
+        Add("add", call => IncrementAsync(call, "k_a"));
+
+        Tell(async () =>
+        {
+            await CrowdAsync("add");
+            var crowd = CrowdAsync("add");
+            using var caller = new CancellationTokenSource(
+                TimeSpan.FromMilliseconds(70),
+                _sim.Time
+            );
+
+            Assert.False((await _node.CallAsync("app/add", ct: caller.Token)).IsCompleted);
+
+            Assert.False(crowd.IsCompleted);
+            await crowd;
+            Assert.Equal($"{2 * Callers}", await GetAsync("k_a"));
+        });
+    }
+
+    [Fact]
     public void Events_in_a_queue_longer_than_their_timeout_use_no_attempts()
     {
         _app.Function(

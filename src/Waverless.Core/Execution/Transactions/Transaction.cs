@@ -335,7 +335,7 @@ internal sealed class Transaction(
                 await SnapshotAsync(ct);
             }
 
-            var hasQueued = await turns.EnterReadAsync(hot);
+            var hasQueued = await turns.EnterReadAsync(hot, ct);
             run.ThrowIfEnded();
             if (turns.Missed is not null)
             {

@@ -8,7 +8,7 @@ namespace Waverless.Invocations;
 /// <param name="database">Commits the function's database transaction. Null if there is none.</param>
 internal readonly struct ContendedCommit(InvocationRun run, DatabaseCommit? database)
 {
-    /// <summary>Commits in the run's turn. Returns only after the data that the run read is durable.</summary>
+    /// <summary>Commits in the run's turn. Returns when the data that the run read is durable.</summary>
     /// <param name="result">Result of the function.</param>
     /// <param name="written">Hot keys that the run has written. Null if there are none.</param>
     public async ValueTask<FunctionOutcome> FinishAsync(

@@ -105,6 +105,6 @@ internal sealed class KeyTurn(RunTurns run, HotKey key, TurnMode mode)
     /// <summary>Whether the wait ended because of the run's deadline or cancellation.</summary>
     public bool HasExpired { get; set; }
 
-    /// <summary>The key for which this turn was taken as a predecessor, until the run reads this key.</summary>
+    /// <summary>The key that needed this turn first. Null once the run reads this turn's key.</summary>
     public HotKey? Successor { get; set; }
 }

@@ -52,12 +52,17 @@ internal sealed class RunTurns(InvocationRun run, DeployedFunction function)
     }
 
     /// <summary>Waits until the run may read a key. Returns whether the run has queued for it.</summary>
-    public async ValueTask<bool> EnterReadAsync(HotKey key)
+    public async ValueTask<bool> EnterReadAsync(HotKey key, CancellationToken ct)
     {
         var hasQueued = false;
         while (Missed is null && _queues.RequestRead(this, key) is { } turn)
         {
+            await using var cancelling = ct.UnsafeRegister(
+                static turns => ((RunTurns)turns!).Release(),
+                this
+            );
             await WaitAsync(turn);
+            ct.ThrowIfCancellationRequested();
             hasQueued = true;
         }
 
