@@ -58,6 +58,7 @@ IRow[] rows =
     new OldValueRow(),
     new ScanRow(),
     new EntityRow(),
+    new HotKeyRow(),
     new LongChainRow(
         "longchain",
         StorageDurability.Process,
@@ -74,6 +75,7 @@ IRow[] rows =
     new PostgresRateRow(),
     new PostgresHopsRow(),
     new PostgresDelegateHopsRow(),
+    new PostgresFanOutRow(),
     new PostgresReadRow(),
     new PostgresStopRow(),
     new PostgresLoadRow(),
