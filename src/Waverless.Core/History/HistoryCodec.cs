@@ -15,7 +15,7 @@ namespace Waverless.History;
 /// 2. Length-prefixed (LEB128) values: app, function, key, version, method, path, caller, replayed
 /// invocation, error and the event's app.
 /// 3. The event's partition, revision and ordinal, unless the event's app is empty.
-/// 4. The input, the output and the log lines.
+/// 4. The input, the output, the log lines, and the partition key if the header has its flag.
 /// The error is an <see cref="AnnotatedText"/> with the stack trace, and a log line is one with its
 /// category.
 /// </remarks>

@@ -53,7 +53,8 @@ internal static class DeskFunctions
     public static string Inherit(FunctionContext context) => context.PartitionKey!;
 
     [Workflow, PartitionBy("account.no")]
-    public static Task Escalate(WorkflowContext flow, Issue issue) => flow.Sleep(TimeSpan.FromDays(issue.Account!.Number));
+    public static Task Escalate(WorkflowContext flow, Issue issue) =>
+        flow.Sleep(TimeSpan.FromDays(issue.Account!.Number));
 
     [RpcTrigger, Writes("total")]
     public static string Total(FunctionContext context) => context.PartitionKey ?? "none";

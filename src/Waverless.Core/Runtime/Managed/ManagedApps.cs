@@ -31,9 +31,7 @@ internal static class ManagedApps
             throw new AppRejectedException(
                 empty.Name,
                 AppRejectionCode.ManifestInvalid,
-                [
-                    $"No functions were added to '{empty.Name}'. Add one, or correct the name in ConfigureApp.",
-                ]
+                [$"No functions were added to '{empty.Name}'. Correct the name in ConfigureApp."]
             );
         }
 

@@ -87,7 +87,7 @@ internal readonly struct InvocationReads(InvocationRun run)
         var began = run.Commits.Metrics.Begin();
         var permissions = run.Permissions;
         var scan = new QualifiedScan(run.Commits, partition ?? run.Call.Home, range);
-        var keyed = partition is null ? KeyedScan.Find(run, scan) : null;
+        var keyed = partition is null ? ScanScope.Find(run, scan) : null;
         var source = keyed?.Partition ?? scan.Partition;
         var isOfHome = source == run.Call.Home && (keyed is null || run.Call.HasKey(keyed.Key));
         var transaction = run.IsAtomic && isOfHome && !isDetached ? run.EnsureTransaction() : null;

@@ -7,11 +7,11 @@ namespace Waverless.Invocations;
 /// <param name="App">App that has the keys.</param>
 /// <param name="Partition">Partition that has the keys.</param>
 /// <param name="Key">The partition key. Empty for unpartitioned keys.</param>
-internal sealed record KeyedScan(DeployedApp App, PartitionId Partition, byte[] Key)
+internal sealed record ScanScope(DeployedApp App, PartitionId Partition, byte[] Key)
 {
     /// <summary>Finds the partition key that a range fixes. Null if the app is not keyed.</summary>
     /// <exception cref="InvocationRefusedException">The range spans partition keys.</exception>
-    public static KeyedScan? Find(InvocationRun run, in QualifiedScan scan)
+    public static ScanScope? Find(InvocationRun run, in QualifiedScan scan)
     {
         var app =
             scan.Partition.App == run.Call.Address.App
@@ -22,7 +22,7 @@ internal sealed record KeyedScan(DeployedApp App, PartitionId Partition, byte[] 
             : null;
     }
 
-    private static KeyedScan Of(DeployedFunction function, DeployedApp app, KvRange range)
+    private static ScanScope Of(DeployedFunction function, DeployedApp app, KvRange range)
     {
         var owner = app == function.App ? null : app.Manifest.Name;
         var prefix = PrefixOf(range);
