@@ -145,13 +145,14 @@ public sealed class PartitionedStoreTests
     [Fact]
     public async Task Scans_of_functions_find_the_keys_of_all_partitions()
     {
+        var shared = KvRange.Prefix("@desk/ticket_") with { Reverse = true };
         await using var desk = await Desk.StartAsync(add: waverless =>
             waverless
                 .Share("desk", "ticket_{}_{}", "other", KeyOperations.Get)
                 .AddFunction(
                     "other/last",
                     async (FunctionContext context) =>
-                        $"{(await context.ScanAsync(KvRange.Prefix("@desk/ticket_") with { Reverse = true })).Entries[0].Key}",
+                        $"{(await context.ScanAsync(shared)).Entries[0].Key}",
                     f => f.Reads("@desk/ticket_{}_{}")
                 )
         );
@@ -275,5 +276,43 @@ public sealed class PartitionedStoreTests
 
         Assert.Equal(keys.Take(4_000), (await reading).Entries.Select(entry => entry.Key));
         Assert.InRange(reads, 4_000L * valueBytes / (MergedScan.BufferBytesMax / 64), readsMax);
+    }
+
+    [Fact]
+    public async Task A_migration_and_a_query_continue_when_the_layout_changes()
+    {
+        await using var desk = await Desk.StartAsync();
+        var target = desk.App.Partitions;
+        await desk.Store.SaveManyAsync(
+            Enumerable.Range(0, 1_100).Select(id => new PlainTicket("a", id, -id))
+        );
+        desk.App.Partitions = new KeyPartitioner(1, []) { App = "desk", Epoch = 0 };
+        var converted = 0L;
+
+        await EntityKind<NextTicket>.Instance.BuildAsync(
+            desk.Store,
+            isMigration: true,
+            (_, count) => (desk.App.Partitions, converted) = (target, count),
+            default
+        );
+        var ids = new List<int>();
+        await foreach (
+            var ticket in desk
+                .Store.Query<NextTicket>()
+                .Where(NextTicket.By.Tenant == "a")
+                .OrderBy(NextTicket.By.Score)
+                .AllAsync()
+        )
+        {
+            desk.App.Partitions = new KeyPartitioner(target.Count, target.Rules)
+            {
+                App = "desk",
+                Epoch = 0,
+            };
+            ids.Add(ticket.Id);
+        }
+
+        Assert.Equal(1_100, converted);
+        Assert.Equal(Enumerable.Range(0, 1_100), ids);
     }
 }
