@@ -96,7 +96,8 @@ internal sealed class RoutedEngine(
 
     public ValueTask<CommitResult> CommitAsync(PartitionId p, Commit commit, CancellationToken ct)
     {
-        if (ids is not null && !commit.CommandId.IsPresent)
+        // A commit in a database transaction is never repeated, and could not be staged with an id.
+        if (ids is not null && !commit.CommandId.IsPresent && commit.Transaction is null)
         {
             commit.SetCommandId(ids.Next(p));
         }

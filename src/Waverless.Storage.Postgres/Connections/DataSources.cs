@@ -36,6 +36,9 @@ internal sealed class DataSources : IAsyncDisposable
     /// <summary>Pool for the node's own statements.</summary>
     public NpgsqlDataSource Node { get; }
 
+    /// <summary>Whether the connections of <see cref="Node"/> lose their settings when closed.</summary>
+    public bool IsResetting => _owned.Length > 0 || !Settings.NoResetOnClose;
+
     /// <summary>Pool for the SQL of functions.</summary>
     public NpgsqlDataSource Functions { get; }
 
@@ -152,6 +155,7 @@ internal sealed class DataSources : IAsyncDisposable
             Default("Read Buffer Size", 256 * 1024);
             settings.MaxPoolSize = Math.Max(settings.MaxPoolSize, OwnPoolSizeMin);
             settings.MaxAutoPrepare = 0;
+            settings.NoResetOnClose = false;
         }
 
         try

@@ -25,7 +25,7 @@ internal sealed class PostgresConnections : IAsyncDisposable
         var settings = SessionSettings.OfNode(server, schema, isForCommits: false);
 
         // Without a reset, the application would receive connections with the node's settings.
-        var hasSessions = !server.IsPooled && !sources.Settings.NoResetOnClose;
+        var hasSessions = !server.IsPooled && sources.IsResetting;
         int Share(int max) => Math.Clamp(max * sources.NodeShare / ConnectionsMax, 1, max);
         Commits = new(
             sources.Node,

@@ -33,6 +33,10 @@ internal sealed class SessionSettings
                 ? [("transaction_timeout", "0")]
                 : Array.Empty<(string, string)>(),
             .. isForCommits ? [UseIndexes] : Array.Empty<(string, string)>(),
+            // Planning an append takes longer than running it.
+            .. isForCommits && server.Version >= 120000
+                ? [("plan_cache_mode", "force_generic_plan")]
+                : Array.Empty<(string, string)>(),
             // The server then detects within seconds that a node's machine is unreachable, and
             // releases the locks of the node's last transaction.
             ("tcp_keepalives_idle", "5"),

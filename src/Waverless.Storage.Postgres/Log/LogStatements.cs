@@ -43,7 +43,7 @@ internal static class LogStatements
         """;
 
     /// <summary>
-    /// Like <see cref="Append"/>, and deletes the staged commits with the given tickets ($6). Changes no
+    /// Like <see cref="Append"/>, and deletes the staged commits with the sorted tickets $6. Changes no
     /// row if a ticket is missing, because the rows of its function are then missing too.
     /// </summary>
     public const string AppendStaged = """
@@ -53,12 +53,14 @@ internal static class LogStatements
             WHERE p.id = $1 AND p.epoch = $2 AND $3 = greatest(p.revision, (
                 SELECT max(l.revision) FROM wv_log l WHERE l.partition = $1 AND l.revision >= $3
             )) AND cardinality($6) = (
-                SELECT count(*) FROM wv_log l WHERE l.partition = -$1 AND l.revision = ANY ($6)
+                SELECT count(*) FROM wv_log l
+                WHERE l.partition = -$1 AND l.revision >= $6[1] AND l.revision = ANY ($6)
             )
             FOR KEY SHARE OF p
             RETURNING revision
         )
-        DELETE FROM wv_log WHERE partition = -$1 AND revision = ANY ($6) AND EXISTS (SELECT FROM added)
+        DELETE FROM wv_log
+        WHERE partition = -$1 AND revision >= $6[1] AND revision = ANY ($6) AND EXISTS (SELECT FROM added)
         """;
 
     /// <summary>

@@ -55,6 +55,8 @@ internal sealed class FunctionTransaction(
 
     public bool IsChecked { get; private set; }
 
+    public bool IsSaturated => connections.IsSaturated;
+
     public bool IsIndependent { get; set; }
 
     public Action? OnStaged { get; set; }

@@ -71,6 +71,9 @@ internal sealed class PendingCommit : IValueTaskSource<CommitResult>
     /// <summary>Null until the commit is compared with reservations.</summary>
     public CommitFootprint? Footprint { get; set; }
 
+    /// <summary>Revision at which the commit was first blocked. Null if it never was.</summary>
+    public ulong? BlockedAt { get; set; }
+
     /// <summary>Ticket of a reserved commit.</summary>
     public long Ticket { get; set; }
 

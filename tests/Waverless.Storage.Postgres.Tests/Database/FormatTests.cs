@@ -87,6 +87,43 @@ public sealed class FormatTests
     }
 
     [Fact]
+    public async Task Tables_of_format_2_get_no_staged_commits_until_their_hosts_have_gone()
+    {
+        var database = SharedServer.NewSchema();
+        await (await PostgresHost.StartAsync(database)).DisposeAsync();
+        await SqlDatabase.RunAsync(
+            database,
+            $"""
+            {SqlDatabase.Tables}
+            UPDATE wv_cluster SET format = 2;
+            DELETE FROM wv_record WHERE partition = 0 AND key = 'node/1/format';
+            ALTER TABLE wv_log ADD CHECK (partition > 0);
+            UPDATE wv_record SET value = convert_to(
+                regexp_replace(convert_from(value, 'UTF8'), '\d+ 0$', '1 0'), 'UTF8'
+            ) WHERE partition = 0 AND key = 'origin'
+            """
+        );
+        await using (var host = await PostgresHost.StartAsync(database, w => w.AddSqlFunction()))
+        {
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, 24)
+                    .Select(id => host.SqlAsync($"INSERT INTO orders VALUES ({id}, 'tea')"))
+            );
+            await host.SqlAsync("SELECT 1");
+        }
+
+        Assert.Equal("2 false", await SqlDatabase.RunAsync(database, State));
+        await SqlDatabase.RunAsync(
+            database,
+            "UPDATE wv_node SET seen = seen - interval '25 hours' WHERE node = 1"
+        );
+        await using var later = await PostgresHost.StartAsync(database);
+        Assert.Equal("3 false", await SqlDatabase.RunAsync(database, State));
+        Assert.Equal("SELECT 1", await later.Store("shop").GetTextAsync("last", Ct));
+    }
+
+    [Fact]
     public async Task New_tables_contain_no_authority_key_and_a_newer_format_is_rejected()
     {
         var database = SharedServer.NewSchema();
