@@ -33,9 +33,6 @@ internal sealed class FunctionConnections(PostgresConnections node, ILogger logg
     /// <summary>Whether several functions have a connection.</summary>
     public bool IsBusy => SizeOf(node) - _free.CurrentCount > 1;
 
-    /// <summary>Whether all connections are in use.</summary>
-    public bool IsSaturated => _free.CurrentCount == 0;
-
     public CheckPolicy PolicyOf(FunctionAddress function) =>
         _policies.GetOrAdd(function, static _ => new());
 

@@ -26,7 +26,7 @@ internal sealed class FunctionTransaction(
     /// </summary>
     private const string CheckConstraints = "SET CONSTRAINTS ALL IMMEDIATE";
 
-    /// <summary>Returns whether the transaction has changed data and has one snapshot, and its role.</summary>
+    /// <summary>Returns whether the transaction has changes and one snapshot, and its role.</summary>
     private const string Inspect = """
         SELECT txid_current_if_assigned() IS NOT NULL,
             current_setting('transaction_isolation') <> 'read committed', current_setting('role')
@@ -54,8 +54,6 @@ internal sealed class FunctionTransaction(
     private bool _isCheckNeedless;
 
     public bool IsChecked { get; private set; }
-
-    public bool IsSaturated => connections.IsSaturated;
 
     public bool IsIndependent { get; set; }
 

@@ -29,19 +29,11 @@ internal sealed class Reservations(
     /// </summary>
     public const int OvertakesMax = 500;
 
-    /// <summary>Range of reservations in which staged commits wait to share a log entry.</summary>
-    private const int GatheredMin = 8;
-
-    private const int GatheredMax = 96;
-
-    private static readonly TimeSpan GatherDelay = TimeSpan.FromMilliseconds(10);
-
     private readonly Queue<Reservation> _reserved = new();
     private readonly List<PendingCommit> _blocked = [];
 
     // Whether a blocked commit needs all reservations to end. New ones would starve that commit.
     private bool _isDraining;
-    private bool _isGathering;
     private long _tickets;
 
     /// <summary>Number of reserved and blocked commits. They count as waiting commits.</summary>
@@ -200,13 +192,6 @@ internal sealed class Reservations(
                     )
                     .ConfigureAwait(false)
                 : Log.Unavailable();
-
-        // While functions queue for connections, fewer log entries gain more time than the delay costs.
-        // The counts are read without the sequencer, and only affect when it resumes.
-        var gathers =
-            pending.Commit.Transaction!.IsSaturated
-            && _reserved.Count is >= GatheredMin and < GatheredMax
-            && _blocked.Count == 0;
         pending.IsStaged = outcome.IsWritten;
         if (!outcome.IsWritten)
         {
@@ -216,18 +201,6 @@ internal sealed class Reservations(
         }
 
         reservation.End();
-        if (gathers)
-        {
-            if (Interlocked.Exchange(ref _isGathering, true))
-            {
-                return;
-            }
-
-            // Real time, because a test's frozen clock must not hold back commits.
-            await Task.Delay(GatherDelay, TimeProvider.System).ConfigureAwait(false);
-            Interlocked.Exchange(ref _isGathering, false);
-        }
-
         partition.Sequencer.Resume();
     }
 

@@ -188,8 +188,6 @@ internal sealed class HeldTransaction(FunctionTransaction inner) : ISharedTransa
 
     public bool IsChecked => false;
 
-    public bool IsSaturated => inner.IsSaturated;
-
     public bool IsIndependent { get; set; }
 
     public Action? OnStaged { get; set; }

@@ -24,9 +24,6 @@ internal interface ISharedTransaction
     /// </summary>
     bool IsChecked { get; }
 
-    /// <summary>Whether all database connections for functions are in use. Thread-safe.</summary>
-    bool IsSaturated { get; }
-
     /// <summary>Whether the function has read nothing from its partition except its own events.</summary>
     bool IsIndependent { get; set; }
 
