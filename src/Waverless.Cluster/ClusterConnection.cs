@@ -14,6 +14,7 @@ using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 using Waverless.Locks;
 using Waverless.Nodes;
 using Waverless.Scheduling;
@@ -65,6 +66,7 @@ internal sealed class ClusterConnection : IClusterConnection
         PeerDirectory = new PeerDirectory(file.Select(node => node.Address));
         Owners = OwnersOf(cluster);
         Apps = cluster.Database is null ? null : new ClusterApps(Owners);
+        ShardMeter = cluster.Database is { BalancesLoad: true } ? new(parts.Time) : null;
         Peers = new PeerClient(cluster.Transport, PeerDirectory, cluster.Self);
         var takeoverMax = cluster.Database is null
             ? TimeSpan.Zero
@@ -151,6 +153,9 @@ internal sealed class ClusterConnection : IClusterConnection
 
     /// <summary>The apps of all nodes. Null unless the cluster shares a database.</summary>
     public ClusterApps? Apps { get; }
+
+    /// <inheritdoc/>
+    public ShardMeter? ShardMeter { get; }
 
     /// <inheritdoc/>
     public IRemoteFunctions? RemoteFunctions { get; }

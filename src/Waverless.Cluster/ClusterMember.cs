@@ -304,6 +304,8 @@ internal sealed class ClusterMember : IClusterMember
                     Catalog = _services.Catalog,
                     Apps = _connection.Apps!,
                     AppChanged = _services.AppChanged,
+                    Meter = _connection.ShardMeter,
+                    Metrics = new MoveMetrics(_services.Parts.Meters),
                     Members = Members,
                     Events = _services.Handover,
                     Deadlines = _services.Deadlines,

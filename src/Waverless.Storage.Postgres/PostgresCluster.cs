@@ -138,6 +138,7 @@ internal sealed class PostgresCluster(
                 Log = new PostgresLog(connections, resolver, own.Self.Id, tables.Format),
                 Lease = new NodeLease(static () => SuspendAwareClock.Now),
                 Restore = tables.Restore,
+                BalancesLoad = options.BalanceLoad,
             },
             Self = own.Self,
             Nodes = [.. nodes.Select(other => other.Node), own.Self],

@@ -50,6 +50,13 @@ public sealed class PostgresOptions
     /// <value>Default: 1.</value>
     public double Weight { get; set; } = 1;
 
+    /// <summary>
+    /// Whether partitions move away from busy nodes, and to the partitions with which they exchange many
+    /// messages. If false on any node, the whole cluster spreads partitions by their number only.
+    /// </summary>
+    /// <value>Default: true.</value>
+    public bool BalanceLoad { get; set; } = true;
+
     /// <summary>Tags that manifests can refer to with <c>affinity</c>.</summary>
     public IList<string> Tags { get; } = [];
 

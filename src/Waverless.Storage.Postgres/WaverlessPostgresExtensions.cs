@@ -26,6 +26,7 @@ public static class WaverlessPostgresExtensions
         nameof(PostgresOptions.Roles),
         nameof(PostgresOptions.Weight),
         nameof(PostgresOptions.Tags),
+        nameof(PostgresOptions.BalanceLoad),
     ];
 
     /// <summary>

@@ -8,12 +8,16 @@ namespace Waverless.AspNetCore.Functions;
 /// <summary>Writes the parts of a streamed response to the caller.</summary>
 internal sealed class ResponseSink(HttpContext context, OwnRoute route) : IResponseSink
 {
+    // Cached, because a function can run again after its request has ended.
+    private bool? _isNeeded;
+
     // The type of an IResult is known only after the function has run, but clients ask for events.
     public bool IsNeeded =>
-        route.Streams
-        || context
-            .Request.Headers.Accept.ToString()
-            .Contains(MediaType.Events, StringComparison.OrdinalIgnoreCase);
+        _isNeeded ??=
+            route.Streams
+            || context
+                .Request.Headers.Accept.ToString()
+                .Contains(MediaType.Events, StringComparison.OrdinalIgnoreCase);
 
     public bool HasStarted { get; private set; }
 

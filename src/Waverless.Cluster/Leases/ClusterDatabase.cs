@@ -18,6 +18,9 @@ internal sealed class ClusterDatabase
     /// <summary>Identifies the last restore of the database from a backup. 0 if there was none.</summary>
     public long Restore { get; init; }
 
+    /// <summary>Whether this node allows shards to move by measured load.</summary>
+    public bool BalancesLoad { get; init; } = true;
+
     /// <summary>
     /// Raised when the engine can no longer use its copy of a partition. The handler must stop all
     /// access to the partition before it returns.

@@ -91,6 +91,26 @@ internal static partial class LeaseLog
     [LoggerMessage(3532, LogLevel.Error, "The node is not ready. {Reason}")]
     public static partial void NotAdmitted(ILogger logger, string reason);
 
+    [LoggerMessage(
+        3533,
+        LogLevel.Information,
+        "Shard {Shard} ({Partitions}) moves from node {From} to node {To} because of {Reason}. On "
+            + "average, these nodes run {FromLoad:0.0} and {ToLoad:0.0} functions at once. The shard runs "
+            + "{Load:0.0}, and exchanges {Messages:0} messages/s with other shards."
+    )]
+    public static partial void Balancing(
+        ILogger logger,
+        int shard,
+        string partitions,
+        uint from,
+        uint to,
+        string reason,
+        double fromLoad,
+        double toLoad,
+        double load,
+        double messages
+    );
+
     [LoggerMessage(3510, LogLevel.Warning, "The primary database server has restarted or changed.")]
     public static partial void ServerChanged(ILogger logger);
 

@@ -1,12 +1,14 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Cluster.Membership;
+using Waverless.Cluster.Moves;
 using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
 using Waverless.Cluster.Updates;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 using Waverless.Locks;
 using Waverless.Timers;
 
@@ -34,6 +36,11 @@ internal sealed record LeaseParts
 
     /// <inheritdoc cref="Nodes.NodeServices.AppChanged"/>
     public required Action<string> AppChanged { get; init; }
+
+    /// <summary>Null if this node does not allow shards to move by load.</summary>
+    public required ShardMeter? Meter { get; init; }
+
+    public required MoveMetrics Metrics { get; init; }
 
     public required SwimMembership Members { get; init; }
 

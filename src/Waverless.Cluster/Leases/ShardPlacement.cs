@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Cluster.Balancing;
 using Waverless.Cluster.Placement;
 using Waverless.Cluster.Updates;
 using Waverless.Kv;
@@ -16,6 +17,7 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
 
     // For each app with declared timers, the last known owner of its first partition.
     private readonly Dictionary<string, ShardOwner> _timerOwners = new(StringComparer.Ordinal);
+    private readonly ShardBalancer? _balancer = parts.Meter is { } meter ? new(parts, meter) : null;
     private HashSet<(string App, string Version)> _peerVersions = [];
     private volatile NodeAdmission _admission = NodeAdmission.Unknown;
     private byte[] _details = [];
@@ -59,7 +61,9 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
             parts.Catalog.Current.Apps.Values,
             parts.Apps.IsUploaded,
             FirstNodeOf,
-            probes.Unreachable
+            probes.Unreachable,
+            parts.Apps.Roster?.Self.Registration.Node,
+            _balancer
         );
         return _details = details.AsSpan().SequenceEqual(_details) ? _details : details;
     }
@@ -67,7 +71,7 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
     /// <summary>Applies a new view of the registry.</summary>
     /// <param name="view">The view.</param>
     /// <param name="isLive">Returns whether a node has renewed its registration recently.</param>
-    /// <returns>Whether <see cref="IsReady"/> has changed.</returns>
+    /// <returns>Whether this node has a new <see cref="IsReady"/> or new pins to publish.</returns>
     public bool Apply(RegistryView view, Func<NodeId, bool> isLive)
     {
         var owners = view.Shards.Select(shard => shard.Node).ToHashSet();
@@ -102,7 +106,8 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
             LeaseLog.NotAdmitted(parts.Logger, alert.Text);
         }
 
-        return earlier.IsAdmitted != _admission.IsAdmitted;
+        return _balancer?.Step(roster, _plan) == true
+            || earlier.IsAdmitted != _admission.IsAdmitted;
     }
 
     /// <summary>Returns the plan for a stop of this node. Null if no other node can take shards.</summary>

@@ -3,11 +3,12 @@ using Waverless.Diagnostics;
 
 namespace Waverless.Cluster.Moves;
 
-/// <summary>Records metrics for shards that move from this node to other nodes.</summary>
+/// <summary>Records metrics for shards that move between nodes.</summary>
 internal sealed class MoveMetrics
 {
     private readonly Counter<long> _moves;
     private readonly Counter<long> _bytes;
+    private readonly Counter<long> _balanced;
     private readonly Histogram<double> _pause;
 
     public MoveMetrics(IMeterFactory meters)
@@ -22,6 +23,11 @@ internal sealed class MoveMetrics
             MoveTelemetry.Bytes,
             "By",
             "Size of the records that moved away from the node."
+        );
+        _balanced = meter.CreateCounter<long>(
+            MoveTelemetry.Balanced,
+            "{move}",
+            "Moves of shards that the node has decided from measurements, by reason."
         );
         _pause = meter.CreateHistogram(
             MoveTelemetry.Pause,
@@ -39,6 +45,9 @@ internal sealed class MoveMetrics
         _pause.Record(pause.TotalSeconds);
     }
 
+    public void Balanced(string reason) =>
+        _balanced.Add(1, new KeyValuePair<string, object?>("reason", reason));
+
     public void Failed() => _moves.Add(1, Outcome("failed"));
 
     private static KeyValuePair<string, object?> Outcome(string name) => new("outcome", name);
@@ -52,6 +61,8 @@ internal static class MoveTelemetry
     public const string MeterName = "Waverless.Cluster";
 
     public const string Moves = "waverless.cluster.moves";
+
+    public const string Balanced = "waverless.cluster.balance.moves";
 
     public const string Bytes = "waverless.cluster.move.bytes";
 

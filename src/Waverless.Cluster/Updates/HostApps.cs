@@ -1,16 +1,25 @@
 using Google.Protobuf;
 using Waverless.Apps;
+using Waverless.Cluster.Balancing;
+using Waverless.Cluster.Leases;
 using Waverless.Cluster.Messages.Wire;
+using Waverless.Scheduling;
 
 namespace Waverless.Cluster.Updates;
 
-/// <summary>The apps and connection failures that a node has published. Immutable.</summary>
+/// <summary>The apps, connection failures and load that a node has published. Immutable.</summary>
 internal sealed class HostApps
 {
     private HostApps(HostDetails details)
     {
         foreach (var app in details.Apps)
         {
+            Partitions[app.Name] = (int)app.Partitions;
+            if (app.Excluded)
+            {
+                Excluded.Add(app.Name);
+            }
+
             if (app.Uploaded)
             {
                 Uploaded.Add(app.Name);
@@ -21,6 +30,7 @@ internal sealed class HostApps
             }
         }
 
+        (PlacementRules, Load, Pins) = (details.PlacementRules, details.Load, details.Pins);
         Unreachable = [.. details.Unreachable.Select(id => new NodeId(id))];
         Versions = string.Join(' ', Apps.Select(app => $"{app.Key}={app.Value.Version}"));
     }
@@ -30,6 +40,21 @@ internal sealed class HostApps
 
     /// <summary>Names of the apps that the cluster deploys to all nodes.</summary>
     public HashSet<string> Uploaded { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Number of partitions of each app, including the uploaded apps.</summary>
+    public Dictionary<string, int> Partitions { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Apps whose affinity allows no function that uses data to run on the node.</summary>
+    public HashSet<string> Excluded { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The node's <see cref="ShardPlan.Rules"/>.</summary>
+    public uint PlacementRules { get; }
+
+    /// <summary>The node's last measurement. Null if the node does not allow moves by load.</summary>
+    public ShardLoadReport? Load { get; }
+
+    /// <summary>The newest pins that the node has seen. Null if it has seen none.</summary>
+    public PinTable? Pins { get; }
 
     /// <summary>Running nodes to which the node has no connection.</summary>
     public HashSet<NodeId> Unreachable { get; }
@@ -58,23 +83,34 @@ internal sealed class HostApps
     /// <param name="isUploaded">Returns whether the cluster deploys an app to all nodes.</param>
     /// <param name="firstNodeOf">Returns <see cref="HostedApp.FirstNode"/> for an app.</param>
     /// <param name="unreachable">Running nodes to which this node has no connection.</param>
+    /// <param name="self">This node. Null until it has read the registry.</param>
+    /// <param name="balancer">Null if this node does not allow moves by load.</param>
     public static byte[] Encode(
         IEnumerable<DeployedApp> apps,
         Func<string, bool> isUploaded,
         Func<DeployedApp, uint> firstNodeOf,
-        IEnumerable<NodeId> unreachable
+        IEnumerable<NodeId> unreachable,
+        ClusterNode? self,
+        ShardBalancer? balancer
     ) =>
         new HostDetails
         {
             Format = 1,
+            PlacementRules = ShardPlan.Rules,
+            Load = balancer?.Report,
+            Pins = balancer?.Pins,
             Apps =
             {
                 apps.OrderBy(app => app.Manifest.Name, StringComparer.Ordinal)
                     .Select(app =>
-                        isUploaded(app.Manifest.Name)
+                    {
+                        var details = isUploaded(app.Manifest.Name)
                             ? new HostedAppDetails { Name = app.Manifest.Name, Uploaded = true }
-                            : Describe(app, firstNodeOf(app))
-                    ),
+                            : Describe(app, firstNodeOf(app));
+                        details.Partitions = (uint)app.Manifest.Partitions;
+                        details.Excluded = self is not null && Excludes(app, self);
+                        return details;
+                    }),
             },
             Unreachable = { unreachable.Select(node => node.Value).Order() },
         }.ToByteArray();
@@ -83,13 +119,18 @@ internal sealed class HostApps
     public bool Has(FunctionAddress function) =>
         Apps.TryGetValue(function.App, out var app) && app.Timeouts.ContainsKey(function.Function);
 
+    private static bool Excludes(DeployedApp app, ClusterNode node) =>
+        app.Functions.Values.Any(function => !function.IsStateless)
+        && app.Functions.Values.All(function =>
+            function.IsStateless || !function.Affinity.Allows(node.Id, node.Tags)
+        );
+
     private static HostedAppDetails Describe(DeployedApp app, uint firstNode) =>
         new()
         {
             Name = app.Manifest.Name,
             Version = app.Version.Hash,
             FirstNode = firstNode,
-            Partitions = (uint)app.Manifest.Partitions,
             Functions =
             {
                 app.Manifest.Functions.SelectMany(

@@ -82,6 +82,9 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
     public static WorkKind ShardMove { get; } =
         new("shard_move", "Moving shards to", "The shards stay on this node.");
 
+    public static WorkKind Balancing { get; } =
+        new("balancing", "Balancing the load of", "Busy partitions stay on their nodes.");
+
     public static WorkKind ShardCleanup { get; } =
         new(
             "shard_cleanup",

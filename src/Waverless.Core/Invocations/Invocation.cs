@@ -94,6 +94,9 @@ public sealed class Invocation
     /// <summary>Whether the call came from another process. Used for tracing.</summary>
     internal bool IsFromOutside { get; init; }
 
+    /// <summary>Whether the current run counts as load of its partition.</summary>
+    internal bool IsMetered { get; set; }
+
     /// <summary>Idempotency record to add to the commit. Null if there is none.</summary>
     internal IdempotentCall? Idempotency { get; set; }
 

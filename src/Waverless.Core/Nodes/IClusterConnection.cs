@@ -1,6 +1,7 @@
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 using Waverless.Locks;
 using Waverless.Repartitioning;
 
@@ -36,6 +37,9 @@ internal interface IClusterConnection : ILayoutPeers, IDisposable
     /// caller waits.
     /// </summary>
     ICascadeReporter Cascades { get; }
+
+    /// <summary>Measures the load of shards. Null unless shards move by load.</summary>
+    ShardMeter? ShardMeter { get; }
 
     /// <summary>Returns whether this node owns a partition.</summary>
     bool IsLocal(PartitionId partition);

@@ -45,6 +45,7 @@ internal sealed class NodeEvents
             AddJobStatus = Jobs.EnqueuedOnce,
             Logger = logger,
             Remote = node.Connection?.RemoteFunctions,
+            ShardMeter = node.Connection?.ShardMeter,
             Awaited = new AwaitedFunctions(settings.MissingFunctionTimeout, parts.Time, logger),
             IsLocal = node.IsLocal,
             Stopping = node.Stopping,

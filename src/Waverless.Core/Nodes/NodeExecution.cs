@@ -109,6 +109,7 @@ internal sealed class NodeExecution
             Workflows = new(parts.Meters, parts.Labels, parts.Loggers),
             Recorder = recorder,
             History = history,
+            ShardMeter = node.Connection?.ShardMeter,
         };
     }
 }

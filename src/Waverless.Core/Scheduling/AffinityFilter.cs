@@ -41,7 +41,7 @@ internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity 
             return new AffinityChoice(cluster, null);
         }
 
-        var allowed = cluster.Nodes.Where(IsAllowed).ToImmutableArray();
+        var allowed = cluster.Nodes.Where(node => Allows(node.Id, node.Tags)).ToImmutableArray();
         if (affinity.NodesMax is { } most && most < allowed.Length)
         {
             allowed = SelectSubset(allowed, most);
@@ -56,9 +56,10 @@ internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity 
             : new AffinityChoice(new ClusterSnapshot(cluster.Epoch, allowed), null);
     }
 
-    private bool IsAllowed(NodeView node) =>
-        affinity.Tags.All(tag => node.Tags.Contains(tag, StringComparer.Ordinal))
-        && (affinity.NodeIds.IsEmpty || affinity.NodeIds.Contains((int)node.Id.Value));
+    /// <summary>Returns whether a node has the required tags and one of the required ids.</summary>
+    public bool Allows(NodeId node, ImmutableArray<string> tags) =>
+        affinity.Tags.All(tag => tags.Contains(tag, StringComparer.Ordinal))
+        && (affinity.NodeIds.IsEmpty || affinity.NodeIds.Contains((int)node.Value));
 
     /// <summary>
     /// Selects a stable subset of the nodes. If a selected node leaves, only that node is replaced.

@@ -229,6 +229,12 @@ internal sealed class EngineCore
             ? partition.Identity.At(partition.Progress.Last)
             : default;
 
+    /// <summary>See <see cref="IPartitionTransfer.EstimateBytes"/>.</summary>
+    public long EstimateBytes(PartitionId p) =>
+        _directory.Find(p) is { } partition
+            ? StoreSizes.Estimate(_context.Keyspace, partition.Keys)
+            : 0;
+
     /// <summary>See <see cref="IPartitionTransfer.Delete"/>.</summary>
     public void Delete(PartitionId p)
     {

@@ -68,6 +68,8 @@ internal interface ICoreEngine
 
     Revision IPartitionTransfer.LastRevisionOf(PartitionId p) => Core.LastOf(p);
 
+    long IPartitionTransfer.EstimateBytes(PartitionId p) => Core.EstimateBytes(p);
+
     IPartitionImport IPartitionTransfer.Import(PartitionId p, uint incarnation) =>
         Core.Import(p, incarnation);
 

@@ -37,6 +37,14 @@ internal static class StoreSizes
         );
     }
 
+    /// <summary>Returns the approximate size of all records of a partition.</summary>
+    public static long Estimate(IKeyspace keyspace, PartitionKeys keys)
+    {
+        Span<byte> end = stackalloc byte[PartitionKeys.PrefixBytes];
+        keys.Prefix(end, (KeySpace)byte.MaxValue);
+        return keyspace.ApproximateBytes(end[..^1], end);
+    }
+
     private static PartitionStatistics Read(IKeyspace keyspace, Partition partition)
     {
         var keys = partition.Keys;

@@ -196,6 +196,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
 
             Failpoints.Hit(Failpoint.OutboxAccepted);
             _accepted.UnionWith(offered);
+            parts.ShardMeter?.Sent(source, target, offered.Count);
             offered.Clear();
             accept.Clear();
             isBounded = false;

@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 
 namespace Waverless.Events;
 
@@ -68,6 +69,9 @@ internal sealed record EventParts
     /// The functions that only other nodes have. Null unless the cluster shares a database.
     /// </summary>
     public IRemoteFunctions? Remote { get; init; }
+
+    /// <summary>Counts the events between shards. Null unless shards move by load.</summary>
+    public ShardMeter? ShardMeter { get; init; }
 
     /// <summary>The functions that no node has and for which events are waiting.</summary>
     public required AwaitedFunctions Awaited { get; init; }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Waverless.Apps;
 using Waverless.Diagnostics;
 using Waverless.History;
+using Waverless.Kv.Transfer;
 using Waverless.Scheduling.Warming;
 
 namespace Waverless.Invocations;
@@ -30,6 +31,9 @@ internal sealed class InvocationListeners(
     /// <summary>The recorded invocations. Null if the history is disabled.</summary>
     public InvocationHistory? History { get; init; }
 
+    /// <summary>Measures the load of shards. Null unless shards move by load.</summary>
+    public ShardMeter? ShardMeter { get; init; }
+
     /// <summary>Returns the fault that a test injects into an invocation.</summary>
     public InvocationFault FaultOf(Invocation call) =>
         observer?.FaultOf(call) ?? InvocationFault.None;
@@ -57,6 +61,13 @@ internal sealed class InvocationListeners(
         }
 
         observer?.Began(call.Invocation);
+        call.Invocation.IsMetered =
+            ShardMeter is not null && FollowsPartition(function, call.Invocation);
+        if (call.Invocation.IsMetered)
+        {
+            ShardMeter!.Began(call.Invocation.Home);
+        }
+
         var isCold = warming.OnStarted(function);
         activity = spans.Begin(call.Invocation, isCold);
         return isCold;
@@ -70,6 +81,11 @@ internal sealed class InvocationListeners(
     public void Ended(in InvocationEnd end)
     {
         observer?.Ended(end);
+        if (end.Call.IsMetered)
+        {
+            ShardMeter!.Ended(end.Call.Home, end.At - end.Ticks, end.Micros);
+        }
+
         end.Function.Statistics.Ended(end);
         warming.Statistics.RecordRun(end);
         if (!end.IsConflict)
@@ -93,4 +109,9 @@ internal sealed class InvocationListeners(
         Runs.Ended(end);
         Recorder?.Ended(end);
     }
+
+    /// <summary>Returns whether a run would follow its partition to another node.</summary>
+    private static bool FollowsPartition(DeployedFunction function, Invocation call) =>
+        !function.IsStateless
+        && call.Request is not ({ Exchange: not null } or { Sink.IsNeeded: true });
 }

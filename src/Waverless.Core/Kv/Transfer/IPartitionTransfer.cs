@@ -43,6 +43,9 @@ internal interface IPartitionTransfer
     /// </summary>
     Revision LastRevisionOf(PartitionId p);
 
+    /// <summary>Returns the approximate size of a partition. 0 if the node does not have it.</summary>
+    long EstimateBytes(PartitionId p);
+
     /// <summary>Deletes a partition and ends its watches.</summary>
     /// <exception cref="StorageException">The disk has failed.</exception>
     void Delete(PartitionId p);

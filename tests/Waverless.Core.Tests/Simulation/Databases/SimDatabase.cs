@@ -82,6 +82,9 @@ internal sealed class SimDatabase(SimLoop loop)
         }
     }
 
+    /// <summary>Whether the next node that starts allows moves by load.</summary>
+    public bool BalancesLoad { get; set; } = true;
+
     /// <summary>Ends the random faults.</summary>
     public void EndFaults() => _hasFaults = false;
 
@@ -92,6 +95,7 @@ internal sealed class SimDatabase(SimLoop loop)
             Registry = new SimRegistry(this, node),
             Log = new SimLog(this, node.Id),
             Lease = new NodeLease(() => loop.Clock.Elapsed),
+            BalancesLoad = BalancesLoad,
         };
 
     /// <summary>Returns the log as a node's engine uses it.</summary>
