@@ -8,6 +8,9 @@ internal sealed class FaultyKeyspace(IKeyspace inner) : IKeyspace
 {
     public WriteOutcome? NextWrite { get; set; }
 
+    /// <summary>Called at the start of each write.</summary>
+    public Action? BeforeWrite { get; set; }
+
     public bool FailReads { get; set; }
 
     public int Get(ReadOnlySpan<byte> key, Span<byte> buffer)
@@ -36,6 +39,7 @@ internal sealed class FaultyKeyspace(IKeyspace inner) : IKeyspace
 
     public WriteOutcome Write(RecordBatch batch, bool sync)
     {
+        BeforeWrite?.Invoke();
         if (NextWrite is { } outcome)
         {
             NextWrite = null;

@@ -14,6 +14,15 @@ internal sealed class EngineContext
 {
     private volatile StorageHealth _health;
     private volatile bool _triggersPaused;
+    private int _syncs;
+
+    public EngineContext() => SharedSync = new SharedSync(this);
+
+    /// <summary>Writes the groups of commits of all partitions.</summary>
+    public SharedSync SharedSync { get; }
+
+    /// <summary>Whether a thread is waiting for commits to be synced to disk.</summary>
+    public bool IsSyncing => Volatile.Read(ref _syncs) > 0;
 
     /// <summary>Keyspace that contains all data of the engine.</summary>
     public required IKeyspace Keyspace { get; init; }
@@ -101,7 +110,7 @@ internal sealed class EngineContext
         }
 
         var began = Metrics?.Begin() ?? 0;
-        var outcome = Keyspace.Write(batch, Sync);
+        var outcome = Sync ? WriteSynced(batch) : Keyspace.Write(batch, sync: false);
         Metrics?.RecordWrite(began, batch.Bytes, outcome.IsWritten);
         if (!outcome.IsWritten || (_health == StorageHealth.Full && !outcome.HasUsedReserve))
         {
@@ -146,6 +155,19 @@ internal sealed class EngineContext
                 "storage: this node has been unable to reach the database for several seconds, "
                     + "so another node may have changed the data; try again shortly"
             );
+        }
+    }
+
+    private WriteOutcome WriteSynced(RecordBatch batch)
+    {
+        Interlocked.Increment(ref _syncs);
+        try
+        {
+            return Keyspace.Write(batch, sync: true);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _syncs);
         }
     }
 

@@ -21,6 +21,7 @@ internal sealed partial class Partition
     private readonly RecordBatch _batch = new();
     private readonly SkippedOrdinals _skipped = new();
     private readonly ChangeLogTrimmer _trimmer;
+    private readonly GroupWrite _write;
     private PartitionState? _state;
     private volatile TouchedKeys? _touched;
     private volatile bool _isDeleted;
@@ -48,6 +49,7 @@ internal sealed partial class Partition
         Reservations = head is null ? null : new Reservations(context, this, _applier, _batch);
         _trimmer = new ChangeLogTrimmer(context, Keys);
         Sequencer = new PartitionSequencer(this, context);
+        _write = new GroupWrite(_batch, Sequencer);
         var state = GetState();
         Progress = new PartitionProgress(
             state.LastRevision,
@@ -106,7 +108,9 @@ internal sealed partial class Partition
         }
 
         Failpoints.Hit(Failpoint.CommitDecided);
-        var outcome = Write();
+        PublishFloor();
+        var outcome = _context.Write(_batch);
+        OnWritten(outcome);
         if (!outcome.IsWritten)
         {
             return Failed(outcome);
@@ -122,18 +126,34 @@ internal sealed partial class Partition
 
     /// <summary>
     /// Applies a group of commits in order, writes the group and returns each result to the caller
-    /// of the commit.
+    /// of the commit. Returns false if a write was queued. The sequencer then runs again after the
+    /// write, and must repeat the call.
     /// </summary>
-    public void CommitGroup(List<PendingCommit> group)
+    public bool CommitGroup(List<PendingCommit> group)
     {
-        for (var first = 0; first < group.Count; )
+        for (var first = HasQueuedWrite ? EndWrite() : 0; first < group.Count; first = EndWrite())
         {
-            var end = Apply(group, first);
-            var outcome = _batch.Count == 0 ? WriteOutcome.Written : Write();
-            Complete(group, first, end, outcome);
-            first = end;
+            (_write.Commits, _write.Outcome) = ((first, Apply(group, first)), WriteOutcome.Written);
+            PublishFloor();
+            if (_batch.Count > 0 && !_context.SharedSync.TryWrite(_write))
+            {
+                return false;
+            }
+        }
+
+        return true;
+
+        int EndWrite()
+        {
+            _write.IsQueued = false;
+            OnWritten(_write.Outcome);
+            Complete(group, _write.Commits.First, _write.Commits.End, _write.Outcome);
+            return _write.Commits.End;
         }
     }
+
+    /// <summary>Whether <see cref="CommitGroup"/> has an unfinished group.</summary>
+    public bool HasQueuedWrite => _write.IsQueued;
 
     /// <summary>Whether the partition has been deleted.</summary>
     public bool IsDeleted => _isDeleted;
@@ -256,17 +276,13 @@ internal sealed partial class Partition
         }
     }
 
-    private WriteOutcome Write()
+    /// <summary>A batch may restart the change log. Watchers must notice that before it is written.</summary>
+    private void PublishFloor()
     {
         if (Fence is { Phase: FencePhase.Cleaning })
         {
-            // The batch may restart the change log. Watchers must notice that before it is written.
             Progress.Floor = GetState().ChangeLogFloor;
         }
-
-        var outcome = _context.Write(_batch);
-        OnWritten(outcome);
-        return outcome;
     }
 
     private void OnWritten(in WriteOutcome outcome)

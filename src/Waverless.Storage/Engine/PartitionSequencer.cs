@@ -8,7 +8,7 @@ namespace Waverless.Storage.Engine;
 /// <remarks>
 /// If the partition is idle, a commit runs on the caller's thread. Otherwise, the commit is queued
 /// and written as part of a group. Commits to a shared log are always queued. Commits that need an
-/// fsync are queued unless the caller may block (a WebAssembly guest or a workflow).
+/// fsync are queued unless the caller may block: a WebAssembly guest, or a workflow while the disk is idle.
 /// </remarks>
 internal sealed class PartitionSequencer(Partition partition, EngineContext context)
     : IThreadPoolWorkItem
@@ -62,7 +62,11 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
             if (
                 _busy
                 || context.SharedLog is not null
-                || (context.Sync && commit is { GuestThreads: null, MayBlock: false })
+                || (
+                    context.Sync
+                    && commit.GuestThreads is null
+                    && (!commit.MayBlock || context.IsSyncing)
+                )
             )
             {
                 if (_queue.Count + Held >= context.Limits.PendingCommitsMax)
@@ -156,9 +160,12 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
     /// <inheritdoc />
     public void Execute()
     {
-        while (TakeGroup())
+        while (partition.HasQueuedWrite || TakeGroup())
         {
-            RunGroup();
+            if (!RunGroup())
+            {
+                return;
+            }
         }
     }
 
@@ -269,15 +276,16 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
             && bytes + pending.Commit.EncodedBytes <= context.Limits.GroupBytesMax
         );
 
-    private void RunGroup()
+    private bool RunGroup()
     {
         try
         {
-            partition.CommitGroup(_group);
+            return partition.CommitGroup(_group);
         }
         catch (StorageException e)
         {
             CompleteRemaining(Unreadable(e));
+            return true;
         }
     }
 

@@ -102,6 +102,16 @@ internal sealed class RecordBatch
         return Append(keyBytes);
     }
 
+    /// <summary>Adds all records of another batch.</summary>
+    public void Add(RecordBatch other)
+    {
+        var records = other.Encoded[HeaderBytes..];
+        Reserve(records.Length);
+        records.CopyTo(_buffer.AsSpan(_length));
+        _length += records.Length;
+        Count += other.Count;
+    }
+
     /// <summary>Adds a deletion of all keys in [from, to).</summary>
     public void DeleteRange(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
     {
@@ -121,14 +131,18 @@ internal sealed class RecordBatch
 
     private void Begin(RecordKind kind, int payloadBytes)
     {
-        var needed = _length + payloadBytes + RecordOverheadBytesMax;
+        Reserve(payloadBytes + RecordOverheadBytesMax);
+        _buffer[_length++] = (byte)kind;
+        Count++;
+    }
+
+    private void Reserve(int bytes)
+    {
+        var needed = _length + bytes;
         if (needed > _buffer.Length)
         {
             Array.Resize(ref _buffer, Math.Max(needed, _buffer.Length * 2));
         }
-
-        _buffer[_length++] = (byte)kind;
-        Count++;
     }
 
     private Span<byte> Append(int bytes)
