@@ -11,7 +11,7 @@ namespace Scorecard.Rows;
 /// </summary>
 internal sealed class MessageRateRow(StorageDurability durability) : IRow
 {
-    private const int Rounds = 7;
+    private const int Rounds = 21;
     private const int Writers = 64;
     private const int PerWriter = 200;
 
@@ -33,12 +33,7 @@ internal sealed class MessageRateRow(StorageDurability durability) : IRow
         }
 
         Task<double> Batches() => Task.Run(() => IsSynced ? Grouped(bare) : Alone(bare));
-        for (var round = 0; round < Rounds; round++)
-        {
-            await Messages();
-            await Batches();
-        }
-
+        await WarmUp.RunAsync(Messages, Batches);
         var rounds = await Comparison.RunAsync(Rounds, Messages, Batches);
         return
         [
