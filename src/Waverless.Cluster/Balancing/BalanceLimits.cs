@@ -44,9 +44,9 @@ internal static class BalanceLimits
     /// <summary>Fraction of one shard's messages that a link must carry.</summary>
     public const double LinkShareMin = 0.4;
 
-    /// <summary>Time after its move during which a shard stays on its node.</summary>
+    /// <summary>Time after its first move during which a shard stays on its node.</summary>
     public static readonly TimeSpan RestDelay = TimeSpan.FromMinutes(5);
 
-    /// <summary>Longest pause after a decision that has reversed an earlier one.</summary>
+    /// <summary>Longest pause between decisions, and between the moves of one shard.</summary>
     public static readonly TimeSpan BackoffMax = TimeSpan.FromHours(1);
 }

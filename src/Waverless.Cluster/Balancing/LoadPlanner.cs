@@ -149,6 +149,9 @@ internal sealed class LoadPlanner
         // A full decision of smaller groups would not reach the minimum gain.
         var loadMin = _nodeLoads[from][0] * BalanceLimits.GainMin / BalanceLimits.MovesMax;
         (List<int>? Group, int To, double Peak) best = (null, 0, double.PositiveInfinity);
+
+        // A move must help in each sample, even if the node has its lowest load.
+        var lowest = Samples.Append(0).Min(i => LevelOf(from, i));
         var targets = Nodes.OrderBy(node => LevelOf(node)).ToList();
         foreach (var group in groups.Where(group => LoadOf(group) >= loadMin))
         {
@@ -159,11 +162,10 @@ internal sealed class LoadPlanner
                 var peak = Math.Max(level, LevelOf(from, added: -load));
                 if (
                     peak < best.Peak
-                    && level <= (1 - (2 * BalanceLimits.GainMin)) * LevelOf(from)
+                    && level <= (1 - (2 * BalanceLimits.GainMin)) * lowest
                     && CanMove(group, to)
                     && Samples.All(i =>
-                        LevelOf(to, i, LoadOf(group, i))
-                        <= (1 - BalanceLimits.GainMin) * LevelOf(from, i)
+                        LevelOf(to, i, LoadOf(group, i)) <= (1 - BalanceLimits.GainMin) * lowest
                     )
                 )
                 {

@@ -13,10 +13,13 @@ namespace Waverless.Cluster.Balancing;
 internal sealed class MovePacer
 {
     private const int ReversalsMax = 8;
+    private const int RestFactor = 4;
     private const int ReducedMovesMin = 2;
 
     private readonly List<ShardLoads> _samples = [];
-    private readonly TimeSpan[] _restsUntil = new TimeSpan[Shards.Count];
+    private readonly (TimeSpan End, TimeSpan Length)[] _rests = new (TimeSpan, TimeSpan)[
+        Shards.Count
+    ];
     private HashSet<uint> _receivers = [];
     private ShardLayout? _layout;
     private TimeSpan _decided;
@@ -53,7 +56,7 @@ internal sealed class MovePacer
         }
 
         List<PlannedMove> Plan(int movesMax) =>
-            LoadPlanner.Plan(layout, _samples, shard => now < _restsUntil[shard], movesMax);
+            LoadPlanner.Plan(layout, _samples, shard => now < _rests[shard].End, movesMax);
 
         var moves = Plan(BalanceLimits.MovesMax);
         if (moves.Count == 0)
@@ -64,8 +67,7 @@ internal sealed class MovePacer
         (_decided, _pause) = (now, TimeSpan.Zero);
         if (moves.Exists(m => !m.IsForMessages && _receivers.Contains(layout.Nodes[m.From].Node)))
         {
-            var pause = TimeSpan.FromMinutes(1 << _reversals);
-            _pause = pause < BalanceLimits.BackoffMax ? pause : BalanceLimits.BackoffMax;
+            _pause = Limit(TimeSpan.FromMinutes(1 << _reversals));
             _reversals = Math.Min(_reversals + 1, ReversalsMax);
             var fewer = Plan(Math.Max(ReducedMovesMin, BalanceLimits.MovesMax >> _reversals));
             moves = fewer is [{ IsForMessages: false }, ..] ? fewer : moves;
@@ -73,11 +75,19 @@ internal sealed class MovePacer
 
         foreach (var move in moves)
         {
-            _restsUntil[move.Shard] = now + BalanceLimits.RestDelay;
+            var (end, length) = _rests[move.Shard];
+            length =
+                length > TimeSpan.Zero && now < end + BalanceLimits.BackoffMax
+                    ? Limit(RestFactor * length)
+                    : BalanceLimits.RestDelay;
+            _rests[move.Shard] = (now + length, length);
             _receivers.Add(layout.Nodes[move.To].Node);
         }
 
         Restart();
         return moves;
     }
+
+    private static TimeSpan Limit(TimeSpan delay) =>
+        delay < BalanceLimits.BackoffMax ? delay : BalanceLimits.BackoffMax;
 }
