@@ -66,7 +66,7 @@ internal sealed class ShardLeases
         _probes = new PeerProbes(parts, Wake);
         _placement = new ShardPlacement(parts, _probes);
         _release = new ShardRelease(parts);
-        _loader = new ShardLoader(parts, _release.IsReleasing);
+        _loader = new ShardLoader(parts, _release.IsReleasing, Wake);
         _database.PartitionLost += OnLost;
     }
 

@@ -14,7 +14,8 @@ namespace Waverless.Cluster.Leases;
 /// </summary>
 /// <param name="parts">The dependencies.</param>
 /// <param name="isReleasing">Returns whether a shard is being given to another node.</param>
-internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
+/// <param name="onLoaded">Called when <see cref="IsDone"/> becomes true while the node starts.</param>
+internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing, Action onLoaded)
 {
     private const int LoadsMax = 4;
     private const int StalledLoadsMax = 2;
@@ -198,6 +199,10 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         }
 
         Signal();
+        if (!_hasStarted && IsDone)
+        {
+            onLoaded();
+        }
     }
 
     private async Task DeleteAsync(List<int> shards)

@@ -91,6 +91,20 @@ public sealed class StalledLoadTests
         });
 
     [Fact]
+    public void A_node_is_ready_after_its_last_load_and_before_the_next_renewal() =>
+        RunAfterRestart(async () =>
+        {
+            Database.BeforeRead = (_, _, ct) =>
+                Task.Delay(TimeSpan.FromMilliseconds(50), _sim.Loop.Clock, ct);
+            var before = _sim.Loop.Clock.Elapsed;
+
+            var node = await _sim.BootAsync(1);
+
+            Assert.InRange((_sim.Loop.Clock.Elapsed - before).TotalSeconds, 0.1, 0.9);
+            await AssertServedAsync(node, Apps);
+        });
+
+    [Fact]
     public void A_slow_load_that_makes_progress_is_not_cancelled() =>
         RunAfterRestart(async () =>
         {
