@@ -136,8 +136,8 @@ internal static class LogStatements
 
     /// <summary>
     /// Starts a new epoch of a partition, if the node ($2) owns the partition's shard. Later writes by
-    /// the previous owner fail. Follows <see cref="Lock"/>. The last column tells whether the partition
-    /// is unchanged since it was restored.
+    /// the previous owner fail. Follows <see cref="Lock"/>. The last two columns are whether the
+    /// partition is unchanged since it was restored, and whether its checkpoint has records.
     /// </summary>
     public const string Claim = $"""
         UPDATE wv_partition p SET epoch = p.epoch + 1, revision = {Head}
@@ -146,7 +146,7 @@ internal static class LogStatements
             SELECT FROM wv_record r
             WHERE r.partition = 0 AND r.key = convert_to('restored/' || p.id, 'UTF8')
                 AND r.value = int8send(p.revision)
-        )
+        ), (SELECT true FROM wv_record r WHERE r.partition = p.id ORDER BY r.key LIMIT 1) IS NOT NULL
         """;
 
     /// <summary>

@@ -79,14 +79,19 @@ internal sealed class PostgresLog(
 
     public async Task<LogHead> ReadAsync(LogHead head, ILogReader reader, CancellationToken ct)
     {
-        var (claimed, flushed) = await ClaimAsync(head, ct);
+        var (claimed, flushed, hasRecords) = await ClaimAsync(head, ct);
         return await connections.Loads.RunAsync(
             async (session, ct) =>
             {
-                await using var transaction = await session.BeginAsync(ct);
-                await ReadRecordsAsync(session, head.Id, reader, ct);
+                // Without a checkpoint, one round trip reads the partition.
+                await using var transaction = hasRecords ? await session.BeginAsync(ct) : null;
+                if (hasRecords)
+                {
+                    await ReadRecordsAsync(session, head.Id, reader, ct);
+                }
+
                 var staged = await ReadEntriesAsync(session, head.Id, flushed, reader, ct);
-                await transaction.CommitAsync(ct);
+                await (transaction?.CommitAsync(ct) ?? Task.CompletedTask);
                 return claimed with { Staged = staged };
             },
             Timeout.InfiniteTimeSpan,
@@ -189,7 +194,7 @@ internal sealed class PostgresLog(
     private static StorageException NotOwner(PartitionId partition) =>
         new(StorageError.Unavailable, $"Another node owns {partition} now.");
 
-    private async Task<(LogHead Claimed, long Flushed)> ClaimAsync(
+    private async Task<(LogHead Claimed, long Flushed, bool HasRecords)> ClaimAsync(
         LogHead head,
         CancellationToken ct
     )
@@ -206,7 +211,8 @@ internal sealed class PostgresLog(
                                 Revision = (ulong)row.GetInt64(1),
                                 IsRestored = row.GetBoolean(3),
                             },
-                            row.GetInt64(2)
+                            row.GetInt64(2),
+                            row.GetBoolean(4)
                         ),
                     ct,
                     Statement.Of(LogStatements.LockStaging).With(head.Id),
