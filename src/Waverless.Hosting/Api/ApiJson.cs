@@ -84,6 +84,29 @@ internal static class ApiJson
     }
 }
 
+/// <summary>
+/// Compiles the serializer's code for the common member types on another processor, while the first
+/// management request is authorized and reads its data.
+/// </summary>
+internal static class ApiJsonWarmup
+{
+    private static bool s_hasStarted;
+
+    /// <summary>Starts the warm-up. Further calls in the same process do nothing.</summary>
+    public static void Start()
+    {
+        if (Environment.ProcessorCount > 1 && !Interlocked.Exchange(ref s_hasStarted, true))
+        {
+            // A failure needs no report, because the request that needs the contract gets it too.
+            _ = Task.Run(static () =>
+                ApiJson
+                    .ResponseOf(new InvocationList([new InvocationInfo()], null))
+                    .Read<InvocationList>()
+            );
+        }
+    }
+}
+
 /// <summary>Lists the records that are not part of another record.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(AppDetail))]

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Waverless.AspNetCore.Problems;
+using Waverless.Hosting.Api;
 
 namespace Waverless.AspNetCore.Management;
 
@@ -66,6 +67,7 @@ internal sealed class ManagementGuard(
     private RequestDelegate Guard(Func<HttpContext, Caller, Task> endpoint) =>
         context =>
         {
+            ApiJsonWarmup.Start();
             if (SignIn is not null && (!HasKey(context) || MayHaveToken(context.Request)))
             {
                 return SignInAsync(context, SignIn, endpoint);
