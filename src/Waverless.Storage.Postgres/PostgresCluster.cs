@@ -56,6 +56,7 @@ internal sealed class PostgresCluster(
         {
             // Services are resolved on the caller's thread, which may hold locks of the container.
             var sources = _sources ??= DataSourceChoice.Choose(options, services, _logger);
+            JoinWarmup.Start();
             return _joined ??= Task.Run(() => JoinAsync(sources)).GetAwaiter().GetResult();
         }
     }

@@ -1,8 +1,12 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
+using OpenTelemetry.Resources;
+using Waverless.Hosting.Cluster;
 using Waverless.Telemetry;
 using Waverless.Telemetry.Metrics;
 
@@ -15,15 +19,30 @@ internal sealed class ScrapedMeters : IDisposable
     private readonly PullMetricExporter _collected = new();
     private readonly SemaphoreSlim _scrapeLock = new(1);
     private readonly KeyValuePair<string, string> _node;
+    private readonly IServiceProvider _services;
+    private Resource? _resource;
     private int _expectedBytes = 16 * 1024;
 
+    [SuppressMessage(
+        "Usage",
+        "VSTHRD002:Avoid problematic synchronous waits",
+        Justification = "Runs once at startup, in code that cannot be asynchronous."
+    )]
     public ScrapedMeters(IServiceProvider services)
     {
+        _services = services;
+        var options = HostTelemetry.OptionsOf(services);
+        MeterProvider Build() =>
+            NodeMeters
+                .CreateBuilder(services, options)
+                .SetResourceBuilder(ResourceBuilder.CreateEmpty())
+                .AddReader(new BaseExportingMetricReader(_collected))
+                .Build();
+
+        // A node with a database gets its id by joining the cluster. The provider is built meanwhile.
+        var building = services.GetService<ISharedDatabase>() is null ? null : Task.Run(Build);
         _node = new(NodeResource.Node, NodeResource.NodeOf(services));
-        _meters = NodeMeters
-            .CreateBuilder(services, HostTelemetry.OptionsOf(services))
-            .AddReader(new BaseExportingMetricReader(_collected))
-            .Build();
+        _meters = building?.GetAwaiter().GetResult() ?? Build();
     }
 
     /// <summary>
@@ -57,7 +76,8 @@ internal sealed class ScrapedMeters : IDisposable
         {
             var output = new ArrayBufferWriter<byte>(_expectedBytes);
             var text = new PrometheusText(output, isOpenMetrics, _node);
-            _collected.Read(metrics => text.Write(ResourceOf(_collected), metrics));
+            var resource = _resource ??= CreateResource();
+            _collected.Read(metrics => text.Write(resource.Attributes, metrics));
             _expectedBytes = Math.Max(output.WrittenCount, 1);
             return output.WrittenMemory;
         }
@@ -67,9 +87,12 @@ internal sealed class ScrapedMeters : IDisposable
         }
     }
 
-    private static IEnumerable<KeyValuePair<string, object>> ResourceOf(
-        PullMetricExporter exporter
-    ) => exporter.ParentProvider.GetResource().Attributes;
+    private Resource CreateResource()
+    {
+        var resource = ResourceBuilder.CreateEmpty();
+        NodeResource.Describe(resource, _services);
+        return resource.Build();
+    }
 }
 
 /// <summary>Selects the format in which metrics are returned.</summary>

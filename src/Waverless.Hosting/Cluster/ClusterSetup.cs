@@ -123,6 +123,12 @@ internal sealed class ClusterSetup(
         NodeIdentity identity
     )
     {
+        if (nodes.Length > 1)
+        {
+            // Otherwise the creation would count against the timeout of the first probe.
+            _ = identity.Context;
+        }
+
         var transport = ClusterTransport.Create(
             new TransportOptions
             {

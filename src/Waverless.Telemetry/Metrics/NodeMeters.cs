@@ -25,7 +25,7 @@ internal static class NodeMeters
     private const string MeterPattern = "Waverless.*";
 
     /// <summary>
-    /// Creates a builder for a meter provider. The caller adds an exporter or a reader.
+    /// Creates a builder for a meter provider. The caller adds the resource, and an exporter or a reader.
     /// </summary>
     public static MeterProviderBuilder CreateBuilder(
         IServiceProvider services,
@@ -34,7 +34,6 @@ internal static class NodeMeters
     {
         var host = services.GetRequiredService<IMeterFactory>();
         return Sdk.CreateMeterProviderBuilder()
-            .ConfigureResource(resource => NodeResource.Describe(resource, services))
             .SetExemplarFilter(ExemplarFilterType.TraceBased)
             .AddMeter([MeterPattern, .. options.Meters])
             .AddView(instrument => ViewOf(instrument, host));

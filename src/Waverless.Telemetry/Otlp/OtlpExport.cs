@@ -37,6 +37,7 @@ internal sealed class OtlpExport(IServiceProvider services, TelemetryOptions opt
         {
             yield return NodeMeters
                 .CreateBuilder(services, options)
+                .ConfigureResource(Describe)
                 .ConfigureServices(UseSettings)
                 .AddOtlpExporter(exporter => _settings.Apply(exporter, "METRICS"))
                 .Build();

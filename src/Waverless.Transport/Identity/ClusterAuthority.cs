@@ -147,12 +147,15 @@ public sealed class ClusterAuthority : IDisposable
     public void Dispose() => _certificate.Dispose();
 
     /// <summary>
-    /// Reloads a certificate so that its key has a form that TLS accepts on every platform.
+    /// Reloads a certificate so that its key has a form that TLS accepts on every platform. OpenSSL
+    /// accepts the key as it is.
     /// </summary>
     private static X509Certificate2 Reload(X509Certificate2 made) =>
-        X509CertificateLoader.LoadPkcs12(
-            made.Export(X509ContentType.Pkcs12),
-            password: null,
-            X509KeyStorageFlags.Exportable
-        );
+        OperatingSystem.IsLinux()
+            ? new X509Certificate2(made)
+            : X509CertificateLoader.LoadPkcs12(
+                made.Export(X509ContentType.Pkcs12),
+                password: null,
+                X509KeyStorageFlags.Exportable
+            );
 }

@@ -10,6 +10,8 @@ namespace Waverless.Transport.Identity;
 /// </summary>
 public sealed class NodeIdentity : INodeIdentitySource
 {
+    private readonly Lazy<SslStreamCertificateContext> _context;
+
     /// <summary>Creates an identity.</summary>
     /// <param name="certificate">Certificate that names the node, with its private key.</param>
     /// <param name="authority">
@@ -35,10 +37,14 @@ public sealed class NodeIdentity : INodeIdentitySource
 
         (Certificate, Authority) = (certificate, authority);
         (Cluster, Node) = (name.Cluster, name.Node);
-        Context = SslStreamCertificateContext.Create(
-            certificate,
-            additionalCertificates: null,
-            offline: true
+        _context = new(
+            () =>
+                SslStreamCertificateContext.Create(
+                    certificate,
+                    additionalCertificates: null,
+                    offline: true
+                ),
+            LazyThreadSafetyMode.PublicationOnly
         );
     }
 
@@ -59,7 +65,8 @@ public sealed class NodeIdentity : INodeIdentitySource
     /// <inheritdoc/>
     public NodeIdentity Current => this;
 
-    internal SslStreamCertificateContext Context { get; }
+    /// <summary>Created on first use, which reads all root certificates of the system.</summary>
+    internal SslStreamCertificateContext Context => _context.Value;
 
     /// <summary>Decides which nodes are trusted. Null if <see cref="Authority"/> does.</summary>
     internal IPeerRegistry? Registry { get; private init; }
