@@ -233,7 +233,11 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton(provider =>
         {
             var logger = provider.GetRequiredService<ILogger<NodeFolders>>();
-            PlatformSupport.Check(RuntimeInformation.RuntimeIdentifier, logger);
+            if (WasmFunctionRuntime.IsIncluded)
+            {
+                PlatformSupport.Check(RuntimeInformation.RuntimeIdentifier, logger);
+            }
+
             return new NodeFolders(
                 DataFolder.Prepare(Options(provider).DataFolder, ContentRoot(provider), logger),
                 logger,

@@ -43,6 +43,11 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         _logger = logger;
     }
 
+    /// <summary>False if the host's project has set <c>WaverlessWebAssembly</c> to <c>disable</c>.</summary>
+    public static bool IsIncluded =>
+        !AppContext.TryGetSwitch("Waverless.WebAssembly.IsIncluded", out var isIncluded)
+        || isIncluded;
+
     public string Name => "wasm";
 
     public bool Recognizes(AppPackage package) => package.Files.ContainsKey(Artifact);
@@ -68,6 +73,16 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     /// </summary>
     private LoadedWasmApp? Load(AppVersion version, ModuleSource source)
     {
+        if (!IsIncluded)
+        {
+            throw Invalid(
+                version,
+                "This host was built without WebAssembly. Remove the property WaverlessWebAssembly "
+                    + "from the host's project file, and build or publish the host again",
+                inner: null
+            );
+        }
+
         var wasm = version.Package.Files[Artifact].Span;
         if (WasmBinary.Validate(wasm) is { } refusal)
         {

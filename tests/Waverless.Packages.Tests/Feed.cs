@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Reflection;
+using System.Runtime.InteropServices;
 using Waverless.Packages;
 
 [assembly: AssemblyFixture(typeof(Feed))]
@@ -69,6 +70,7 @@ public sealed class Feed : IAsyncLifetime
             ';',
             "NoBuild=true",
             $"Configuration={Configuration}",
+            $"ReadyToRunOnlyFor={RuntimeInformation.RuntimeIdentifier}",
             $"Version={Version}",
             $"PackageOutputPath={Folder}",
             $"PrivateRepositoryUrl={Address}.git"

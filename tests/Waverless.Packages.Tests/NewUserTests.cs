@@ -48,8 +48,16 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
             Directory
                 .EnumerateFiles(Path.Combine(Output, "runtimes"), "*", SearchOption.AllDirectories)
                 .Select(file => Path.GetRelativePath(Output, file))
+                .Where(file => Path.GetDirectoryName(file) != Precompiled)
                 .Order(StringComparer.Ordinal)
         );
+    }
+
+    [FullRunFact]
+    public void The_output_has_precompiled_assemblies_and_portable_ones_for_other_platforms()
+    {
+        Assert.True(BuildPropertyTests.IsPrecompiled(Path.Combine(Output, Precompiled)));
+        Assert.False(BuildPropertyTests.IsPrecompiled(Output));
     }
 
     [FullRunFact]
@@ -158,6 +166,9 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
         var output = await _first.Commands.RunAsync(folder, "dotnet", "restore");
         Assert.DoesNotContain("warning", output, StringComparison.OrdinalIgnoreCase);
     }
+
+    private static string Precompiled =>
+        $"runtimes/{RuntimeInformation.RuntimeIdentifier}/lib/net10.0";
 
     private string Name => Path.GetFileName(_first.Folder);
 

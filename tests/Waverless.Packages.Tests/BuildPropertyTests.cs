@@ -1,0 +1,112 @@
+using System.Reflection.PortableExecutable;
+using System.Runtime.InteropServices;
+
+namespace Waverless.Packages;
+
+/// <summary>The MSBuild properties that select the files of the output.</summary>
+public sealed class BuildPropertyTests(Feed feed)
+{
+    /// <summary>Calls a .NET function, and then starts a second host with the app in the argument.</summary>
+    private const string Program = """
+        using Waverless.Apps;
+
+        var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0"]);
+        builder.Services.AddWaverless(node => node.AddFunction("hello/greet", () => "hello Ada"));
+        await using var app = builder.Build();
+        app.MapWaverless();
+        await app.StartAsync();
+        Console.WriteLine(await new HttpClient().GetStringAsync($"{app.Urls.First()}/hello/greet"));
+        await app.StopAsync();
+
+        var second = Host.CreateApplicationBuilder();
+        second.Services.AddWaverless(node => node.UseMemory().AddApps(args[0]));
+        using var host = second.Build();
+        try { await host.StartAsync(); }
+        catch (AppRejectedException e) { Console.WriteLine($"rejected: {e.Message}"); }
+        """;
+
+    [FullRunTheory]
+    [InlineData(false, "enable")]
+    [InlineData(true, "disable")]
+    public async Task A_host_without_Wasmtime_runs_functions_and_rejects_WebAssembly(
+        bool hasRuntime,
+        string readyToRun
+    )
+    {
+        var folder = await CreateAsync(
+            $"""
+            <WaverlessWebAssembly>disable</WaverlessWebAssembly>
+            <WaverlessReadyToRun>{readyToRun}</WaverlessReadyToRun>
+            <WaverlessPlatforms>{(hasRuntime ? "" : "linux-x64;linux-arm64")}</WaverlessPlatforms>
+            <RuntimeIdentifier>{(
+                hasRuntime ? RuntimeInformation.RuntimeIdentifier : ""
+            )}</RuntimeIdentifier>
+            """
+        );
+        await feed.Commands.RunAsync(folder, "dotnet", "publish", "-o", "site");
+
+        Assert.DoesNotContain(
+            Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories),
+            file => file.Contains("wasmtime", StringComparison.OrdinalIgnoreCase)
+        );
+        Assert.False(IsPrecompiled(Path.Combine(folder, "site")));
+        var app = Path.Combine(Feed.Repository, "samples", "QuickStart", "apps", "fn2");
+        var output = await feed.Commands.RunAsync(folder, "dotnet", "site/host.dll", app);
+        Assert.Matches("hello Ada", output);
+        Assert.Matches("(?s)rejected: .*fn2.*Remove the property WaverlessWebAssembly", output);
+    }
+
+    [FullRunFact]
+    public async Task A_property_that_would_have_no_effect_fails_the_build()
+    {
+        var folder = await CreateAsync("");
+        await feed.Commands.RunAsync(folder, "dotnet", "restore");
+
+        foreach (var name in new[] { "WebAssembly", "ReadyToRun", "ImplicitUsings" })
+        {
+            Assert.Matches(
+                $"Waverless{name} is 'enabled'; expected 'enable' or 'disable'",
+                await FailAsync($"Waverless{name}=enabled")
+            );
+        }
+
+        Assert.Matches(
+            "because ImplicitUsings is off",
+            await FailAsync("WaverlessImplicitUsings=enable,ImplicitUsings=disable")
+        );
+
+        Task<string> FailAsync(string properties) =>
+            feed.Commands.ExpectFailureAsync(folder, "dotnet", "msbuild", $"-p:{properties}");
+    }
+
+    /// <summary>Returns whether the assembly Waverless.Core in a folder contains machine code.</summary>
+    internal static bool IsPrecompiled(string folder)
+    {
+        using var image = new PEReader(File.OpenRead(Path.Combine(folder, "Waverless.Core.dll")));
+        return image.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size > 0;
+    }
+
+    private async Task<string> CreateAsync(string properties)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The feed is built only on Linux.");
+        var folder = Path.Combine(feed.Folder, $"properties-{Guid.NewGuid():N}");
+        Directory.CreateDirectory(folder);
+        await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), Program);
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "host.csproj"),
+            $"""
+            <Project Sdk="Microsoft.NET.Sdk.Web">
+              <PropertyGroup>
+                <TargetFramework>net10.0</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+                {properties}
+              </PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="Waverless.AspNetCore" Version="{feed.Version}" />
+              </ItemGroup>
+            </Project>
+            """
+        );
+        return folder;
+    }
+}
