@@ -1,15 +1,8 @@
 using System.Buffers;
-using System.Collections.Immutable;
 using System.Text;
-using Microsoft.Extensions.Logging;
-using Waverless.Apps;
 using Waverless.Concurrency;
-using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
-using Waverless.Timers;
-using Waverless.Workflows;
 
 namespace Waverless.Repartitioning;
 

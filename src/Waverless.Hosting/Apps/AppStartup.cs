@@ -135,7 +135,7 @@ internal sealed class AppStartup(
     {
         var paths = sources.Paths.Select(path => Path.GetFullPath(path, contentRoot)).Distinct();
         var packages = ManagedApps
-.ToPackages(sources.Functions, sources.Shares, sources.Settings, sources.Rules)
+            .ToPackages(sources.Functions, sources.Shares, sources.Settings, sources.Rules)
             .Select(package =>
                 package.WithCode(CodeVersion is { Length: > 0 } set ? set : ProgramVersion.Current)
             )

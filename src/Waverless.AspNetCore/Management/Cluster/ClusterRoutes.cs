@@ -7,7 +7,6 @@ using Waverless.Cluster;
 using Waverless.Cluster.Membership;
 using Waverless.Hosting.Api;
 using Waverless.Hosting.Views;
-using Waverless.Kv;
 using Waverless.Kv.Transfer;
 
 namespace Waverless.AspNetCore.Management;
@@ -68,11 +67,11 @@ internal sealed class ClusterRoutes(NodeAccess node)
     {
         var wanted = context.Request.Query["app"].ToString();
         var apps = node
-            .Catalog.Apps.Values.Select(app => app.Partitions).Where(app => wanted.Length == 0 || app.App == wanted).OrderBy(app => app.App, StringComparer.Ordinal);
+            .Catalog.Apps.Values.Select(app => app.Partitions)
+            .Where(app => wanted.Length == 0 || app.App == wanted)
+            .OrderBy(app => app.App, StringComparer.Ordinal);
         var map = cluster.Owners.Map;
-        var partitions = apps.SelectMany(app =>
-                Enumerable.Range(0, app.Count).Select(app.IdOf)
-            )
+        var partitions = apps.SelectMany(app => Enumerable.Range(0, app.Count).Select(app.IdOf))
             .ToLookup(
                 one => cluster.Owners.OwnerOf(one, map),
                 one => new PlacedPartitionInfo(one.App, one.Number, Shards.Of(one))

@@ -98,8 +98,6 @@ internal sealed class DeployedFunction
     /// </summary>
     public bool UsesTransaction { get; set; }
 
-
-
     /// <summary>Adds sensitive fields that the manifest does not declare. Thread-safe.</summary>
     public void AddSensitive(ImmutableArray<string> names) =>
         ImmutableInterlocked.Update(ref _sensitive, SensitiveFields.Union, names);

@@ -36,7 +36,6 @@ internal sealed class KeyPartitioner
     /// <summary>Earlier layouts of the app, newest first.</summary>
     public ImmutableArray<FormerLayout> Former { get; init; } = [];
 
-
     /// <summary>Number of partitions.</summary>
     public int Count { get; }
 

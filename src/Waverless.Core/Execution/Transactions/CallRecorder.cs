@@ -59,7 +59,10 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
         try
         {
             result = await runner.Calls.CallAsync(
-                Caller.Of(caller) with { PartitionKey = partitionKey },
+                Caller.Of(caller) with
+                {
+                    PartitionKey = partitionKey,
+                },
                 callee,
                 read.Payload,
                 idempotencyKey,

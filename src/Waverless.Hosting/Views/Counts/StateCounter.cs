@@ -81,7 +81,10 @@ internal sealed class StateCounter(
         foreach (var app in node.Catalog.Current.Apps.Values.Select(app => app.Partitions))
         {
             // Ended jobs stay in the partitions of earlier layouts.
-            var count = app.Former.Select(former => former.Partitions.Count).Append(app.Count).Max();
+            var count = app
+                .Former.Select(former => former.Partitions.Count)
+                .Append(app.Count)
+                .Max();
             for (var number = 0; number < count; number++)
             {
                 var partition = new PartitionId(app.App, number);

@@ -70,7 +70,8 @@ internal readonly struct InvocationReads(InvocationRun run)
         }
     }
 
-    public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct) => ScanAsync(null, range, isDetached: false, ct);
+    public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct) =>
+        ScanAsync(null, range, isDetached: false, ct);
 
     /// <summary>Scans all keys of a partition, or for null, the partition key that the range fixes.</summary>
     public async ValueTask<KvPage> ScanAsync(
