@@ -23,6 +23,7 @@
         - { name: "Entities", href: guides/entities.md }
         - { name: "Transactions", href: guides/transactions.md }
         - { name: "Partitions", href: guides/partitions.md }
+        - { name: "Repartitioning", href: guides/repartitioning.md }
         - { name: "Entity Framework Core", href: guides/ef-core.md }
     - name: Work in the background
       items:

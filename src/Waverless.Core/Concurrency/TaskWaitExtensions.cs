@@ -51,6 +51,27 @@ internal static class TaskWaitExtensions
         await task;
     }
 
+    /// <summary>Starts all tasks, and waits until all have ended, also if one of them fails.</summary>
+    public static async Task<T[]> AllEndedAsync<T>(this IEnumerable<Task<T>> tasks)
+    {
+        var started = tasks.ToList();
+        foreach (Task task in started)
+        {
+            await task.ConfigureAwait(
+                ConfigureAwaitOptions.ContinueOnCapturedContext
+                    | ConfigureAwaitOptions.SuppressThrowing
+            );
+        }
+
+        var results = new T[started.Count];
+        for (var i = 0; i < results.Length; i++)
+        {
+            results[i] = await started[i];
+        }
+
+        return results;
+    }
+
     private static async Task WaitCoreAsync(Task task, CancellationToken ct)
     {
         await WaitForSignalAsync(CreateSignal(task), ct);

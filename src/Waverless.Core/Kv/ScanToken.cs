@@ -135,7 +135,7 @@ internal sealed class ScanToken(
         Append(hash, range.From.Span);
         Append(hash, range.To.Span);
         Append(hash, last);
-        if (partition.Epoch > 1)
+        if (partition.Epoch > PartitionId.PlainEpoch)
         {
             // After repartitioning, a partition with the same number contains other keys.
             BinaryPrimitives.WriteUInt32LittleEndian(numbers, partition.Epoch);

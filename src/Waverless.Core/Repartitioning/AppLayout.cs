@@ -133,13 +133,14 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
     private async ValueTask<LayoutPlan> RefreshAsync(DeployedApp app)
     {
         var plan = await store.ReadPlanAsync() ?? await CreatePlanAsync(app);
-        if (
+        while (
             _amended != app
             && plan is { Layout.IsSingle: false, Step: LayoutStep.None or LayoutStep.Clean }
         )
         {
-            plan = await new LayoutSurvey(store).AmendAsync(plan, app.Manifest);
-            _amended = app;
+            // A changed plan can be the work of another node, so it is checked again.
+            var amended = await new LayoutSurvey(store).AmendAsync(plan, app.Manifest);
+            (_amended, plan) = (amended.Revision == plan.Revision ? app : null, amended);
         }
 
         Apply(plan);
@@ -150,17 +151,20 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
     {
         var declared = PartitionLayout.Of(app.Manifest);
         var known = _plan?.Layout ?? parts.Known.Find(store.App);
-        if (declared.IsSingle && known?.IsSingle != false)
+
+        // The node can know a later layout than a restored database has. A keyed layout always has a plan.
+        var layout = known is { IsKeyed: false } ? known : declared;
+        if (!layout.IsSingle)
         {
-            // An app that declares nothing stores no plan.
-            return LayoutPlan.First(declared);
+            layout = await new LayoutSurvey(store).InferAsync(
+                layout,
+                parts.Peers?.OtherVersionsOf(app) ?? []
+            );
         }
 
-        known ??= await new LayoutSurvey(store).InferAsync(
-            declared,
-            parts.Peers?.OtherVersionsOf(app) ?? []
-        );
-        return await store.SaveAsync(LayoutPlan.First(known));
+        // An app that declares nothing stores no plan.
+        var plan = LayoutPlan.First(layout);
+        return declared.IsSingle && layout.IsSingle ? plan : await store.SaveAsync(plan);
     }
 
     /// <summary>Continues the plan. Returns whether more work can be done at once.</summary>
@@ -197,7 +201,7 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
             }
         }
 
-        var hasMore = (await Task.WhenAll(steps)).Contains(true);
+        var hasMore = (await steps.AllEndedAsync()).Contains(true);
         if (isLeader && await new LayoutLeader(parts, store).DecideAsync(plan, app) is { } next)
         {
             await store.SaveAsync(next);

@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -31,8 +32,7 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
             {
                 var commit = LayoutStore.NewCommit();
                 LayoutStore.Require(commit, PartitionFence.Key, fence);
-                var moves = await Task.WhenAll(
-                    page.Select(stored =>
+                var moves = await page.Select(stored =>
                         stored.Position.Revision < fence
                         && EventRecord.Decode(stored.Record.Span) is { } record
                             ? PrepareAsync(
@@ -41,7 +41,7 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
                             )
                             : Task.FromResult<Commit?>(null)
                     )
-                );
+                    .AllEndedAsync();
                 foreach (var move in moves.OfType<Commit>())
                 {
                     commit.Append(move);
@@ -58,9 +58,16 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
     }
 
     /// <summary>Returns whether the outbox has events for other partitions of the app.</summary>
-    public async Task<bool> IsSendingAsync() =>
+    /// <param name="state">State that the events get in their target. Null for any.</param>
+    public async Task<bool> IsSendingAsync(EventState? state = null) =>
         await PagesAsync(new EventQuery("", EventState.Outbox))
-            .AnyAsync(page => page.Any(stored => stored.Target?.Partition.App == store.App));
+            .AnyAsync(page =>
+                page.Any(stored =>
+                    stored.Target is { } target
+                    && target.Partition.App == store.App
+                    && target.State == (state ?? target.State)
+                )
+            );
 
     /// <summary>
     /// Returns the commit that forwards an event, or null if the event stays. The first condition of the

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Text;
 using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Entities.Storing;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 
@@ -79,11 +81,13 @@ internal sealed record FrozenReport(
                 .Distinct()
         )
         {
-            var states = await Task.WhenAll(
-                reports.Select((report, partition) => report.LinesAsync(store, partition, key))
-            );
-            var common = states.OfType<IEnumerable<string>>().Aggregate(Enumerable.Intersect);
-            indexes.Add((key, string.Join('\n', common.Where(line => !line.StartsWith('?')))));
+            var states = await reports
+                .Select((report, partition) => report.LinesAsync(store, partition, key))
+                .AllEndedAsync();
+            var common = IndexState.CommonTo([
+                .. states.OfType<string[]>().Select(lines => new IndexState(null, lines)),
+            ]);
+            indexes.Add((key, string.Join('\n', common)));
         }
 
         return new FrozenReport(reports.Max(report => report.Revision), [.. indexes]);

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Concurrency;
 
 namespace Waverless.Repartitioning;
 
@@ -35,9 +36,9 @@ internal sealed class LayoutLeader(LayoutParts parts, LayoutStore store)
         if (plan.Step == LayoutStep.Copy)
         {
             // The app would stay paused for as long as a partition is unavailable.
-            await Task.WhenAll(
-                reports.Select((_, partition) => store.ReadFenceAsync(partition, plan))
-            );
+            await reports
+                .Select((_, partition) => store.ReadFenceAsync(partition, plan))
+                .AllEndedAsync();
         }
 
         var next = plan.Next(parts.Tasks.NowMs);

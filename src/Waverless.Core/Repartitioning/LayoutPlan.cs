@@ -50,6 +50,7 @@ internal sealed record LayoutPlan(uint Epoch, PartitionLayout Layout)
     public const int FormerMax = 16;
 
     private const byte Version = 1;
+    private const uint KeyedEpoch = PartitionId.PlainEpoch + 1;
 
     public static KvKey Key { get; } = "layout/plan";
 
@@ -70,6 +71,9 @@ internal sealed record LayoutPlan(uint Epoch, PartitionLayout Layout)
     /// <summary>Number of partitions that take part in the change.</summary>
     public int Involved => Math.Max(Layout.Count, Other.Count);
 
+    /// <summary>Epoch of the next layout. It is above all epochs that a node can assume.</summary>
+    public uint NextEpoch => Math.Max(Epoch, KeyedEpoch) + 1;
+
     public bool IsPaused => Step is >= LayoutStep.Drain and <= LayoutStep.Switch;
 
     /// <summary>
@@ -77,7 +81,12 @@ internal sealed record LayoutPlan(uint Epoch, PartitionLayout Layout)
     /// so a node can assume that layout until partition 0 rejects it.
     /// </summary>
     public static LayoutPlan First(PartitionLayout layout) =>
-        new(layout.IsSingle ? 1u : 2u, layout);
+        new(
+            layout.IsSingle ? 1
+                : layout.IsKeyed ? KeyedEpoch
+                : PartitionId.PlainEpoch,
+            layout
+        );
 
     public KeyPartitioner ToPartitioner(string app) =>
         Layout.ToPartitioner(
@@ -95,7 +104,7 @@ internal sealed record LayoutPlan(uint Epoch, PartitionLayout Layout)
     public LayoutPlan Next(long nowMs) =>
         Step switch
         {
-            LayoutStep.Switch => new LayoutPlan(Epoch + 1, Other)
+            LayoutStep.Switch => new LayoutPlan(NextEpoch, Other)
             {
                 Step = LayoutStep.Clean,
                 Other = Layout,

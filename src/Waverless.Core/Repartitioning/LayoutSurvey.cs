@@ -1,5 +1,8 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Events;
+using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Workflows;
 
@@ -20,10 +23,16 @@ internal sealed class LayoutSurvey(LayoutStore store)
                 || await store.HasAsync(0, KeyArea.System, "timer/c/")
                 || await store.HasAsync(0, KeyArea.System, WorkflowRecords.Prefix)
                 || await store.HasAsync(0, KeyArea.System, "idempotency/")
+                || await store.HasAsync(0, KeyArea.System, new KvKey(JobRecords.Prefix.ToArray()))
+                || await HasEventsAsync(EventState.Ready)
+                || await HasEventsAsync(EventState.Due)
+                || await HasEventsAsync(EventState.Delayed)
             : others.Contains(1)
                 || (
-                    await FindMovingAsync(PartitionLayout.Single, declared) is not null
-                    && !await IsSpreadAsync(declared.Count)
+                    (
+                        await FindMovingAsync(PartitionLayout.Single, declared) is not null
+                        || await HasMovingWorkflowAsync(declared.ToPartitioner(store.App, 0, []))
+                    ) && !await IsSpreadAsync(declared.Count)
                 );
         return isSingle ? PartitionLayout.Single : declared;
     }
@@ -73,12 +82,19 @@ internal sealed class LayoutSurvey(LayoutStore store)
         return null;
     }
 
+    private async Task<bool> HasEventsAsync(EventState state) =>
+        (await store.Engine.ReadEventFunctionsAsync(store.IdOf(0), state, default)).Count > 0;
+
+    private ValueTask<bool> HasMovingWorkflowAsync(KeyPartitioner to) =>
+        store
+            .AllAsync(0, KeyArea.System, KvRange.Prefix(WorkflowRecords.Prefix))
+            .AnyAsync(entry => WorkflowScan.Read(store.IdOf(0), entry)?.HomeIn(to).Number > 0);
+
     private async Task<bool> IsSpreadAsync(int count) =>
         (
-            await Task.WhenAll(
-                Enumerable
-                    .Range(1, count - 1)
-                    .Select(partition => store.HasAsync(partition, KeyArea.Data, default).AsTask())
-            )
+            await Enumerable
+                .Range(1, count - 1)
+                .Select(partition => store.HasAsync(partition, KeyArea.Data, default).AsTask())
+                .AllEndedAsync()
         ).Contains(true);
 }

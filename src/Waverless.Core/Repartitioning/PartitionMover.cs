@@ -17,7 +17,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
     /// <summary>Time that running functions get to end. Atomic ones run again in the new layout.</summary>
     public static readonly TimeSpan DrainTimeout = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Maximum wait for an outbox. Events that arrive later are forwarded when they are due.</summary>
+    /// <summary>Time after which an outbox that is not empty shows in health.</summary>
     public static readonly TimeSpan OutboxTimeout = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
@@ -66,7 +66,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
                 var events = ForwardingOf(plan);
                 await events.ForwardAllAsync(EventState.Due, revision);
                 await events.ForwardAllAsync(EventState.Ready, revision);
-                await WaitAsync(events.IsSendingAsync, OutboxTimeout);
+                await SendAsync(events);
                 break;
             case LayoutStep.Switch when fence?.Epoch == plan.Epoch:
                 await SwitchAsync(plan, revision);
@@ -126,7 +126,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
             await Task.Yield();
         }
 
-        await WaitAsync(ForwardingOf(plan).IsSendingAsync, OutboxTimeout);
+        await SendAsync(ForwardingOf(plan));
         return await FrozenReport.OfAsync(store, at, plan, revision);
     }
 
@@ -148,7 +148,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
             plan.Frozen.AddIndexes(commit);
         }
 
-        await store.SetFenceAsync(at, revision, new(plan.Epoch + 1, FencePhase.Cleaning), commit);
+        await store.SetFenceAsync(at, revision, new(plan.NextEpoch, FencePhase.Cleaning), commit);
     }
 
     /// <summary>Deletes the hidden records and all marks.</summary>
@@ -181,6 +181,21 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
         }
 
         await store.SetFenceAsync(at, revision, fence with { Phase = FencePhase.Stable });
+    }
+
+    /// <summary>Waits for the outbox, so that no later event can overtake the events in it.</summary>
+    private async Task SendAsync(EventForwarding events)
+    {
+        await WaitAsync(() => events.IsSendingAsync(), OutboxTimeout);
+
+        // Delayed messages can wait for room in their target, which a paused app never makes.
+        if (await events.IsSendingAsync() && !await events.IsSendingAsync(EventState.Delayed))
+        {
+            throw new StorageException(
+                StorageError.Unavailable,
+                $"Partition {Id} is still sending its events."
+            );
+        }
     }
 
     private async Task WaitAsync(Func<Task<bool>> isBusy, TimeSpan timeout)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Workflows;
@@ -52,11 +53,10 @@ internal sealed class RecordCopier(
 
     public async Task OpenAsync()
     {
-        var tokens = await Task.WhenAll(
-            Enumerable
-                .Range(0, _tokens.Length)
-                .Select(partition => store.GetRecordAsync(partition, _token).AsTask())
-        );
+        var tokens = await Enumerable
+            .Range(0, _tokens.Length)
+            .Select(partition => store.GetRecordAsync(partition, _token).AsTask())
+            .AllEndedAsync();
         foreach (var (partition, token) in tokens.Index())
         {
             _tokens[partition] = token?.Number ?? 0;
@@ -193,7 +193,7 @@ internal sealed class RecordCopier(
         _batch.Clear();
         _batchBytes = 0;
         await CommitChangesAsync(at, before);
-        await Task.WhenAll(commits.Select(one => CommitAsync(one.Key, one.Value)));
+        await commits.Select(one => CommitAsync(one.Key, one.Value)).AllEndedAsync();
         await CommitChangesAsync(at, after);
 
         Commit To(int partition) =>
@@ -281,10 +281,10 @@ internal sealed class RecordCopier(
     private Task CommitChangesAsync(int partition, Commit commit) =>
         commit.MutationCount == 0 ? Task.CompletedTask : CommitAsync(partition, commit);
 
-    private async Task CommitAsync(int partition, Commit commit)
+    private async Task<ulong> CommitAsync(int partition, Commit commit)
     {
         LayoutStore.Require(commit, _token, _tokens[partition]);
         commit.Put(_token, _position, KeyArea.System);
-        _tokens[partition] = await store.CommitAsync(partition, commit, plan.Epoch);
+        return _tokens[partition] = await store.CommitAsync(partition, commit, plan.Epoch);
     }
 }

@@ -377,7 +377,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
 
     private KeyPartitioner LayoutOf(string app) =>
         commits.Catalog.Apps.GetValueOrDefault(app)?.Partitions
-        ?? new KeyPartitioner(1, []) { App = app, Epoch = 0 };
+        ?? new KeyPartitioner(1, []) { App = app, Epoch = PartitionId.PlainEpoch };
 
     private WorkflowLocation LocationOf(FunctionAddress function, string id) =>
         new(commits.Engine, LayoutOf(function.App), function, id);

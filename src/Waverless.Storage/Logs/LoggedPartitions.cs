@@ -38,7 +38,7 @@ internal sealed class LoggedPartitions(
         {
             if (!_opening.TryGetValue(id, out var opening))
             {
-                _opening[id] = opening = CreateAsync(id);
+                _opening[id] = opening = CreateAsync(id with { Epoch = 0 });
             }
 
             return opening;

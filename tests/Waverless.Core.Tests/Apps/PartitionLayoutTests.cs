@@ -333,6 +333,26 @@ public sealed class PartitionLayoutTests
         });
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(16)]
+    public void Data_that_is_restored_from_before_a_change_is_found(int partitions) =>
+        _sim.Run(async () =>
+        {
+            var node = await BootAsync(Version(1, 0));
+            await FillAsync(node.Store("shop"));
+            node.Crash();
+            _sim.Layouts.Save(
+                "shop",
+                new PartitionLayout(16, [new(KeyPattern.Parse("cart_{}_{}"), 0)])
+            );
+
+            node = await BootAsync(Version(partitions, 0));
+            await SettledAsync(node, partitions);
+
+            Assert.Equal(20, (await ContentAsync(node.Node)).Count);
+        });
+
     [Fact]
     public void A_new_app_with_partitions_is_deployed_while_a_node_is_down()
     {

@@ -125,12 +125,13 @@ public sealed class SharedKeyTests
 
         Tell(async node =>
         {
+            var commits = node.Engine.Commits;
             var result = await node.CallAsync("user/put");
             Assert.Equal(InvocationStatus.PermissionDenied, result.Status);
             Assert.Contains(first, result.Error, Ordinal);
             Assert.Contains(second, result.Error, Ordinal);
             Assert.Null(await node.Store("owner").GetTextAsync("box_1"));
-            Assert.Equal(0, node.Engine.Commits);
+            Assert.Equal(commits, node.Engine.Commits);
         });
     }
 

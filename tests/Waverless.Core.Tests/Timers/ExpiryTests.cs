@@ -208,7 +208,7 @@ public sealed class ExpiryTests
     }
 
     [Fact]
-    public void Keys_expire_in_the_partition_they_were_written_in()
+    public void Keys_expire_after_they_have_moved_or_their_pattern_was_removed()
     {
         _sim.Run(async () =>
         {
@@ -225,14 +225,12 @@ public sealed class ExpiryTests
             await SetAsync(node, "k_1", 1_000);
             node.Crash();
 
-            // This version assigns the key to another partition. It is not rejected, because the
-            // settings of the previous version are unknown, as in data of earlier releases.
-            _sim.Layouts = new MemoryPartitionLayouts();
             var again = new TestApp("app") { Partitions = 16 };
             again.Function("reader", f => f.Rpc().Reads("k_{}"), _ => Task.CompletedTask);
             _sim.Apps.Clear();
             _sim.Apps.Add(again);
             node = await _sim.BootAsync();
+            await _sim.UntilAsync(() => !node.Node.Layouts.Changes.Any());
             Assert.NotEqual(
                 0,
                 node.Node.Catalog.Current.Apps["app"].Partitions.PartitionOf("k_1"u8)

@@ -1,3 +1,5 @@
+using Waverless.Kv;
+
 namespace Waverless.Apps;
 
 /// <summary>The layouts of an app at one moment.</summary>
@@ -5,7 +7,7 @@ namespace Waverless.Apps;
 /// <param name="Stored">See <see cref="DeployedApp.Partitions"/>.</param>
 internal readonly record struct AppLayouts(KeyPartitioner Declared, KeyPartitioner Stored)
 {
-    private static readonly KeyPartitioner Single = new(1, []) { Epoch = 0 };
+    private static readonly KeyPartitioner Single = new(1, []) { Epoch = PartitionId.PlainEpoch };
 
     /// <summary>Whether the code or the stored data has partition keys.</summary>
     public bool IsKeyed => Declared.IsKeyed || Stored.IsKeyed;

@@ -49,6 +49,32 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
     /// </summary>
     public static string Unfinished(string index) => Building + index;
 
+    /// <summary>Returns the lines that hold for a mix of the entities of several partitions.</summary>
+    public static IEnumerable<string> CommonTo(IReadOnlyList<IndexState> states)
+    {
+        var (names, encodings) = (new List<string>(), new List<string>());
+        foreach (
+            var name in states[0]
+                .Names.Where(name =>
+                    name is [not (Building or '='), ..] && states.All(state => state.Contains(name))
+                )
+        )
+        {
+            var all = states.Select(state => state.EncodingOf(name)).ToList();
+            var merged = all.Aggregate(
+                (one, other) =>
+                    other is null ? null : one?.Merge(other, one.IsSampled || other.IsSampled)
+            );
+            if (merged is not null || all.TrueForAll(encoding => encoding is null))
+            {
+                names.Add(name);
+                encodings.AddRange(merged is null ? [] : [merged.Line]);
+            }
+        }
+
+        return names.Concat(encodings);
+    }
+
     /// <summary>Returns the line that states that all entities have a version.</summary>
     public static string Migrated(int version) => $"#{version}";
 

@@ -158,7 +158,7 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     public Outbox OutboxOf(PartitionId partition) =>
         _outboxes.TryGetValue(partition, out var outbox)
             ? outbox
-            : _outboxes.GetOrAdd(partition, id => new Outbox(id, parts));
+            : _outboxes.GetOrAdd(partition, id => new Outbox(id with { Epoch = 0 }, parts));
 
     private PartitionInbox Inbox(PartitionId partition) =>
         _inboxes.TryGetValue(partition, out var inbox)

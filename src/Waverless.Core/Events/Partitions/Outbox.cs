@@ -87,7 +87,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     private async ValueTask<bool> CommitAsync(PartitionId partition, Commit commit)
     {
         var failure = await parts.Records.CommitOrExplainAsync(partition, commit);
-        _failure ??= failure;
+        Interlocked.CompareExchange(ref _failure, failure, null);
         return failure is null;
     }
 
@@ -105,15 +105,16 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
         );
         var bytes = page.Sum(item => (long)item.Record.Length);
         _pageMax = bytes > CommitBytesMax ? Math.Max(1, limit / 4) : Math.Min(PageMax, limit * 2);
-        foreach (var byTarget in page.GroupBy(item => item.Target?.Partition))
+
+        // The targets get their events at the same time, so that they share a flush.
+        var deliveries = page.Where(item =>
+                item.Target is not null && !_accepted.Contains(item.Position)
+            )
+            .GroupBy(item => item.Target!.Value.Partition)
+            .Select(events => DeliverAsync(events.Key, events));
+        foreach (var accepted in await deliveries.AllEndedAsync())
         {
-            if (byTarget.Key is { } target)
-            {
-                await DeliverAsync(
-                    target,
-                    byTarget.Where(item => !_accepted.Contains(item.Position))
-                );
-            }
+            _accepted.UnionWith(accepted);
         }
 
         var sent = new Commit();
@@ -144,12 +145,15 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     }
 
     /// <summary>
-    /// Sends events to their target in order, and records which events were accepted.
+    /// Sends events to their target in order, and returns the events that were accepted.
     /// </summary>
-    private async ValueTask DeliverAsync(PartitionId target, IEnumerable<StoredEvent> events)
+    private async Task<List<EventPosition>> DeliverAsync(
+        PartitionId target,
+        IEnumerable<StoredEvent> events
+    )
     {
         var accept = new Commit();
-        var offered = new List<EventPosition>();
+        var (offered, accepted) = (new List<EventPosition>(), new List<EventPosition>());
         var isBounded = false;
         foreach (var item in events)
         {
@@ -176,11 +180,12 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
 
             if (!await AcceptedAsync())
             {
-                return;
+                return accepted;
             }
         }
 
         await AcceptedAsync();
+        return accepted;
 
         async ValueTask<bool> AcceptedAsync()
         {
@@ -195,7 +200,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             }
 
             Failpoints.Hit(Failpoint.OutboxAccepted);
-            _accepted.UnionWith(offered);
+            accepted.AddRange(offered);
             parts.ShardMeter?.Sent(source, target, offered.Count);
             offered.Clear();
             accept.Clear();

@@ -40,7 +40,8 @@ internal sealed record PartitionFence(uint Epoch, FencePhase Phase)
 
     public const int Bytes = sizeof(uint) + 1;
 
-    private const string Moved = " is being repartitioned. Nothing was written; try again.";
+    private const string Moved =
+        " is being repartitioned, or is not deployed on this host. Nothing was written; try again.";
 
     public static ReadOnlySpan<byte> Key => "layout/fence"u8;
 

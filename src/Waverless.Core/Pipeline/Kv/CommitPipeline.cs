@@ -58,7 +58,7 @@ internal sealed class CommitPipeline(
     public PartitionId PartitionOf(string app, ReadOnlySpan<byte> key) =>
         catalog.Current.Apps.TryGetValue(app, out var deployed)
             ? deployed.Partitions.IdOf(key)
-            : new PartitionId(app, 0);
+            : new PartitionId(app, 0) { Epoch = PartitionId.PlainEpoch };
 
     /// <summary>
     /// Returns the partition of a key that a function uses, and the key without its app prefix. The
@@ -349,7 +349,12 @@ internal sealed class CommitPipeline(
             }
 
             var owner = PartitionOf(app, operation.Key);
-            if (known && partition.Epoch != 0 && partition.Epoch < owner.Epoch)
+            if (
+                known
+                && partition.Epoch != 0
+                && partition.Epoch < owner.Epoch
+                && owner.Epoch > PartitionId.PlainEpoch
+            )
             {
                 return CommitResult.Rejected(
                     CommitRejection.Unavailable,

@@ -41,7 +41,8 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
         ReadOnlySpan<int> skippedOrdinals
     )
     {
-        if (!commit.HasDeadlines)
+        // The copies of a repartitioning are hidden until the partition is opened again.
+        if (!commit.HasDeadlines || commit is { IsRelocation: true, Epoch: not 0 })
         {
             return;
         }
@@ -171,5 +172,8 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
     private PartitionDeadlines Of(PartitionId partition) =>
         _partitions.TryGetValue(partition, out var deadlines)
             ? deadlines
-            : _partitions.GetOrAdd(partition, id => new PartitionDeadlines(id, this));
+            : _partitions.GetOrAdd(
+                partition,
+                id => new PartitionDeadlines(id with { Epoch = 0 }, this)
+            );
 }

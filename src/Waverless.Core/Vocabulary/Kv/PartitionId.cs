@@ -23,6 +23,12 @@ public readonly record struct PartitionId(string App, int Number)
     /// </summary>
     internal uint Epoch { get; init; }
 
+    /// <summary>
+    /// Highest epoch of an app that has no partition keys in its code and has never been repartitioned. A
+    /// node that lacks an app uses it, so the store rejects that node if the data can be anywhere.
+    /// </summary>
+    internal const uint PlainEpoch = 2;
+
     /// <summary>Returns whether both ids have the same app and number.</summary>
     /// <param name="other">The other id.</param>
     public bool Equals(PartitionId other) => Number == other.Number && App == other.App;

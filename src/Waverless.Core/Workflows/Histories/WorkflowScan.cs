@@ -111,7 +111,7 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
         || (key.Split('/') is [_, _, var id, _] && id.StartsWith(start, StringComparison.Ordinal));
 
     private static string PlaceOf(PartitionId id) =>
-        id.Epoch > 1 ? $"{id.Number}-{id.Epoch}" : $"{id.Number}";
+        id.Epoch > PartitionId.PlainEpoch ? $"{id.Number}-{id.Epoch}" : $"{id.Number}";
 
     private static (PartitionId? Partition, string? Key) Parse(
         string? after,

@@ -10,6 +10,7 @@ internal readonly struct InvocationReads(InvocationRun run)
 {
     public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct)
     {
+        run.ThrowIfEnded();
         run.Permissions.Demand(key.Span, KeyOperations.Get);
         var commits = run.Commits;
         var began = commits.Metrics.Begin();
@@ -49,6 +50,7 @@ internal readonly struct InvocationReads(InvocationRun run)
         CancellationToken ct
     )
     {
+        run.ThrowIfEnded();
         run.Permissions.Demand(key.Span, KeyOperations.Get);
         run.Carried?.Drop();
         var began = run.Commits.Metrics.Begin();
@@ -134,6 +136,7 @@ internal readonly struct InvocationReads(InvocationRun run)
         var places = new List<(KvKey Key, PartitionId Partition, KvKey Local)>(keys.Count);
         foreach (var key in keys)
         {
+            run.ThrowIfEnded();
             run.Permissions.Demand(key.Span, KeyOperations.Get);
             var (partition, local) = Locate(key);
             places.Add((key, partition, local));
