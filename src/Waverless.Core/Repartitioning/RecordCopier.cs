@@ -23,6 +23,9 @@ internal sealed class RecordCopier(
 {
     private const int BatchBytesMax = 1024 * 1024;
 
+    // Number of records that are placed at the same time. A workflow needs reads from other nodes.
+    private const int ReadsMax = 32;
+
     // The data, and the system records except for the alarms.
     private static readonly (KeyArea Area, KvRange Range)[] Ranges =
     [
@@ -79,12 +82,7 @@ internal sealed class RecordCopier(
             area,
             _position.Length == 1 ? range : range.ContinueAt(new KvKey(_position.AsMemory(1)))
         );
-        foreach (var entry in page.Entries)
-        {
-            await AddAsync(area, entry.Key, entry);
-        }
-
-        await FlushAsync();
+        await CopyAsync(page.Entries.Select(entry => _placement.OfAsync(area, entry.Key, entry)));
         _position = page.Next is { } next
             ? [_position[0], .. next.Span]
             : [(byte)(_position[0] + 1)];
@@ -110,12 +108,7 @@ internal sealed class RecordCopier(
             .Select(record => WorkPlacement.StatusKeyOf(record.Key.Span))
             .OfType<byte[]>()
             .Select(status => (KeyArea.System, new KvKey(status)));
-        foreach (var (area, key) in records.Union(workflows))
-        {
-            await AddAsync(area, key, await store.GetAsync(at, area, key));
-        }
-
-        await FlushAsync();
+        await CopyAsync(records.Union(workflows).Select(ReadAsync));
         var done = LayoutStore.NewCommit();
         foreach (var mark in marks.Entries)
         {
@@ -128,9 +121,22 @@ internal sealed class RecordCopier(
         return _nextChange is not null || !isWhole;
     }
 
-    private async ValueTask AddAsync(KeyArea area, KvKey key, KvEntry? entry)
+    private async Task<IEnumerable<Relocation>> ReadAsync((KeyArea Area, KvKey Key) record) =>
+        await _placement.OfAsync(record.Area, record.Key, await store.GetAsync(at, record.Area, record.Key));
+
+    private async Task CopyAsync(IEnumerable<Task<IEnumerable<Relocation>>> placements)
     {
-        foreach (var relocation in await _placement.OfAsync(area, key, entry))
+        foreach (var started in placements.Chunk(ReadsMax))
+        {
+            await AddAsync((await started.AllEndedAsync()).SelectMany(relocations => relocations));
+        }
+
+        await FlushAsync();
+    }
+
+    private async ValueTask AddAsync(IEnumerable<Relocation> relocations)
+    {
+        foreach (var relocation in relocations)
         {
             // A key appears in the copy and in its marks.
             var bytes =

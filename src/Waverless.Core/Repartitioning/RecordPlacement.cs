@@ -27,7 +27,7 @@ internal sealed class RecordPlacement(LayoutStore store, DeployedApp app, int at
     /// <param name="area">Area of the record.</param>
     /// <param name="key">Key of the record.</param>
     /// <param name="entry">The record. Null if it has been deleted.</param>
-    public async ValueTask<IEnumerable<Relocation>> OfAsync(KeyArea area, KvKey key, KvEntry? entry)
+    public async Task<IEnumerable<Relocation>> OfAsync(KeyArea area, KvKey key, KvEntry? entry)
     {
         if (area == KeyArea.Data)
         {

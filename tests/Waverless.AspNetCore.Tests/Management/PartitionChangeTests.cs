@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Nodes;
 using System.Net;
 using Waverless.AspNetCore.Hosts;
 
@@ -6,11 +8,10 @@ namespace Waverless.AspNetCore.Management;
 public sealed class PartitionChangeTests
 {
     [Fact]
-    [ExpectsLog(LogId.UploadRejected)]
-    public async Task A_cluster_rejects_changing_the_partition_count_of_an_app_that_has_data()
+    public async Task A_cluster_changes_the_partition_count_of_an_app_that_has_data()
     {
         await using var cluster = await WebCluster.StartAsync(3);
-        await UploadAsync(cluster.Clients[0], 16, HttpStatusCode.OK);
+        await UploadAsync(cluster.Clients[0], 16);
         for (var i = 0; i < 10; i++)
         {
             var url = $"/_waverless/api/v1/kv/app/value?key=cart_{i}";
@@ -18,22 +19,18 @@ public sealed class PartitionChangeTests
             Assert.True(written.IsSuccessStatusCode, await written.Content.ReadAsStringAsync());
         }
 
-        foreach (var client in cluster.Clients)
+        await UploadAsync(cluster.Clients[1], 32);
+        await Eventually.HoldsAsync(() => Enumerable.Range(1, 3).All(node => cluster.ServicesOf(node).GetRequiredService<Node>() is var running && running.Catalog.Current.Apps["app"].Partitions.Count == 32 && !running.Layouts.Changes.Any()));
+        for (var i = 0; i < 10; i++)
         {
-            var text = await UploadAsync(client, 32, HttpStatusCode.UnprocessableEntity);
-            Assert.Contains("'partition: 16'", text, StringComparison.Ordinal);
-            Assert.Contains("'partition: 32'", text, StringComparison.Ordinal);
-            Assert.Contains("another app name", text, StringComparison.Ordinal);
+            using var read = await cluster.Clients[i % 3].GetAsync($"/_waverless/api/v1/kv/app/value?key=cart_{i}");
+            Assert.Equal(HttpStatusCode.OK, read.StatusCode);
         }
-
-        var key = "/_waverless/api/v1/kv/app/value?key=cart_7";
-        Assert.Equal(HttpStatusCode.OK, (await cluster.Clients[1].GetAsync(key)).StatusCode);
     }
 
-    private static async Task<string> UploadAsync(
+    private static async Task UploadAsync(
         HttpClient client,
-        int partitions,
-        HttpStatusCode expected
+        int partitions
     )
     {
         var manifest =
@@ -42,7 +39,6 @@ public sealed class PartitionChangeTests
         using var form = Zip.Form(("app", Zip.App("one", manifest)));
         using var response = await client.PostAsync("/appmgmt/upload_app", form);
         var text = await response.Content.ReadAsStringAsync();
-        Assert.True(response.StatusCode == expected, text);
-        return text.Replace("\\u0027", "'", StringComparison.Ordinal);
+        Assert.True(response.IsSuccessStatusCode, text);
     }
 }

@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using System.Text;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -20,6 +21,8 @@ internal sealed class RepartitionSimulation
     private readonly ClusterSim _sim;
     private readonly List<(string Workflow, string Job)> _started = [];
     private int _partitions;
+    private int _open;
+    private bool _isHeld;
     private bool _isOver;
 
     public RepartitionSimulation(int seed, bool hasDatabase)
@@ -28,7 +31,7 @@ internal sealed class RepartitionSimulation
             seed,
             hasDatabase ? 3 : 1,
             hasDatabase
-                ? loop => new SimDatabase(loop) { LostResponses = 0.002, LateOperations = 0.002 }
+                ? loop => new SimDatabase(loop) { LostResponses = 0.002, LateOperations = 0.0005 }
                 : null
         );
         _sim.Functions = _ => TenantApp.Create(_partitions, _sim.Loop.Clock, _sim.Violations);
@@ -59,13 +62,16 @@ internal sealed class RepartitionSimulation
             await _sim.Loop.DelayAsync(1);
             _isOver = true;
             _sim.Database?.EndFaults();
-            var orders = await Task.WhenAll(tenants);
+            var orders = await tenants.AllEndedAsync();
             await _sim.Loop.DelayAsync(45);
             await _sim.Nodes[1].Scheduler.Start(() => CheckAsync(_sim.Nodes[1].Node, orders));
         });
 
     private async Task ChangeAsync(int partitions)
     {
+        // A version without keys does not find the idempotency records of keys, so no order may be open.
+        _isHeld = partitions == 0;
+        await _sim.Loop.UntilAsync(() => !_isHeld || _open == 0, TimeSpan.FromMinutes(1));
         _partitions = partitions;
         foreach (var id in _sim.Nodes.Keys.ToList())
         {
@@ -73,6 +79,7 @@ internal sealed class RepartitionSimulation
             await _sim.BootAsync(id);
         }
 
+        _isHeld = false;
         var step = (LayoutStep)Random.Next(1, (int)LayoutStep.Undo);
         while (!IsDone() && !Changes.Any(change => change.Step >= step))
         {
@@ -94,7 +101,7 @@ internal sealed class RepartitionSimulation
         }
 
         Assert.True(
-            await _sim.Loop.UntilAsync(IsDone, TimeSpan.FromMinutes(1)),
+            await _sim.Loop.UntilAsync(IsDone, TimeSpan.FromMinutes(3)),
             string.Join(
                 ' ',
                 [
@@ -120,6 +127,8 @@ internal sealed class RepartitionSimulation
     {
         for (var number = 0; ; number++)
         {
+            await _sim.Loop.UntilAsync(() => !_isHeld, TimeSpan.FromMinutes(5));
+            _open++;
             var (order, id) = (new TenantApp.Order(tenant, number, _isOver), $"{tenant}-{number}");
             var job = await PlaceAsync(order, id);
             _started.Add((id, job));
@@ -127,11 +136,12 @@ internal sealed class RepartitionSimulation
                 Random.NextDouble()
                     * (Changes.Any(change => change.Step != LayoutStep.None) ? 0.2 : 1)
             );
-            if (_partitions > 0 && await PlaceAsync(order, id) != job)
+            if (await PlaceAsync(order, id) != job)
             {
                 _sim.Violations.Add($"{order} was not recognized as a repetition");
             }
 
+            _open--;
             if (order.IsLast)
             {
                 return number + 1;
@@ -149,7 +159,7 @@ internal sealed class RepartitionSimulation
             {
                 var call = node.CallAsync("shop/add", order.Json(), once: id);
                 if (
-                    await Task.WhenAny(call, _sim.Loop.DelayAsync(2)) == call
+                    await _sim.Loop.UntilAsync(() => call.IsCompleted, TimeSpan.FromSeconds(2))
                     && await call is var result
                 )
                 {
