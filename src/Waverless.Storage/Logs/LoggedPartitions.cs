@@ -113,6 +113,7 @@ internal sealed class LoggedPartitions(
         var identity = new PartitionIdentity(head.Partition, head.Incarnation);
         var applier = new CommitApplier(context.Keyspace, keys, identity, context.Limits.Kv, batch);
         var state = PartitionState.Load(context.Keyspace, keys);
+        applier.Fence.Load(context.Keyspace);
         var left = new Queue<StagedCommit>(head.Staged);
         while (left.Count > 0)
         {

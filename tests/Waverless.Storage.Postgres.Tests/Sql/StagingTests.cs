@@ -271,10 +271,48 @@ public sealed class StagingTests
         Assert.Equal(0, await rig.CountAsync(Staged));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_staged_commit_marks_its_keys_for_a_repartitioning(bool isTakenOver)
+    {
+        await using var rig = await StagingRig.StartAsync();
+        await rig.CommitAsync(Fence(FencePhase.Copying));
+        var held = await rig.BeginAsync(Put("a"));
+        await held.SendAsync();
+        await (isTakenOver ? rig.TakeOverAsync() : held.FinishAsync());
+        var mark = RelocationMarks.KeyOf(RelocationMark.Changed, KeyArea.Data, "a"u8);
+        Assert.True(
+            (await rig.CommitAsync(c => c.RequirePresent(mark, KeyArea.System))).IsCommitted
+        );
+    }
+
+    [Fact]
+    public async Task A_fence_waits_for_reserved_commits_and_rejects_later_ones()
+    {
+        await using var rig = await StagingRig.StartAsync();
+        var held = await rig.BeginAsync(Put("a"));
+        var fencing = rig.CommitAsync(Fence(FencePhase.Frozen));
+        var late = (await rig.BeginAsync(Put("b"))).FinishAsync();
+        Assert.Equal(
+            (await held.FinishAsync()).Revision.Number + 1,
+            (await fencing).Revision.Number
+        );
+        Assert.True(PartitionFence.IsReason((await late).Reason));
+        Assert.Equal(1, await rig.CountAsync("orders"));
+    }
+
+    private static Action<Commit> Fence(FencePhase phase) =>
+        commit =>
+        {
+            commit.Relocate(0);
+            new PartitionFence(1, phase).AddTo(commit);
+        };
+
     private static Action<Commit> Put(string key, string value = "x") =>
         commit => commit.Put(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value));
 
-    private static void AddEvent(Commit commit, EventState state) =>
+    internal static void AddEvent(Commit commit, EventState state) =>
         commit.AddEvent(
             EventCondition.Always,
             default,
