@@ -220,7 +220,7 @@ internal sealed class EngineReader(
                 StorageError.Unavailable,
                 $"storage: this node no longer owns {p}"
             );
-        var needed = revision == 0 ? partition.Queue?.Applied ?? 0 : revision;
+        var needed = revision == 0 ? partition.Queue?.Visible ?? 0 : revision;
         return partition.Progress.Last >= needed
             ? default
             : new ValueTask(WaitForRevisionAsync(p, new ReadOptions(needed), ct).AsTask());

@@ -41,6 +41,7 @@ internal sealed class LogQueue(
     private long _written;
     private long _confirmed;
     private ulong _applied;
+    private ulong _visible;
     private TaskCompletionSource? _changed;
 
     /// <summary>
@@ -48,6 +49,11 @@ internal sealed class LogQueue(
     /// 0 if there is none.
     /// </summary>
     public ulong Applied => Volatile.Read(ref _applied);
+
+    /// <summary>
+    /// Newest revision that an early read can have seen. Ahead of <see cref="Applied"/> during a write.
+    /// </summary>
+    public ulong Visible => Volatile.Read(ref _visible);
 
     /// <summary>
     /// Waits until the queue has room for another commit group. If <c>untilEmpty</c> is true, waits
@@ -224,6 +230,7 @@ internal sealed class LogQueue(
             // Increment _written before the records are written, so that concurrent readers can
             // detect that they may have read unconfirmed records.
             Volatile.Write(ref _written, _written + 1);
+            Volatile.Write(ref _visible, group.Revision);
             var isFirst = !_isSending;
             _isSending = true;
             return isFirst;
@@ -235,6 +242,7 @@ internal sealed class LogQueue(
         lock (_gate)
         {
             _unconfirmed.Remove(group);
+            Volatile.Write(ref _visible, _applied);
             Volatile.Write(ref _confirmed, _confirmed + 1);
         }
 
