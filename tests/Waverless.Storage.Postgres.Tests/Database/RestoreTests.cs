@@ -126,6 +126,48 @@ public sealed class RestoreTests
         Assert.Equal("a", await next.Store("shop").GetTextAsync("doc", Ct));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_staged_commit_survives_a_restore_and_a_detach(bool isDetached)
+    {
+        var (name, database) = await SharedServer.NewDatabaseAsync();
+        await using (var host = await StartAsync(database))
+        {
+            await host.Store("shop").SetTextAsync("doc", "a", Ct);
+        }
+
+        var commit = new Commit();
+        commit.Put("doc"u8, "staged"u8);
+        await SqlDatabase.RunAsync(
+            database,
+            $"INSERT INTO wv_log SELECT -id, 1, decode('{Convert.ToHexString(commit.Encoded.ToArray())}', "
+                + "'hex') FROM wv_partition WHERE app = 'shop'"
+        );
+        var folder = Directory.CreateTempSubdirectory();
+        try
+        {
+            if (isDetached)
+            {
+                await WaverlessPostgres.DetachAsync(database, folder.FullName, Ct);
+            }
+            else
+            {
+                SharedServer.Server.Restore(SharedServer.Server.Dump(name), name);
+            }
+
+            await using var next = await (
+                isDetached ? PostgresHost.StartSingleAsync(folder.FullName) : StartAsync(database)
+            );
+            Assert.Equal("staged", await next.Store("shop").GetTextAsync("doc", Ct));
+            Assert.Equal(0, await SqlDatabase.CountAsync(database, "wv_log WHERE partition < 0"));
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
     [Fact]
     public async Task Rewriting_the_tables_is_not_detected_as_a_restore()
     {

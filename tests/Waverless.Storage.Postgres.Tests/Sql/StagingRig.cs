@@ -24,6 +24,8 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
 
     public MemoryStorageEngine Engine => _engines[^1];
 
+    public StagingDefect Defect { get; set; }
+
     public bool CanStage => true;
 
     /// <summary>If set, replaces the appends of ordinary commits.</summary>
@@ -107,7 +109,17 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
         var held = (HeldTransaction)within;
         held.Reserved.SetResult((head, commit.Ticket));
         await held.MaySend.Task;
+        if (Defect == StagingDefect.NoEpochCheck)
+        {
+            head = await OpenAsync(P, default, Ct);
+        }
+
         var outcome = await _log.StageAsync(head, commit, held.Inner);
+        if (Defect == StagingDefect.RollbackIgnored)
+        {
+            outcome = LogOutcome.Written;
+        }
+
         held.Sent.SetResult();
         await held.MayReply.Task;
         return outcome;
@@ -119,7 +131,10 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
         ulong revision,
         ReadOnlyMemory<byte> records,
         long[] tickets
-    ) => _log.AppendStagedAsync(head, before, revision, records, tickets);
+    ) =>
+        Defect == StagingDefect.StagedRowsKept
+            ? _log.AppendAsync(head, before, revision, records, null)
+            : _log.AppendStagedAsync(head, before, revision, records, tickets);
 
     public ValueTask<LogOutcome> AppendAsync(
         LogHead head,
@@ -140,8 +155,25 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
     public Task<LogHead> OpenAsync(PartitionId partition, LogStart first, CancellationToken ct) =>
         _log.OpenAsync(partition, first, ct);
 
-    public Task<LogHead> ReadAsync(LogHead head, ILogReader reader, CancellationToken ct) =>
-        _log.ReadAsync(head, reader, ct);
+    public async Task<LogHead> ReadAsync(LogHead head, ILogReader reader, CancellationToken ct)
+    {
+        head = await _log.ReadAsync(head, reader, ct);
+        return Defect switch
+        {
+            StagingDefect.StagedRowsIgnored => head with { Staged = [] },
+            StagingDefect.WrongOrder => head with
+            {
+                Staged =
+                [
+                    .. head.Staged.Zip(
+                        Enumerable.Reverse(head.Staged),
+                        (own, other) => other with { Ticket = own.Ticket }
+                    ),
+                ],
+            },
+            _ => head,
+        };
+    }
 
     public Task<ulong?> ReadOldestAsync(LogHead head, LogPortion portion, ILogReader reader) =>
         _log.ReadOldestAsync(head, portion, reader);
