@@ -27,6 +27,8 @@ internal sealed class LogEntry(
 
     public long Revision => (long)revision;
 
+    public ReadOnlyMemory<byte> Records => records;
+
     public int Bytes => records.Length;
 
     /// <summary>Format of the tables.</summary>

@@ -30,6 +30,23 @@ internal static class LogStatements
         """;
 
     /// <summary>
+    /// Like <see cref="Append"/>, with arrays for the entries of different partitions. Skips a locked
+    /// partition, which would delay the others. Returns the partitions whose entries are stored.
+    /// </summary>
+    public const string AppendMany = """
+        INSERT INTO wv_log (partition, revision, batch)
+        SELECT e.id, e.revision, e.batch
+        FROM unnest($1, $2, $3, $4, $5) AS e (id, epoch, before, revision, batch), LATERAL (
+            SELECT FROM wv_partition p
+            WHERE p.id = e.id AND p.epoch = e.epoch AND e.before = greatest(p.revision, (
+                SELECT max(l.revision) FROM wv_log l WHERE l.partition = e.id AND l.revision >= e.before
+            ))
+            FOR KEY SHARE OF p SKIP LOCKED
+        ) AS mine
+        RETURNING partition
+        """;
+
+    /// <summary>
     /// Like <see cref="Append"/>, for <see cref="Database.Schema.FirstFormat"/>, whose nodes read the
     /// last revision from <c>wv_partition</c>.
     /// </summary>

@@ -1,16 +1,17 @@
+using System.Diagnostics;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Log;
 
 /// <summary>
-/// Appends entries to the log. An entry is sent immediately if a connection is free. Otherwise it
-/// waits, and is sent together with the other waiting entries in one transaction. Thread-safe.
+/// Appends entries to the log. While few partitions write, each entry is sent immediately. When the
+/// connections run out, entries wait and are sent in batches, each in one transaction. Thread-safe.
 /// </summary>
 /// <remarks>Each entry gets an outcome: after any exception, the resolver determines it.</remarks>
 internal sealed class LogWriter(ConnectionQuota connections, LogResolver resolver)
 {
-    private const int EntriesMax = 64;
+    private const int EntriesMax = 256;
     private const int BytesMax = 8 * 1024 * 1024;
 
     /// <summary>
@@ -19,25 +20,37 @@ internal sealed class LogWriter(ConnectionQuota connections, LogResolver resolve
     /// </summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>
+    /// Time for which a running batch keeps the next one from starting. Full batches save processor time,
+    /// but a distant database needs several batches in flight.
+    /// </summary>
+    private static readonly TimeSpan BatchInterval = TimeSpan.FromMilliseconds(1);
+
     private readonly Lock _gate = new();
     private readonly Queue<LogEntry> _waiting = new();
     private int _running;
+    private int _batches;
+    private long _batchBegan;
 
     /// <summary>Appends an entry.</summary>
     public ValueTask<LogOutcome> AppendAsync(LogEntry entry)
     {
+        bool isAlone;
         lock (_gate)
         {
-            if (_running == connections.Size)
+            isAlone = _batches == 0 && _waiting.Count == 0 && _running < connections.Size;
+            if (isAlone)
+            {
+                _running++;
+            }
+            else
             {
                 _waiting.Enqueue(entry);
-                return entry.Task;
+                StartBatchIfDue();
             }
-
-            _running++;
         }
 
-        return WriteFirstAsync(entry);
+        return isAlone ? WriteAloneAsync(entry) : entry.Task;
     }
 
     /// <summary>
@@ -46,12 +59,13 @@ internal sealed class LogWriter(ConnectionQuota connections, LogResolver resolve
     /// </summary>
     public Task<LogOutcome> FindAsync(LogEntry entry) => resolver.ResolveAsync(entry);
 
-    private async ValueTask<LogOutcome> WriteFirstAsync(LogEntry entry)
+    private async ValueTask<LogOutcome> WriteAloneAsync(LogEntry entry)
     {
         var stored = await WriteAsync([entry]).ConfigureAwait(false);
-        if (Take() is { } next)
+        lock (_gate)
         {
-            _ = WriteWaitingAsync(next);
+            _running--;
+            StartBatchIfDue();
         }
 
         return stored[0]
@@ -59,11 +73,35 @@ internal sealed class LogWriter(ConnectionQuota connections, LogResolver resolve
             : await resolver.ResolveAsync(entry).ConfigureAwait(false);
     }
 
-    /// <summary>Writes entries until none are waiting. Never fails.</summary>
-    private async Task WriteWaitingAsync(List<LogEntry>? entries)
+    /// <summary>The caller must hold the lock.</summary>
+    private void StartBatchIfDue()
     {
-        for (; entries is not null; entries = Take())
+        if (_waiting.Count > 0 && _running < connections.Size && IsBatchDue(_batches))
         {
+            (_running, _batches, _batchBegan) = (
+                _running + 1,
+                _batches + 1,
+                Stopwatch.GetTimestamp()
+            );
+            _ = WriteBatchesAsync();
+        }
+    }
+
+    private bool IsBatchDue(int others) =>
+        others == 0 || Stopwatch.GetElapsedTime(_batchBegan) >= BatchInterval;
+
+    /// <summary>Writes batches until none is due. Never fails.</summary>
+    private async Task WriteBatchesAsync()
+    {
+        for (var isFirst = true; ; isFirst = false)
+        {
+            // Work that is already queued for the thread pool can add its entries to the batch.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            if (Take(isFirst) is not { } entries)
+            {
+                return;
+            }
+
             var stored = await WriteAsync(entries).ConfigureAwait(false);
             for (var i = 0; i < entries.Count; i++)
             {
@@ -72,26 +110,34 @@ internal sealed class LogWriter(ConnectionQuota connections, LogResolver resolve
         }
     }
 
-    /// <summary>Gives an entry its outcome. Never fails.</summary>
-    private async Task CompleteAsync(LogEntry entry, bool isStored) =>
+    /// <summary>Gives an entry of a batch its outcome. Never fails.</summary>
+    private async Task CompleteAsync(LogEntry entry, bool isStored)
+    {
+        if (!isStored && !entry.MayBeStored)
+        {
+            // The batch may have skipped the entry because a checkpoint was starting.
+            isStored = (await WriteAsync([entry]).ConfigureAwait(false))[0];
+        }
+
         entry.Complete(
             isStored ? LogOutcome.Written : await resolver.ResolveAsync(entry).ConfigureAwait(false)
         );
+    }
 
-    /// <summary>
-    /// Returns the next waiting entries. If there are none, ends the writer and returns null.
-    /// </summary>
-    private List<LogEntry>? Take()
+    /// <summary>Returns the next batch. If none is due, ends the writer and returns null.</summary>
+    private List<LogEntry>? Take(bool isFirst)
     {
         List<LogEntry> entries;
         lock (_gate)
         {
-            if (_waiting.Count == 0)
+            if (_waiting.Count == 0 || !(isFirst || IsBatchDue(_batches - 1)))
             {
                 _running--;
+                _batches--;
                 return null;
             }
 
+            _batchBegan = Stopwatch.GetTimestamp();
             entries = [];
             var bytes = 0;
             while (entries.Count < EntriesMax && bytes < BytesMax && _waiting.TryDequeue(out var e))
@@ -113,17 +159,7 @@ internal sealed class LogWriter(ConnectionQuota connections, LogResolver resolve
         {
             return await connections
                 .RunAsync(
-                    async (session, ct) =>
-                    {
-                        var statements = entries
-                            .ConvertAll(static entry => entry.ToStatement())
-                            .ToArray();
-                        await session.ExecuteAsync(ct, statements).ConfigureAwait(false);
-                        return Array.ConvertAll(
-                            statements,
-                            static append => append.RecordsAffected > 0
-                        );
-                    },
+                    (session, ct) => EntryBatch.WriteAsync(session, entries, ct),
                     ResponseTimeout + LogEntry.TimeToSend(entries.Sum(static entry => entry.Bytes)),
                     CancellationToken.None
                 )

@@ -145,6 +145,44 @@ public sealed class LogTests
     }
 
     [Fact]
+    public async Task A_batch_skips_locked_partitions_and_entries_with_a_wrong_epoch_or_revision()
+    {
+        await using var place = new PostgresPlace();
+        var log = await place.OpenLogAsync();
+        var heads = new List<LogHead>();
+        while (heads.Count < 5)
+        {
+            heads.Add(
+                await log.OpenAsync(new("shop", heads.Count), new LogStart(1, 0, default), Ct)
+            );
+        }
+
+        await using var connection = new NpgsqlConnection($"{place.Database};Pooling=false");
+        await connection.OpenAsync(Ct);
+        await using var holder = await connection.BeginTransactionAsync(Ct);
+        await SqlDatabase.RunAsync(
+            holder,
+            "SELECT id FROM wv_partition WHERE number = 0 FOR UPDATE"
+        );
+        List<LogEntry> entries =
+        [
+            new(heads[0], 0, 1, new byte[1]),
+            new(heads[1], 0, 1, new byte[1]),
+            new(heads[1] with { Epoch = 9 }, 0, 1, new byte[1]),
+            new(heads[2], 1, 2, new byte[1]),
+            new(heads[3], 0, 1, new byte[100_000]),
+            new(heads[4] with { Epoch = 9 }, 0, 1, new byte[1]),
+        ];
+        var stored = await place.Connections.Commits.RunAsync(
+            (session, ct) => EntryBatch.WriteAsync(session, entries, ct),
+            TimeSpan.FromMinutes(1),
+            Ct
+        );
+        Assert.Equal([false, true, false, false, true, false], stored);
+        Assert.Equal(2, await SqlDatabase.CountAsync(place.Database, "wv_log"));
+    }
+
+    [Fact]
     public async Task An_unexpected_exception_gives_each_waiting_entry_an_outcome()
     {
         await using var place = new PostgresPlace();
