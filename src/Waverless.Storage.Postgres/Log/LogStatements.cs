@@ -238,12 +238,18 @@ internal static class LogStatements
             """;
 
     /// <summary>Deletes records from the checkpoint.</summary>
+    /// <remarks>
+    /// The subquery looks up each key. For a join, the server reads the whole partition if its statistics
+    /// are old. The addresses stay valid, because only the current checkpoint changes these rows.
+    /// </remarks>
     public const string DeleteRecords =
         Current
         + """
 
-            DELETE FROM wv_record r USING mine, unnest($4::bytea[]) AS changed (key)
-            WHERE r.partition = mine.id AND r.key = changed.key
+            DELETE FROM wv_record WHERE ctid = ANY (ARRAY(
+                SELECT (SELECT r.ctid FROM wv_record r WHERE r.partition = mine.id AND r.key = changed.key)
+                FROM mine, unnest($4::bytea[]) AS changed (key)
+            ))
             """;
 
     /// <summary>Deletes a range of records from the checkpoint.</summary>
