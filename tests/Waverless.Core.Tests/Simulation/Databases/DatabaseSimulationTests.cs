@@ -51,8 +51,9 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
     }
 
     [FullRunTheory]
-    [InlineData(SimDatabaseDefect.NoEpochCheck, 50)]
-    [InlineData(SimDatabaseDefect.NoRevisionCheck, 13)]
+    [InlineData(SimDatabaseDefect.NoEpochCheck, 39)]
+    [InlineData(SimDatabaseDefect.NoRevisionCheck, 58)]
+    [ExpectsLog(LogId.DeploymentRestored)]
     public void The_simulation_detects_an_injected_database_defect(
         SimDatabaseDefect defect,
         int likely
