@@ -7,14 +7,11 @@ namespace Waverless.Events;
 
 /// <summary>
 /// Runs the events of one function in one partition. Events with the same ordering key run in order,
-/// and other events run in parallel. Up to <see cref="DrainsMax"/> processing loops (drains) run on
+/// and other events run in parallel. A limited number of processing loops (drains) run on
 /// the <see cref="LaneDispatcher"/>. Each loop runs until no event is left.
 /// </summary>
 internal sealed class FunctionLane : IDisposable
 {
-    /// <summary>Maximum number of processing loops (drains) per lane.</summary>
-    private const int DrainsMax = 32;
-
     private readonly Lock _lock = new();
     private readonly EventParts _parts;
     private readonly LaneQueue _queue;
@@ -23,7 +20,6 @@ internal sealed class FunctionLane : IDisposable
     private readonly LaneBatch _batch;
     private readonly LaneDelays _delays;
     private readonly LanePolling _polling;
-    private int _drains;
     private bool _isSuspended;
 
     public FunctionLane(PartitionInbox inbox, string function, EventParts parts)
@@ -46,6 +42,8 @@ internal sealed class FunctionLane : IDisposable
 
     public byte[] Utf8Function { get; }
 
+    public DrainCount Drains { get; } = new();
+
     public FunctionAddress Address => new(Inbox.Id.App, Function);
 
     /// <summary>Whether no event of the lane is running.</summary>
@@ -55,7 +53,7 @@ internal sealed class FunctionLane : IDisposable
         {
             lock (_lock)
             {
-                return _drains == 0;
+                return Drains.All == 0;
             }
         }
     }
@@ -89,7 +87,7 @@ internal sealed class FunctionLane : IDisposable
     {
         lock (_lock)
         {
-            if (_drains > 0 || _polling.IsAwake || IsHeld || !_batch.IsOpen)
+            if (Drains.All > 0 || _polling.IsAwake || IsHeld || !_batch.IsOpen)
             {
                 return;
             }
@@ -234,7 +232,8 @@ internal sealed class FunctionLane : IDisposable
             _polling.IsPolling = false;
             (pending, batch) = (null, null);
             var onlyHeld = _postponed.IsFull;
-            taken = !IsHeld && _batch.IsOpen && _queue.TryTake(onlyHeld, out pending);
+            var isOpen = !IsHeld && _batch.IsOpen && Drains.Free >= 0;
+            taken = isOpen && _queue.TryTake(onlyHeld, out pending);
             if (taken)
             {
                 batch = _batch.Fill(pending!, onlyHeld);
@@ -243,7 +242,7 @@ internal sealed class FunctionLane : IDisposable
             read = _reader.TryBegin();
             if (!taken)
             {
-                _drains--;
+                Drains.All--;
                 _polling.OnIdle();
             }
         }
@@ -451,7 +450,7 @@ internal sealed class FunctionLane : IDisposable
     private bool NeedsDrain(int returning)
     {
         var open = _queue.ReadyCount - returning - (_polling.IsPolling ? 1 : 0);
-        if (IsHeld || _drains >= DrainsMax || (_drains > 0 ? open <= 0 : open < 0))
+        if (IsHeld || Drains.Free <= 0 || (Drains.All > 0 ? open <= 0 : open < 0))
         {
             return false;
         }
@@ -467,7 +466,7 @@ internal sealed class FunctionLane : IDisposable
 
     private void BeginDrain()
     {
-        _drains++;
+        Drains.All++;
         _parts.Activity?.Enter();
     }
 

@@ -71,9 +71,7 @@ internal sealed class DatabaseCommit(
                 if (final.HasToCommit() || (hasChanges && IsBoundToPartition))
                 {
                     shared.IsIndependent = run is { Transaction: null, Calls: null };
-
-                    // The next function can use the connection while this commit gets its revision.
-                    shared.OnStaged = () => _released = ReleaseAsync(shared.WhenIdle, release);
+                    shared.OnStaged = OnStaged;
                     return await final.CommitAtomicAsync(run.EnsureTransaction(), result);
                 }
 
@@ -86,6 +84,11 @@ internal sealed class DatabaseCommit(
         }
         finally
         {
+            if (_released is not null)
+            {
+                run.Attempt.Lane?.Drains.AddStaged(-1);
+            }
+
             var released = _released ?? ReleaseAsync(shared.WhenIdle, release);
             if (shared.WhenIdle.IsCompleted)
             {
@@ -96,6 +99,17 @@ internal sealed class DatabaseCommit(
             {
                 await final.WaitForTurnsAsync();
             }
+        }
+    }
+
+    /// <summary>Lets the next function run on the connection while this commit gets its revision.</summary>
+    private void OnStaged()
+    {
+        _released = ReleaseAsync(shared.WhenIdle, release);
+        if (run.Attempt.Lane is { } lane)
+        {
+            lane.Drains.AddStaged(1);
+            lane.Wake();
         }
     }
 
