@@ -222,9 +222,11 @@ internal sealed class FunctionRunner
         var around = Activity.Current;
         var isCold = Listeners.Began(function, call, out var activity);
         call.Invocation.Batch?.Restart();
-        var host = new InvocationHost(new InvocationRun(this, function, call, activity), isCold);
+        var run = new InvocationRun(this, function, call, activity);
+        var host = new InvocationHost(run, isCold);
         var fault = Listeners.FaultOf(call.Invocation);
         ValueTask<InvocationResult> running;
+        run.EarlyRead?.Enter();
         try
         {
             running =
@@ -237,6 +239,7 @@ internal sealed class FunctionRunner
             running = new ValueTask<InvocationResult>(RuntimeFailed(function, failure));
         }
 
+        run.EarlyRead?.Leave();
         ValueTask<FunctionOutcome> ended;
         if (running.IsCompletedSuccessfully)
         {

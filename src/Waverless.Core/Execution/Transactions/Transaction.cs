@@ -385,6 +385,8 @@ internal sealed class Transaction(
             }
 
             (_snapshot, other, _unconfirmed) = (other, _snapshot, unconfirmed);
+            run.EarlyRead?.Set(unconfirmed);
+            await (run.EarlyRead is null ? ConfirmAsync() : default);
             return true;
         }
         finally

@@ -26,7 +26,10 @@ internal sealed class AppKvStore(
 
     public AppLayouts Layouts => AppLayouts.Of(commits.Catalog, app);
 
-    private bool IsOpen => ready.IsReady && commits.ChangingGateOf(app) is not { IsOpen: false };
+    private bool IsOpen =>
+        ready.IsReady
+        && EarlyRead.Pending is null
+        && commits.ChangingGateOf(app) is not { IsOpen: false };
 
     public async ValueTask<AppLayouts> GetLayoutsAsync(CancellationToken ct)
     {
@@ -383,6 +386,11 @@ internal sealed class AppKvStore(
     private async ValueTask<CommitResult> CommitWhenReadyAsync(KvBatch batch, CancellationToken ct)
     {
         await ready.EnsureOpen().OrCancelledAsync(ct);
+        if (EarlyRead.Pending is { } early && await early.WaitAsync(ct) is { } loss)
+        {
+            return CommitResult.Rejected(CommitRejection.Unavailable, loss);
+        }
+
         return
             commits.ChangingGateOf(app) is { } gate && await gate.WaitAsync(null, ct) is { } reason
             ? CommitResult.Rejected(CommitRejection.Unavailable, reason)

@@ -10,12 +10,12 @@ internal static class LayoutWaits
     /// <summary>Maximum time for which a list of all apps waits for one of them.</summary>
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Waits until the node is ready and the app is not paused.</summary>
+    /// <summary>Waits for the node, for an <see cref="EarlyRead"/>, and while the app is paused.</summary>
     /// <param name="commits">The node's pipeline.</param>
     /// <param name="ready">The node's readiness.</param>
     /// <param name="app">Name of the app. Null for all apps.</param>
     /// <param name="ct">Cancels the wait.</param>
-    /// <exception cref="StorageException">The app is still paused after a timeout.</exception>
+    /// <exception cref="StorageException">The pause timed out, or the early read was lost.</exception>
     public static async ValueTask OpenAsync(
         this CommitPipeline commits,
         NodeReadiness ready,
@@ -24,6 +24,11 @@ internal static class LayoutWaits
     )
     {
         await ready.EnsureOpen().OrCancelledAsync(ct);
+        if (EarlyRead.Pending is { } early && await early.WaitAsync(ct) is { } loss)
+        {
+            throw new StorageException(StorageError.Unavailable, loss);
+        }
+
         if (app is null)
         {
             foreach (var deployed in commits.Catalog.Apps.Values)

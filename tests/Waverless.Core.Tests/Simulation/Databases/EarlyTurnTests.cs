@@ -1,5 +1,9 @@
+using System.Buffers;
+using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Kv.Logs;
+using Waverless.Runtime;
 using Waverless.Simulation.Clusters;
 
 namespace Waverless.Simulation.Databases;
@@ -68,6 +72,72 @@ public sealed class EarlyTurnTests
             Assert.Equal("100", await Node.GetAsync("app", "sum"));
         });
 
+    [Theory]
+    [InlineData("store")]
+    [InlineData("store scan")]
+    [InlineData("invoker")]
+    [InlineData("detached")]
+    [InlineData("detached scan")]
+    public void A_read_outside_the_transaction_is_not_older_than_the_hot_key(string how) =>
+        Run(async () =>
+        {
+            var first = Node.CallAsync("app/add");
+            await _sim.Loop.DelayAsync(0.02);
+            Task<InvocationResult>[] calls = [first, Node.CallAsync("app/add", how)];
+            await _sim.Loop.DelayAsync(0.02);
+            Assert.Equal([Callers, Callers + 1], _read);
+
+            EndAppend(null);
+
+            Assert.All(
+                await Task.WhenAll(calls),
+                result => Assert.True(result.IsCompleted, result.Error)
+            );
+            Assert.Equal([Callers, Callers + 1, Callers + 1], _read);
+        });
+
+    [Fact]
+    [ExpectsLog(LogId.PartitionLost)]
+    public void A_run_that_read_a_lost_commit_cannot_write_through_the_store() =>
+        Run(async () =>
+        {
+            var first = Node.CallAsync("app/add");
+            await _sim.Loop.DelayAsync(0.02);
+            Task<InvocationResult>[] calls = [first, Node.CallAsync("app/add", "copy")];
+            await _sim.Loop.DelayAsync(0.02);
+
+            EndAppend(LogOutcome.NotOwner);
+
+            Assert.Equal(InvocationStatus.Unavailable, (await Task.WhenAll(calls))[1].Status);
+            await _sim.Loop.DelayAsync(2);
+            Assert.Null(await Node.GetAsync("app", "copy"));
+        });
+
+    private async Task ReadOutsideAsync(ScriptCall call)
+    {
+        var (host, home, store) = ((INodeHost)call.Host, call.Invocation.Home, Node.Store("app"));
+        var (into, range) = (new ArrayBufferWriter<byte>(), new KvRange("sum", "sum\0", 1));
+        if (call.Text.EndsWith("scan", StringComparison.Ordinal))
+        {
+            var page = await (
+                call.Text == "store scan"
+                    ? store.ScanAsync(range)
+                    : host.ScanAsync(home, range, isDetached: true, default)
+            );
+            into.Write(page.Entries[0].Value.Span);
+        }
+        else
+        {
+            await (
+                call.Text == "store"
+                    ? store.GetAsync("sum", into)
+                    : host.GetDetachedAsync(home, "sum", into, default)
+            );
+        }
+
+        _read.Add(int.Parse(into.WrittenSpan));
+    }
+
     private void EndAppend(LogOutcome? failure)
     {
         _sim.Database!.BeforeAppend = null;
@@ -83,6 +153,13 @@ public sealed class EarlyTurnTests
             {
                 "fail" => throw new InvalidOperationException($"{sum}"),
                 "call" => call.CallAsync("app/inner"),
+                "copy" => Node.Store("app").CommitAsync(new KvBatch().Set("copy", "x"u8)).AsTask(),
+                "invoker" => Node
+                    .Node.Invoker.InvokeAsync(
+                        new InvocationRequest(new FunctionAddress("app", "peek"))
+                    )
+                    .AsTask(),
+                "store" or "store scan" or "detached" or "detached scan" => ReadOutsideAsync(call),
                 "pause" => _resume.Task,
                 _ => _sim.Loop.DelayAsync(0.001),
             }
@@ -97,6 +174,11 @@ public sealed class EarlyTurnTests
     {
         _sim.App("app")
             .Function("add", f => f.Post().Reads("sum").Writes("sum"), AddAsync)
+            .Function(
+                "peek",
+                f => f.Rpc().Reads("sum"),
+                async call => _read.Add(int.Parse((await call.GetAsync("sum"))!))
+            )
             .Function("inner", f => f.Rpc(), _ => Task.FromResult(_called++));
         _sim.Run(async () =>
         {

@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Kv;
 using Waverless.Runtime;
 
 namespace Waverless.Invocations;
@@ -43,7 +44,7 @@ internal sealed class FunctionInvoker(
 
     private ValueTask<InvocationResult> RouteAsync(InvocationRequest request, CancellationToken ct)
     {
-        if (!ready.IsReady)
+        if (!ready.IsReady || EarlyRead.Pending is not null)
         {
             return InvokeWhenReadyAsync(request, ct);
         }
@@ -139,6 +140,10 @@ internal sealed class FunctionInvoker(
         try
         {
             await ready.EnsureOpen().OrCancelledAsync(ct);
+            if (EarlyRead.Pending is { } early && await early.WaitAsync(ct) is { } loss)
+            {
+                return InvocationResult.Fail(InvocationStatus.Unavailable, loss);
+            }
         }
         catch (OperationCanceledException)
         {

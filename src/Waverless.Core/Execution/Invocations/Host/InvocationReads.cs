@@ -20,6 +20,11 @@ internal readonly struct InvocationReads(InvocationRun run)
             return GetLaterAsync(run.EnsureTransaction().GetAsync(local, into, ct), key, began);
         }
 
+        if (run.Turns is not null && partition == run.Call.Home)
+        {
+            return GetDetachedAsync(partition, local, into, ct);
+        }
+
         ValueTask<KvRead> reading;
         try
         {
@@ -56,6 +61,7 @@ internal readonly struct InvocationReads(InvocationRun run)
         var began = run.Commits.Metrics.Begin();
         try
         {
+            await CatchUpAsync(partition);
             var read = await run.Commits.Engine.GetAsync(
                 partition,
                 key,
@@ -97,6 +103,7 @@ internal readonly struct InvocationReads(InvocationRun run)
         KvPage page;
         try
         {
+            await (transaction is null ? CatchUpAsync(source) : default);
             page = transaction is null
                 ? await ScanStoreAsync(source, scan.Range, ct)
                 : await transaction.ScanAsync(scan.Range, ct);
@@ -203,6 +210,10 @@ internal readonly struct InvocationReads(InvocationRun run)
         run.Carried?.Drop();
         return null;
     }
+
+    /// <summary>Waits until a read outside the transaction sees all commits that the run has read.</summary>
+    private ValueTask CatchUpAsync(PartitionId partition) =>
+        partition == run.Call.Home ? run.Transaction?.ConfirmAsync() ?? default : default;
 
     /// <summary>Options for reads outside of a transaction.</summary>
     private ReadOptions ReadOptionsFor(PartitionId partition) =>

@@ -38,6 +38,15 @@ internal sealed class InvocationRun : IDisposable
         Trace = trace with { Carried = Call.Carried };
         IsAtomic = function.Commit == CommitMode.Atomic;
         IsEarly = call.RunsEarly;
+        if (
+            runner.HotKeys.Count > 0
+            && IsAtomic
+            && Commits.Engine is IEarlyEvents { AnnouncesEarly: true }
+        )
+        {
+            EarlyRead = new EarlyRead(Call.Home);
+        }
+
         if (call.Rerun is { } rerun)
         {
             Calls = rerun.Calls;
@@ -75,6 +84,9 @@ internal sealed class InvocationRun : IDisposable
 
     /// <inheritdoc cref="FunctionCall.RunsEarly"/>
     public bool IsEarly { get; }
+
+    /// <summary>Null if the turn of a hot key must wait for the previous commit to be durable.</summary>
+    public EarlyRead? EarlyRead { get; }
 
     public bool HasEnded { get; private set; }
 
@@ -276,6 +288,7 @@ internal sealed class InvocationRun : IDisposable
     public void Dispose()
     {
         HasEnded = true;
+        EarlyRead?.Set(null);
         Turns?.Release();
         Transaction?.Dispose();
         Transaction = null;
