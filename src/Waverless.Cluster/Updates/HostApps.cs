@@ -107,7 +107,10 @@ internal sealed class HostApps
                         var details = isUploaded(app.Manifest.Name)
                             ? new HostedAppDetails { Name = app.Manifest.Name, Uploaded = true }
                             : Describe(app, firstNodeOf(app));
-                        details.Partitions = (uint)app.Manifest.Partitions;
+
+                        // Only a node with the app can empty the partitions of a former layout.
+                        details.Partitions = (uint)
+                            Math.Max(app.Manifest.Partitions, app.LayoutGate.Involved);
                         details.Excluded = self is not null && Excludes(app, self);
                         return details;
                     }),

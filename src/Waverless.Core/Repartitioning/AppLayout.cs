@@ -234,6 +234,7 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
                 store.App
             );
             app.LayoutGate.Epoch = plan?.Epoch ?? 0;
+            app.LayoutGate.Involved = plan?.Involved ?? 0;
             parts.Events.Catalog.SetChanging(app.LayoutGate, plan is null || !IsSettled(plan, app));
             var isOpen = usable is { IsPaused: false } && usable.Layout.CanRun(app.Manifest);
             isResumed = isOpen && !app.LayoutGate.IsOpen;

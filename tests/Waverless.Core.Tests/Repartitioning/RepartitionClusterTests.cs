@@ -1,10 +1,52 @@
 using Waverless.Simulation;
+using Waverless.Simulation.Clusters;
+using Waverless.Simulation.Databases;
 
 namespace Waverless.Repartitioning;
 
 [ExpectsLog(Faults.Functions | Faults.Database | Faults.Peers | Faults.Store)]
 public sealed class RepartitionClusterTests
 {
+    [Fact]
+    public void A_change_to_fewer_partitions_ends_although_another_host_lacks_the_app()
+    {
+        var (sim, partitions) = (new ClusterSim(1, 2, loop => new SimDatabase(loop)), 16);
+        sim.Functions = node =>
+            node.Id == 1
+                ? TenantApp.Create(partitions, sim.Loop.Clock, sim.Violations)
+                : new([], _ => 1);
+        sim.Run(async () =>
+        {
+            await SettleAsync();
+            for (var tenant = 0; tenant < 16; tenant++)
+            {
+                await sim.Nodes[1].SetAsync("shop", $"last_t{tenant}_0", "x");
+            }
+
+            partitions = 2;
+            await sim.LeaveAsync(1);
+            await sim.BootAsync(1);
+
+            await SettleAsync();
+            for (var tenant = 0; tenant < 16; tenant++)
+            {
+                Assert.Equal("x", await sim.Nodes[1].GetAsync("shop", $"last_t{tenant}_0"));
+            }
+        });
+
+        async Task SettleAsync() =>
+            Assert.True(
+                await sim.Loop.UntilAsync(
+                    () =>
+                        sim.Nodes[1].Node.Catalog.Current.Apps["shop"]
+                            is { LayoutGate.IsChanging: false } app
+                        && app.Partitions.Count == partitions,
+                    TimeSpan.FromMinutes(1)
+                ),
+                $"The app did not get {partitions} partitions."
+            );
+    }
+
     [Fact]
     public void All_work_takes_effect_once_and_in_order_when_hosts_fail_during_repartitionings() =>
         SimSeeds.Run(

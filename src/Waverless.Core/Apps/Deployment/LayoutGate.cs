@@ -26,6 +26,9 @@ internal sealed class LayoutGate
     /// <summary>Epoch of the stored layout. 0 until the node has read it.</summary>
     public uint Epoch { get; set; }
 
+    /// <summary>Number of partitions that can have data. 0 until the node has read the layout.</summary>
+    public int Involved { get; set; }
+
     public bool IsOpen => _pause is null;
 
     public void Close(string reason) =>
