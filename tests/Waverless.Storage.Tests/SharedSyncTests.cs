@@ -6,8 +6,12 @@ using Waverless.Storage.Keyspaces;
 
 namespace Waverless.Storage;
 
-/// <summary>Partitions whose commits arrive during a sync to disk share the next sync.</summary>
-public sealed class SharedSyncTests
+public sealed class SharedSyncTests() : SharedWriteContract(sync: true);
+
+public sealed class SharedWriteTests() : SharedWriteContract(sync: false);
+
+/// <summary>Partitions whose commits arrive during a write share the next write.</summary>
+public abstract class SharedWriteContract
 {
     private const int Waiting = 16;
 
@@ -16,7 +20,7 @@ public sealed class SharedSyncTests
     private readonly EngineCore _engine;
     private int _writes;
 
-    public SharedSyncTests()
+    protected SharedWriteContract(bool sync)
     {
         _context = new EngineContext
         {
@@ -25,11 +29,14 @@ public sealed class SharedSyncTests
             Listener = new RecordingListener(),
             Identity = new StoreIdentity(1, Guid.Empty, IsNew: true),
             Time = TimeProvider.System,
-            Sync = true,
+            Sync = sync,
             Background = static work => work(),
         };
         _engine = new EngineCore(_context);
     }
+
+    // Without sync, the first write runs on its caller's thread, and only the second starts the queue.
+    private int Blocked => _context.Sync ? 1 : 2;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -44,7 +51,7 @@ public sealed class SharedSyncTests
         var results = await CommitDuringSyncAsync(bytes, outcome: null);
 
         Assert.All(results, result => Assert.True(result.IsCommitted));
-        Assert.Equal(1 + writes, _writes);
+        Assert.Equal(Blocked + writes, _writes);
         Assert.InRange(_engine.EstimateBytes(new("shop", 1)), bytes, (2 * bytes) + 1000);
     }
 
@@ -88,22 +95,37 @@ public sealed class SharedSyncTests
 
     private async Task<CommitResult[]> CommitDuringSyncAsync(int bytes, WriteOutcome? outcome)
     {
-        await Task.WhenAll(Enumerable.Range(0, Waiting + 1).Select(i => PutAsync(i, "first", 1)));
+        await Task.WhenAll(
+            Enumerable.Range(0, Waiting + Blocked).Select(i => PutAsync(i, "first", 1))
+        );
         using var disk = new ManualResetEventSlim();
+        using var firstEnded = new ManualResetEventSlim();
         _keyspace.BeforeWrite = () =>
         {
-            _keyspace.NextWrite = Interlocked.Increment(ref _writes) == 2 ? outcome : null;
+            if (Interlocked.Increment(ref _writes) == Blocked + 1)
+            {
+                // Otherwise the first write could take the outcome.
+                firstEnded.Wait(CancellationToken.None);
+                _keyspace.NextWrite = outcome;
+            }
+
             disk.Wait(CancellationToken.None);
         };
-        var blocked = PutAsync(Waiting, "k", 1);
-        await Eventually.HoldsAsync(() => _context.IsSyncing);
+        var blocked = new List<Task<CommitResult>>();
+        foreach (var partition in Enumerable.Range(Waiting, Blocked))
+        {
+            blocked.Add(Task.Run(() => PutAsync(partition, "k", 1)));
+            await Eventually.HoldsAsync(() => Volatile.Read(ref _writes) == blocked.Count);
+        }
+
         var commits = Enumerable.Range(0, Waiting).Select(i => PutAsync(i, "k", bytes)).ToList();
         await Eventually.HoldsAsync(() => _context.SharedSync.Waiting == Waiting);
         var isEarly = commits.Exists(commit => commit.IsCompleted);
         disk.Set();
 
         Assert.False(isEarly);
-        Assert.True((await blocked).IsCommitted);
+        Assert.All(await Task.WhenAll(blocked), result => Assert.True(result.IsCommitted));
+        firstEnded.Set();
         var results = await Task.WhenAll(commits);
         for (var i = 0; i < Waiting; i++)
         {
@@ -117,7 +139,7 @@ public sealed class SharedSyncTests
 
     private Task<CommitResult> PutAsync(int partition, string key, int bytes)
     {
-        var commit = new Commit();
+        var commit = new Commit { IsAwaited = true };
         commit.Put(KvKey.FromString(key).Span, new byte[bytes]);
         return _engine.CommitAsync(new("shop", partition), commit, Ct).AsTask();
     }

@@ -14,15 +14,15 @@ internal sealed class EngineContext
 {
     private volatile StorageHealth _health;
     private volatile bool _triggersPaused;
-    private int _syncs;
+    private int _writes;
 
     public EngineContext() => SharedSync = new SharedSync(this);
 
     /// <summary>Writes the groups of commits of all partitions.</summary>
     public SharedSync SharedSync { get; }
 
-    /// <summary>Whether a thread is waiting for commits to be synced to disk.</summary>
-    public bool IsSyncing => Volatile.Read(ref _syncs) > 0;
+    /// <summary>Whether a thread is writing commits, or syncing them to disk.</summary>
+    public bool IsWriting => Volatile.Read(ref _writes) > 0;
 
     /// <summary>Keyspace that contains all data of the engine.</summary>
     public required IKeyspace Keyspace { get; init; }
@@ -110,7 +110,7 @@ internal sealed class EngineContext
         }
 
         var began = Metrics?.Begin() ?? 0;
-        var outcome = Sync ? WriteSynced(batch) : Keyspace.Write(batch, sync: false);
+        var outcome = WriteCounted(batch);
         Metrics?.RecordWrite(began, batch.Bytes, outcome.IsWritten);
         if (!outcome.IsWritten || (_health == StorageHealth.Full && !outcome.HasUsedReserve))
         {
@@ -158,16 +158,16 @@ internal sealed class EngineContext
         }
     }
 
-    private WriteOutcome WriteSynced(RecordBatch batch)
+    private WriteOutcome WriteCounted(RecordBatch batch)
     {
-        Interlocked.Increment(ref _syncs);
+        Interlocked.Increment(ref _writes);
         try
         {
-            return Keyspace.Write(batch, sync: true);
+            return Keyspace.Write(batch, Sync);
         }
         finally
         {
-            Interlocked.Decrement(ref _syncs);
+            Interlocked.Decrement(ref _writes);
         }
     }
 

@@ -9,6 +9,7 @@ namespace Waverless.Storage.Engine;
 /// If the partition is idle, a commit runs on the caller's thread. Otherwise, the commit is queued
 /// and written as part of a group. Commits to a shared log are always queued. Commits that need an
 /// fsync are queued unless the caller may block: a WebAssembly guest, or a workflow while the disk is idle.
+/// Without fsync, the commits of asynchronous functions are queued while another partition is writing.
 /// </remarks>
 internal sealed class PartitionSequencer(Partition partition, EngineContext context)
     : IThreadPoolWorkItem
@@ -63,9 +64,13 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
                 _busy
                 || context.SharedLog is not null
                 || (
+                    commit is { IsAwaited: true, GuestThreads: null }
+                    && context.SharedSync.IsContended
+                )
+                || (
                     context.Sync
                     && commit.GuestThreads is null
-                    && (!commit.MayBlock || context.IsSyncing)
+                    && (!commit.MayBlock || context.IsWriting)
                 )
             )
             {
@@ -97,10 +102,27 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         }
         else
         {
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            Continue();
         }
 
         return pending.Task;
+    }
+
+    /// <summary>
+    /// Begins the next group, or ends the group whose write was queued. Without fsync, the caller's thread
+    /// does this for one group, which costs less than a switch to another thread.
+    /// </summary>
+    public void Continue()
+    {
+        if (context.Sync)
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
+        else if ((partition.HasQueuedWrite || TakeGroup()) && RunGroup())
+        {
+            _group.Clear();
+            Release();
+        }
     }
 
     /// <summary>Continues after a reservation has ended.</summary>

@@ -3,7 +3,7 @@ using Waverless.Storage.Keyspaces;
 
 namespace Waverless.Storage.Engine;
 
-/// <summary>Writes the batches of several partitions with one sync to disk. Thread-safe.</summary>
+/// <summary>Joins the batches of several partitions into one write and one sync. Thread-safe.</summary>
 /// <remarks>
 /// RocksDB combines only the writes of threads that are blocked at the same time, and the thread pool
 /// has far fewer threads than a node has partitions.
@@ -14,7 +14,10 @@ internal sealed class SharedSync(EngineContext context) : IThreadPoolWorkItem
     private readonly Queue<GroupWrite> _waiting = new();
     private readonly List<GroupWrite> _taken = [];
     private readonly RecordBatch _joined = new();
-    private bool _isBusy;
+    private volatile bool _isBusy;
+
+    /// <summary>Whether a write is running or queued.</summary>
+    public bool IsContended => _isBusy || context.IsWriting;
 
     /// <summary>Number of queued batches. Each partition has at most one.</summary>
     public int Waiting
@@ -29,23 +32,28 @@ internal sealed class SharedSync(EngineContext context) : IThreadPoolWorkItem
     }
 
     /// <summary>
-    /// Writes a batch on the caller's thread. If another batch is being synced, queues the batch and
-    /// returns false. <see cref="GroupWrite.Continuation"/> then runs after the write.
+    /// Writes a batch on the caller's thread. If another batch is being written, queues the batch and
+    /// returns false. <see cref="GroupWrite.Sequencer"/> then continues after the write.
     /// </summary>
     public bool TryWrite(GroupWrite write)
     {
-        if (context.Sync)
+        if (context.Sync || IsContended)
         {
             lock (_gate)
             {
-                if (_isBusy)
+                var wasBusy = _isBusy;
+                _isBusy = true;
+                if (wasBusy || !context.Sync)
                 {
                     write.IsQueued = true;
                     _waiting.Enqueue(write);
+                    if (!wasBusy)
+                    {
+                        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+                    }
+
                     return false;
                 }
-
-                _isBusy = true;
             }
         }
 
@@ -81,7 +89,7 @@ internal sealed class SharedSync(EngineContext context) : IThreadPoolWorkItem
             write.Outcome = shared is { Rejection: not CommitRejection.StorageFull } outcome
                 ? outcome
                 : context.Write(write.Batch);
-            ThreadPool.UnsafeQueueUserWorkItem(write.Continuation, preferLocal: false);
+            write.Sequencer.Continue();
         }
 
         _taken.Clear();
@@ -122,11 +130,11 @@ internal sealed class SharedSync(EngineContext context) : IThreadPoolWorkItem
 }
 
 /// <summary>The current write of a partition. Each partition reuses one instance.</summary>
-internal sealed class GroupWrite(RecordBatch batch, IThreadPoolWorkItem continuation)
+internal sealed class GroupWrite(RecordBatch batch, PartitionSequencer sequencer)
 {
     public RecordBatch Batch => batch;
 
-    public IThreadPoolWorkItem Continuation => continuation;
+    public PartitionSequencer Sequencer => sequencer;
 
     /// <summary>The commits of the partition's group that the batch contains.</summary>
     public (int First, int End) Commits { get; set; }

@@ -103,6 +103,9 @@ public sealed class Commit
     /// </summary>
     internal bool MayBlock { get; set; }
 
+    /// <summary>Whether no thread blocks if the commit waits for a shared write. Not encoded.</summary>
+    internal bool IsAwaited { get; set; }
+
     /// <summary><see cref="PartitionId.Epoch"/> of the commit's partition. Set by the engine.</summary>
     internal uint Epoch { get; set; }
 
@@ -142,7 +145,7 @@ public sealed class Commit
         _buffer.Clear();
         (Ownership, Transaction, Early, GuestThreads) = (null, null, null, null);
         (Basis, OnApplied) = (null, null);
-        IsRoot = MayBlock = false;
+        IsRoot = MayBlock = IsAwaited = false;
     }
 
     /// <summary>Sets the command id, store time and catalog version.</summary>

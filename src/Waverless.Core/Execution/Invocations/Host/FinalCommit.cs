@@ -68,6 +68,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
             var own = commit.ConditionCount;
             Append(commit, result);
             commit.GuestThreads = run.Runner.Waiter.CurrentPool;
+            commit.IsAwaited = !run.Function.App.Loaded.Traits.RunsSynchronously;
             commit.Transaction = shared;
             var committed = await run.Commits.CommitAsync(
                 run.Function.Address.App,
