@@ -130,7 +130,7 @@ public sealed class Invocation
     /// <summary>
     /// Address of the calling function. <c>default</c> if no function made the call.
     /// </summary>
-    internal FunctionAddress CalledBy { get; init; }
+    internal FunctionAddress CalledBy => Parent?.Address ?? RemoteCaller?.Address ?? default;
 
     /// <summary>The calling invocation. Null if there is none on this node.</summary>
     internal Invocation? Parent { get; init; }
@@ -156,11 +156,8 @@ public sealed class Invocation
     /// </summary>
     internal string WaitReasonText => WaitReason is { } blocked ? $" {blocked.Describe()}." : "";
 
-    /// <summary>
-    /// Invocations on other nodes that wait for this invocation, with the direct caller first. Null
-    /// if there are none.
-    /// </summary>
-    internal IReadOnlyList<InvocationRef>? RemoteCallers { get; init; }
+    /// <summary>The calling function. Null if there is none on another node.</summary>
+    internal RemoteCaller? RemoteCaller { get; init; }
 
     /// <summary>Returns this invocation, followed by its direct and indirect callers.</summary>
     /// <param name="bootId">Boot id of this node.</param>
@@ -170,7 +167,7 @@ public sealed class Invocation
         for (var call = this; call is not null; call = call.Parent)
         {
             chain.Add(new InvocationRef(bootId, call.Id, call.Address.ToString()));
-            chain.AddRange(call.RemoteCallers ?? []);
+            chain.AddRange(call.RemoteCaller?.Chain ?? []);
         }
 
         return chain;
@@ -199,3 +196,8 @@ public sealed class Invocation
         return above is not null;
     }
 }
+
+/// <summary>A function on another node that waits for an invocation.</summary>
+/// <param name="Address">Address of the function.</param>
+/// <param name="Chain">The waiting invocations, with the direct caller first. Null if unknown.</param>
+internal sealed record RemoteCaller(FunctionAddress Address, IReadOnlyList<InvocationRef>? Chain);

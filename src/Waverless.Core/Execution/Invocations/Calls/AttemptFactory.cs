@@ -71,9 +71,10 @@ internal sealed class AttemptFactory(FunctionRunner runner)
             Cascade = caller.Cascade,
             Trace = trace,
             CallDepth = caller.CallDepth + 1,
-            CalledBy = caller.Address,
             Parent = caller.Invocation,
-            RemoteCallers = caller.RemoteChain,
+            RemoteCaller = caller.Invocation is null
+                ? new(caller.Address, caller.RemoteChain)
+                : null,
             SharesSlot = sharesPlace,
             IsFromOutside = caller.Hops > 0,
         };
