@@ -89,6 +89,7 @@ internal static class WorkflowsCommand
                 run.Output.Members(
                     ("id", workflow.Id),
                     ("function", workflow.Function),
+                    ("partition key", workflow.PartitionKey),
                     ("state", workflow.State),
                     ("waits for", workflow.WaitsFor),
                     ("continuations", workflow.Continuations),
@@ -111,6 +112,11 @@ internal static class WorkflowsCommand
             Description = "The workflow id. If it is already in use, no new workflow starts",
             HelpName = "TEXT",
         };
+        var partition = new Option<string?>("--partition")
+        {
+            Description = "The partition key, if the input does not contain it",
+            HelpName = "TEXT",
+        };
         return new ToolCommand(
             "start",
             "Starts a workflow and prints its id",
@@ -121,11 +127,12 @@ internal static class WorkflowsCommand
             Input,
             InputOption.File,
             id,
+            partition,
         }.WithAction(
             async (run, ct) =>
             {
                 using var body = await run.ReadInputAsync(run.GetOptional(Input), ct);
-                var query = QueryText.Of(("id", run.Get(id)));
+                var query = QueryText.Of(("id", run.Get(id)), ("partitionKey", run.Get(partition)));
                 var response = await run.Node.PostAsync<WorkflowStartResult>(
                     PathOfFunction(run),
                     query,

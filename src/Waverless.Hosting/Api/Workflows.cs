@@ -12,6 +12,7 @@ internal abstract record WorkflowFields
 
     [AllowedValues("running", "needsAttention", "succeeded", "failed", "cancelled", "terminated")]
     public string State { get; init; } = "";
+    public string? PartitionKey { get; init; }
     public string[]? WaitsFor { get; init; }
     public long Steps { get; init; }
     public long Continuations { get; init; }

@@ -30,6 +30,7 @@ internal static class WorkflowDescriptions
             Id = workflow.Id,
             Function = workflow.Function.ToString(),
             State = NameOf(workflow.State),
+            PartitionKey = workflow.PartitionKey,
             WaitsFor = workflow.WaitsFor.Count > 0 ? [.. workflow.WaitsFor] : null,
             Steps = workflow.Steps,
             Continuations = workflow.Continuations,

@@ -656,6 +656,7 @@ export interface Workflow {
   id: string;
   function: string;
   state: 'running' | 'needsAttention' | 'succeeded' | 'failed' | 'cancelled' | 'terminated';
+  partitionKey?: string;
   waitsFor?: string[];
   steps: number;
   continuations: number;
@@ -672,6 +673,7 @@ export interface WorkflowDetail {
   id: string;
   function: string;
   state: 'running' | 'needsAttention' | 'succeeded' | 'failed' | 'cancelled' | 'terminated';
+  partitionKey?: string;
   waitsFor?: string[];
   steps: number;
   continuations: number;

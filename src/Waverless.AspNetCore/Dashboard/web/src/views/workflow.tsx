@@ -69,6 +69,7 @@ export function WorkflowDetail({ of, id, onDone }: { of: string; id: string; onD
             items={[
               ['Function', <a href={functionHref(data.function)}>{data.function}</a>],
               ['Id', <Code>{data.id}</Code>],
+              ['Partition key', data.partitionKey],
               ['State', <State workflow={data} />],
               ['Waits for', data.waitsFor?.join(', ')],
               ['Created', <When time={data.createdAt} />],
