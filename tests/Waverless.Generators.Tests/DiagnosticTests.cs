@@ -147,6 +147,29 @@ public sealed class DiagnosticTests
                     """,
                 "entity 'T'"
             },
+            {
+                "WVL060",
+                """[Waverless.Entities.Entity("t_{A}", PartitionBy = "B")] partial record T(int A, int B);""",
+                "add '{B}' to the key"
+            },
+            {
+                "WVL061",
+                """
+                    [Waverless.Entities.Entity("t_{A}", PartitionBy = "A")]
+                    partial record T(int A, [property: Waverless.Entities.Index(IsUnique = true)] int B);
+                    """,
+                "nameof(A), nameof(B)"
+            },
+            {
+                "WVL062",
+                """
+                    [Waverless.Entities.Entity("t_{A}")]
+                    [System.Text.Json.Serialization.JsonDerivedType(typeof(Sub), "sub")]
+                    partial record T(int A);
+                    record Sub(int A, [property: Waverless.Entities.Index] int B) : T(A);
+                    """,
+                "declared by a subtype"
+            },
             { "WVL003", "[Functions(\"appmgmt\")] public class C { }", "reserved" },
             { "WVL003", "[Functions(\"\")] public class C { }", "is empty" },
             {

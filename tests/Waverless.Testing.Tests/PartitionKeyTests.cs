@@ -47,6 +47,10 @@ public sealed class PartitionKeyTests
         Assert.True((await store.CommitAsync(With("cart_a_2"))).IsCommitted);
         Assert.Matches(
             "key 'a', and .* key 'b'",
+            (await store.CommitAsync(With("~index/cart_*_*/N/=1!cart_b_1"))).Reason
+        );
+        Assert.Matches(
+            "key 'a', and .* key 'b'",
             (await store.CommitAsync(With("cart_b_1"))).Reason
         );
         Assert.Matches(
@@ -82,6 +86,7 @@ public sealed class PartitionKeyTests
             (f => f.PartitionBy("tenat"), "matches no route value"),
             (f => f.PartitionBy("t", member: "Tenat"), "not a member of Order"),
             (f => f.PartitionBy("price"), "of type Double"),
+            (f => f.PartitionBy("initial"), "which a request cannot set"),
             (f => f.PartitionBy("t", header: "a", claim: "b"), "at most one of"),
             (f => f.Get("orders"), "missing from GET 'orders'"),
             (f => f.Timer("1m"), "its timer supplies none"),
@@ -170,5 +175,8 @@ public sealed class PartitionKeyTests
         }
     }
 
-    private sealed record Order(string Tenant, double Price);
+    private sealed record Order(string Tenant, double Price)
+    {
+        public string Initial => Tenant[..1];
+    }
 }

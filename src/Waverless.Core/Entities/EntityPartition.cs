@@ -89,7 +89,8 @@ public sealed class EntityPartition<T>(
             ? value
             : throw new InvalidOperationException(
                 $"No {typeof(T).Name} can have the function's partition key '{text}'. Take the key from a "
-                    + $"value of type {type.Name}, or add Where({typeof(T).Name}.By.{property} == ...)."
+                    + $"value of type {type.Name}, set KeyType in PartitionBy, or add "
+                    + $"Where({typeof(T).Name}.By.{property} == ...)."
             );
     }
 

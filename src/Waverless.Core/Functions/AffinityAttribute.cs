@@ -5,7 +5,7 @@ namespace Waverless.Functions;
 /// that have none of their own.
 /// </summary>
 /// <param name="tags">Tags that a node must have, at most 16.</param>
-[AttributeUsage(AttributeTargets.Method | AttributeTargets.Class, Inherited = false)]
+[AttributeUsage(AttributeTargets.Method | AttributeTargets.Class)]
 public sealed class AffinityAttribute(params string[] tags) : Attribute
 {
     /// <summary>Tags that a node must have.</summary>

@@ -11,7 +11,7 @@ namespace Waverless.Functions;
 /// none of their own.
 /// </remarks>
 /// <param name="name">Name of the key, or the path of a payload member. Case-insensitive.</param>
-[AttributeUsage(AttributeTargets.Method | AttributeTargets.Class, Inherited = false)]
+[AttributeUsage(AttributeTargets.Method | AttributeTargets.Class)]
 public sealed class PartitionByAttribute(string name) : Attribute
 {
     internal PartitionByAttribute(

@@ -58,7 +58,7 @@ public interface ITimers
 
     /// <summary>
     /// Returns the timers of a partition: first those set by code, then those declared in the
-    /// manifest, then those with a partition key.
+    /// manifest, then those with a partition key. In an app with partition keys, reads all partitions.
     /// </summary>
     /// <param name="after">The last timer of the previous page. Null for the first page.</param>
     /// <param name="limit">

@@ -53,9 +53,18 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
                 );
             }
 
+            var found = WorkKeys.Find(function, given: null, timer.Payload.Span, key);
+            if (found.Error is { } error)
+            {
+                return CommitResult.Rejected(
+                    CommitRejection.NotDeliverable,
+                    $"The timer '{name}' was not set. {WorkKeys.Invalid(function, error)}"
+                );
+            }
+
             if (
                 function is { Manifest.PartitionBy: not null, App.Partitions.IsKeyed: true }
-                && WorkKeys.Of(function, timer.Payload.Span, key) is null
+                && found.Key is null
             )
             {
                 return CommitResult.Rejected(

@@ -463,8 +463,9 @@ public sealed class WorkflowContext
     /// <typeparam name="T">Type of the input.</typeparam>
     /// <param name="input">Input for the new start.</param>
     /// <param name="type">JSON metadata of the input.</param>
+    /// <exception cref="ArgumentException">The input has another partition key.</exception>
     public void ContinueAsNew<T>(T input, JsonTypeInfo<T> type) =>
-        Turn.Run.NextInput = Serializer.Write(input, type);
+        Turn.ContinueAsNew(Serializer.Write(input, type));
 
     /// <inheritdoc
     /// cref="ContinueAsNew{T}(T, JsonTypeInfo{T})"/>

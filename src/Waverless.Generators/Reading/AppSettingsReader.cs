@@ -41,7 +41,10 @@ internal static class AppSettingsReader
 
     /// <summary>Returns the builder call for the affinity of a method, or else of its class.</summary>
     public static IEnumerable<string> AffinityOf(IMethodSymbol method) =>
-        (method.Find(Names.Affinity) ?? method.ContainingType.Find(Names.Affinity))
+        (
+            PartitionReader.FindInherited(method, Names.Affinity)
+            ?? PartitionReader.FindInherited(method.ContainingType, Names.Affinity)
+        )
             is { ConstructorArguments: [var tags] } found
             ? [$".Affinity({CodeOf(tags)}, {Named(found, "NodesMax")}, {Named(found, "NodeIds")})"]
             : [];

@@ -13,7 +13,17 @@ internal sealed class PartitionReader(IMethodSymbol method, List<Finding> findin
 
     /// <summary>Returns the attribute of a method, or else of its class. Null if both have none.</summary>
     public static AttributeData? Find(IMethodSymbol method) =>
-        method.Find(Names.PartitionBy) ?? method.ContainingType.Find(Names.PartitionBy);
+        FindInherited(method, Names.PartitionBy)
+        ?? FindInherited(method.ContainingType, Names.PartitionBy);
+
+    /// <summary>Returns an attribute of a method or class, or else of its nearest base.</summary>
+    public static AttributeData? FindInherited(ISymbol? symbol, string name) =>
+        symbol switch
+        {
+            IMethodSymbol one => one.Find(name) ?? FindInherited(one.OverriddenMethod, name),
+            ITypeSymbol one => one.Find(name) ?? FindInherited(one.BaseType, name),
+            _ => null,
+        };
 
     /// <summary>Returns whether a placeholder has the name of a method's partition key.</summary>
     public static bool IsKey(IMethodSymbol method, string placeholder) =>
@@ -45,15 +55,16 @@ internal sealed class PartitionReader(IMethodSymbol method, List<Finding> findin
             .Where(one => one.Source is not (null or Argument.Form))
             .ToList();
         var payload = inputs.Find(one => one.Source == Argument.Payload).Parameter;
-        var isOfClass = method.Find(Names.PartitionBy) is null;
+        var isOfClass = FindInherited(method, Names.PartitionBy) is null;
+        var renamed = PlaceOfRenamed(key, inputs.Select(one => one.Parameter)).ToList();
         if (!isOfClass || IsHttp)
         {
-            Check(key, inputs.Select(one => one.Parameter), payload);
+            Check(key, inputs.Select(one => one.Parameter), payload, isRenamed: renamed.Count > 0);
         }
 
-        var values = key.NamedArguments.Select(one =>
-            $"{one.Key} = {AppSettingsReader.CodeOf(one.Value)}"
-        );
+        var values = key
+            .NamedArguments.Select(one => $"{one.Key} = {AppSettingsReader.CodeOf(one.Value)}")
+            .Concat(renamed);
         return
         [
             $".DeclaresKey(new({Names.Literal(NameOf(key))}) {{ {string.Join(", ", values)} }}, "
@@ -61,14 +72,37 @@ internal sealed class PartitionReader(IMethodSymbol method, List<Finding> findin
         ];
     }
 
-    private void Check(AttributeData key, IEnumerable<Parameter> inputs, Parameter? payload)
+    /// <summary>Returns the setting for a key whose parameter has another name in the request.</summary>
+    private IEnumerable<string> PlaceOfRenamed(AttributeData key, IEnumerable<Parameter> inputs) =>
+        key.NamedArguments.Any(one => one.Value.Value is string) || IsInRoute(NameOf(key))
+            ? []
+            : (
+                from input in inputs
+                let facts = RequestArgument.FactsOf(input)
+                where
+                    facts.From is "Header" or "Query"
+                    && IsSame(input.Name, NameOf(key))
+                    && !IsSame(facts.ValueName, NameOf(key))
+                select $"{facts.From} = {Names.Literal(facts.ValueName!)}"
+            ).Take(1);
+
+    private bool IsInRoute(string name) =>
+        RequestArgument.Of(method, []).RouteNames?.Any(one => IsSame(one, name)) == true;
+
+    private void Check(
+        AttributeData key,
+        IEnumerable<Parameter> inputs,
+        Parameter? payload,
+        bool isRenamed
+    )
     {
         var name = NameOf(key);
         var places = key.NamedArguments.Count(one => one.Value.Value is string);
         var isFound =
             places > 0
             || (!IsHttp && method.Find(Names.Kv) is not null)
-            || RequestArgument.Of(method, []).RouteNames?.Any(one => IsSame(one, name)) == true
+            || isRenamed
+            || IsInRoute(name)
             || inputs.Any(one => IsSame(RequestArgument.FactsOf(one).ValueName, name))
             || name.Split('.').Aggregate(payload?.Type, MemberOf) is not null;
         var reason =
@@ -76,8 +110,8 @@ internal sealed class PartitionReader(IMethodSymbol method, List<Finding> findin
             : method.Find(Names.Timer) is not null
                 ? "cannot come from a timer; let a function without a key send a message for each key"
             : isFound ? null
-            : "matches no route value, parameter or payload member; correct the name, or set Header, "
-                + "Claim, Query or Member";
+            : "matches no route value, parameter or payload member; use the name that the request has, "
+                + "or set Header, Claim, Query or Member";
         if (reason is not null)
         {
             findings.Add(
@@ -161,9 +195,10 @@ internal sealed class PartitionReader(IMethodSymbol method, List<Finding> findin
         && (
             entity
                 .Find(Names.Entity)
-                ?.NamedArguments.Any(one => one is { Key: "PartitionBy", Value.IsNull: false })
-                == true
-            || HasKey(entity.BaseType)
+                ?.NamedArguments.FirstOrDefault(one => one.Key == "PartitionBy")
+                is { Key: not null } own
+                ? !own.Value.IsNull
+                : HasKey(entity.BaseType)
         );
 
     /// <summary>Returns the type of the member with a C# or JSON name. Null if there is none.</summary>

@@ -37,6 +37,7 @@ public sealed class CallKeyTests
         ("header", """{"tenant":"b"}""", "a", 200, "a"),
         ("header", """{"tenant":"b"}""", null, 400, "X-Tenant"),
         ("header", "{}", "a,b", 400, "more than once"),
+        ("bound", null, "007", 200, "7"),
         ("member", """{"account":{"tenant":"x"},"T\u0065nant":"ä"}""", null, 200, "ä"),
         ("member", $$"""{"pad":"{{new string('x', 200_000)}}","tenant":"z"}""", null, 200, "z"),
         ("member", $$"""{"tenant":"{{LongKey}}"}""", null, 200, LongKey),
@@ -211,6 +212,7 @@ public sealed class CallKeyTests
                 .AddFunction("desk/number", DeskFunctions.Number, f => f.Get("number/{id:int}"))
                 .AddFunction("desk/query", DeskFunctions.Query)
                 .AddFunction("desk/header", DeskFunctions.Header)
+                .AddFunction("desk/bound", DeskFunctions.Bound)
                 .AddFunction("desk/member", DeskFunctions.Member)
                 .AddFunction("desk/nested", DeskFunctions.Nested)
                 .AddFunction("desk/renamed", DeskFunctions.Renamed)

@@ -33,6 +33,12 @@ internal static class DeskFunctions
     [Function, PartitionBy("tenant", Header = "X-Tenant")]
     public static string Header(Issue? _, FunctionContext context) => context.PartitionKey!;
 
+    [Function]
+    public static string Bound(
+        [FromHeader(Name = "X-Tenant")] int tenant,
+        FunctionContext context
+    ) => tenant > 0 ? context.PartitionKey! : "";
+
     [Function, PartitionBy("tenant", Claim = "tid")]
     public static string Claim(Issue? _, FunctionContext context) => context.PartitionKey!;
 

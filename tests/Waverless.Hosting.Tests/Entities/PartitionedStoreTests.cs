@@ -123,10 +123,17 @@ public sealed class PartitionedStoreTests
         var (all, counted) = (KvRange.Prefix(""), 0);
         for (var number = 0; number < await store.GetPartitionCountAsync(); number++)
         {
-            counted += (await store.ScanAsync(all, number)).Entries.Count;
+            counted += (await store.ScanAsync(new KvScan { Range = all, Partition = number }))
+                .Entries
+                .Count;
         }
 
         Assert.Equal(keys.Count, counted);
+        Assert.Equal(keys.Count, (await store.ScanAsync(all, partition: 0)).Entries.Count);
+        await Assert.ThrowsAsync<ArgumentException>(async () => await store.ScanAsync(all, 1));
+        await Assert.ThrowsAsync<ArgumentException>(async () =>
+            await store.DeleteRangeAsync(all, 1)
+        );
         Assert.Equal(250, await store.DeleteRangeAsync(all with { Limit = 250 }));
         Assert.Equal(
             keys.Skip(250),
@@ -137,15 +144,21 @@ public sealed class PartitionedStoreTests
         Assert.Empty((await store.ScanAsync(all)).Entries);
         Assert.Empty(
             (
-                await store.ScanAsync(all, await store.GetPartitionAsync(Note.KeyOf(1, 1).Key))
+                await store.ScanAsync(
+                    new KvScan
+                    {
+                        Range = all,
+                        Partition = await store.GetPartitionAsync(Note.KeyOf(1, 1).Key),
+                    }
+                )
             ).Entries
         );
     }
 
     [Fact]
-    public async Task Scans_of_functions_find_the_keys_of_all_partitions()
+    public async Task Functions_of_any_app_scan_the_partition_key_that_the_prefix_fixes()
     {
-        var shared = KvRange.Prefix("@desk/ticket_") with { Reverse = true };
+        var shared = KvRange.Prefix("@desk/ticket_c_") with { Reverse = true };
         await using var desk = await Desk.StartAsync(add: waverless =>
             waverless
                 .Share("desk", "ticket_{}_{}", "other", KeyOperations.Get)
@@ -163,7 +176,9 @@ public sealed class PartitionedStoreTests
             async context =>
             {
                 await context.SaveAsync(new Ticket("a", 2, 0));
-                Assert.Equal(4, await context.ScanAsync("ticket_").CountAsync());
+                await Assert.ThrowsAsync<InvocationRefusedException>(async () =>
+                    await context.ScanAsync("~index/ticket_*_*/").CountAsync()
+                );
                 Assert.Equal(2, await context.ScanAsync("ticket_a_").CountAsync());
                 Assert.Equal(1, await context.ScanAsync("ticket_b_").CountAsync());
                 await Assert.ThrowsAsync<InvocationRefusedException>(async () =>
@@ -189,8 +204,9 @@ public sealed class PartitionedStoreTests
         );
         Assert.Equal(
             "ticket_a_1",
-            $"{(await desk.Store.WatchAsync(partition: number).FirstAsync()).Key}"
+            $"{(await desk.Store.WatchPartitionAsync(number).FirstAsync()).Key}"
         );
+        Assert.NotEqual(default, await desk.Store.GetPartitionRevisionAsync(number));
     }
 
     [Theory]
@@ -235,10 +251,7 @@ public sealed class PartitionedStoreTests
             );
         }
 
-        Assert.Equal(
-            [layout.PartitionOfValue("x")],
-            layout.PartitionsOf("axb_"u8, "axb`"u8, [layout.Rules[0].Pattern])
-        );
+        Assert.Equal([0, layout.PartitionOfValue("x")], layout.PartitionsOf("axb_"u8, "axb`"u8));
     }
 
     [Theory]

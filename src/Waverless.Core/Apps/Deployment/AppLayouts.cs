@@ -12,6 +12,18 @@ internal readonly record struct AppLayouts(KeyPartitioner Declared, KeyPartition
     /// <summary>Whether the code or the stored data has partition keys.</summary>
     public bool IsKeyed => Declared.IsKeyed || Stored.IsKeyed;
 
+    /// <summary>Returns the partition that an optional argument selects. Null for all partitions.</summary>
+    /// <remarks>Compiled callers pass 0 for an omitted argument, and then expect all keys.</remarks>
+    /// <exception cref="ArgumentException">The app is keyed, and the argument is not 0.</exception>
+    public int? SelectedBy(int partition) =>
+        !IsKeyed ? partition
+        : partition == 0 ? null
+        : throw new ArgumentException(
+            $"App '{Declared.App}' has partition keys, so this method covers all its partitions. Omit "
+                + "'partition', or scan one partition with KvScan.Partition.",
+            nameof(partition)
+        );
+
     /// <summary>Returns the layouts of an app. An app that is not deployed has one partition.</summary>
     public static AppLayouts Of(DeployedApp? app) =>
         new(app?.Declared ?? Single, app?.Partitions ?? Single);

@@ -25,20 +25,19 @@ internal sealed class DeployedFunction
         IsDirect = app.Loaded.Traits.ServesHttp && manifest.IsDirect;
         Commit = DirectRules.CommitOf(manifest, app.Loaded.Traits);
         IsStateless =
-            manifest is { Timer: null, Messages: false }
+            manifest is { Timer: null, Messages: false, PartitionBy: null }
             && manifest.Kvs.IsEmpty
             && manifest.Triggers.IsEmpty
             && manifest.Sends.IsEmpty;
         if (app.Manifest.IsKeyed && manifest.PartitionBy is null)
         {
             var rules = KeyPartitioner.RulesOf(app.Manifest);
-            var partitioned = manifest
-                .WrittenPatterns.Select(pattern =>
-                    rules.Any(rule => rule.Pattern.Intersects(pattern))
-                )
-                .ToList();
-            WritesUnpartitioned = partitioned.Contains(false);
-            NeedsFirstPartition = WritesUnpartitioned && !partitioned.Contains(true);
+            var written = manifest.WrittenPatterns.ToList();
+            WritesUnpartitioned = written.Exists(pattern =>
+                !rules.Any(rule => rule.Covers(pattern))
+            );
+            NeedsFirstPartition =
+                WritesUnpartitioned && !rules.Any(rule => written.Exists(rule.Pattern.Intersects));
         }
     }
 
@@ -75,8 +74,8 @@ internal sealed class DeployedFunction
     public bool IsDirect { get; }
 
     /// <summary>
-    /// Whether the function uses no keys, messages or timers and is started only by calls. Any node
-    /// can run such a function.
+    /// Whether the function uses no keys, messages or timers, declares no partition key and is started
+    /// only by calls. Any node can run such a function.
     /// </summary>
     public bool IsStateless { get; }
 

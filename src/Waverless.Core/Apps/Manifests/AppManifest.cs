@@ -45,6 +45,9 @@ public sealed record AppManifest
     /// <summary>Partition rules in addition to the rules of the functions' keys.</summary>
     internal ImmutableArray<PartitionRule> Rules { get; init; } = [];
 
+    /// <summary>The partitioned entity types that the functions use, with the names of their keys.</summary>
+    internal ImmutableArray<(KeyPattern Pattern, string Name)> EntityKeys { get; init; } = [];
+
     /// <summary>Whether the app consists of .NET functions that the host has added.</summary>
     internal bool IsManaged { get; init; }
 

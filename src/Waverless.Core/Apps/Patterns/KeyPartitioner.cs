@@ -36,6 +36,9 @@ internal sealed class KeyPartitioner
     /// <summary>Earlier layouts of the app, newest first.</summary>
     public ImmutableArray<FormerLayout> Former { get; init; } = [];
 
+    /// <summary>Whether the app has had another layout. A first epoch can be above 1.</summary>
+    public bool HasChanged => !Former.IsEmpty;
+
     /// <summary>Number of partitions.</summary>
     public int Count { get; }
 

@@ -37,6 +37,9 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
     /// <summary>Whether HTTP requests can supply the key only in this place.</summary>
     public bool IsExclusive { get; init; }
 
+    /// <summary>Whether the payload's type ignores the member when it is deserialized.</summary>
+    public bool IsComputed { get; init; }
+
     /// <summary>Returns the place of a member in a payload of an unknown type.</summary>
     public static PartitionKeyPlace OfMember(string path) =>
         new(KeyInputPart.Payload, path, typeof(string))

@@ -26,20 +26,36 @@ internal static class PartitionSearch
         return false;
     }
 
+    /// <summary>Returns whether a rule gives a partition key to all keys of a pattern.</summary>
+    public static bool Covers(this PartitionRule rule, KeyPattern pattern)
+    {
+        // A literal of the rule cannot match both samples, and only '{*}' matches a zero byte.
+        bool MatchesSample(byte value) =>
+            rule.Pattern.Matches([
+                .. pattern.Tokens.SelectMany(token =>
+                    token.Kind switch
+                    {
+                        PatternTokenKind.Literal => token.Literal,
+                        PatternTokenKind.Rest => [value, 0],
+                        _ => [value],
+                    }
+                ),
+            ]);
+
+        return rule.Pattern.Equals(pattern)
+            || (MatchesSample((byte)'a') && MatchesSample((byte)'b'));
+    }
+
     /// <summary>Returns the numbers of all partitions.</summary>
     public static int[] AllPartitions(this KeyPartitioner layout) =>
         [.. Enumerable.Range(0, layout.Count)];
 
     /// <summary>Returns the partitions of the range <c>[from, to)</c> in ascending order.</summary>
-    /// <remarks>
-    /// Includes partition 0 for keys that match no rule, unless <paramref name="patterns"/> lists the
-    /// patterns of all relevant keys and each pattern in the range has a rule.
-    /// </remarks>
+    /// <remarks>Includes partition 0 for keys that match no rule.</remarks>
     public static int[] PartitionsOf(
         this KeyPartitioner layout,
         ReadOnlySpan<byte> from,
-        ReadOnlySpan<byte> to,
-        IEnumerable<KeyPattern>? patterns = null
+        ReadOnlySpan<byte> to
     )
     {
         var prefix = from;
@@ -53,18 +69,7 @@ internal static class PartitionSearch
             return layout.AllPartitions();
         }
 
-        var partitions = new SortedSet<int>();
-        foreach (var pattern in patterns ?? [])
-        {
-            if (
-                CanMatch(new(pattern, -1), prefix, out _)
-                && !layout.Rules.Any(rule => rule.Pattern.Equals(pattern))
-            )
-            {
-                partitions.Add(0);
-            }
-        }
-
+        var partitions = new SortedSet<int> { 0 };
         foreach (var rule in layout.Rules)
         {
             if (CanMatch(rule, prefix, out var value))
@@ -76,11 +81,6 @@ internal static class PartitionSearch
 
                 partitions.Add(layout.PartitionOfValue(value));
             }
-        }
-
-        if (patterns is null || partitions.Count == 0)
-        {
-            partitions.Add(0);
         }
 
         return [.. partitions];

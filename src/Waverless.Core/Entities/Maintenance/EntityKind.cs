@@ -21,6 +21,9 @@ internal abstract class EntityKind
     /// <summary>Partition rule of the type. Null if the type is not partitioned.</summary>
     public abstract PartitionRule? Rule { get; }
 
+    /// <summary>Name of the property that is the partition key. Null if there is none.</summary>
+    public abstract string? KeyName { get; }
+
     /// <summary>Encodings of the declared indexes, in their order.</summary>
     public abstract IReadOnlyList<IndexEncoding> Indexes { get; }
 
@@ -73,6 +76,8 @@ internal sealed class EntityKind<T> : EntityKind
     public override string Area => T.Entity.Area;
 
     public override PartitionRule? Rule => T.Entity.Partition?.Rule;
+
+    public override string? KeyName => T.Entity.Partition?.Property;
 
     public override IReadOnlyList<IndexEncoding> Indexes =>
         [.. T.Entity.Indexes.Select(index => index.Encoding)];

@@ -369,6 +369,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
         var position = parked.Position with { DueMs = nowMs };
         var later = new PendingEvent(id.Partition, position, EventState.Due, record)
         {
+            OrderingKey = parked.OrderingKey,
             HoldsKey = true,
         };
         lane.Postpone(parked, later, nowMs);

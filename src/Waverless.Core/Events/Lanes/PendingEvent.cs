@@ -1,5 +1,8 @@
+using System.Text;
+using Waverless.Apps;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Events;
 
@@ -51,7 +54,27 @@ internal sealed class PendingEvent
     /// Key that determines the order of events. Events of one function with the same ordering key
     /// run one after the other. Empty if the event can run in any order.
     /// </summary>
-    public KvKey OrderingKey { get; }
+    public KvKey OrderingKey { get; set; }
+
+    /// <summary>Adds the partition key of a message to its ordering key, before a lane gets it.</summary>
+    public void ScopeOrder(CatalogSnapshot catalog, string app, string function)
+    {
+        // The ordering key of a workflow is its id, which is unique in the whole app.
+        if (
+            IsOrdered
+            && Record.Kind == EventKind.Message
+            && !WorkflowInput.IsIn(Record.Key.Span)
+            && catalog.TryFind(app, function, out var target)
+            && target.App.Manifest.IsKeyed
+            && WorkKeys.Of(target, Record) is { } key
+        )
+        {
+            // No UTF-8 text contains the separator.
+            OrderingKey = new KvKey(
+                (byte[])[.. Encoding.UTF8.GetBytes(key), 0xFF, .. Record.OrderingKey.Span]
+            );
+        }
+    }
 
     /// <summary>
     /// Whether the event must run outside a batch, because the event or its batch has failed before.

@@ -230,7 +230,9 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
             inbox.AdjustBacklog(1);
         }
 
-        inbox.Lane(operation.Function).Committed(pending);
+        var lane = inbox.Lane(operation.Function);
+        pending.ScopeOrder(parts.Catalog.Current, inbox.Id.App, lane.Function);
+        lane.Committed(pending);
     }
 
     /// <summary>

@@ -356,6 +356,7 @@ internal sealed partial class EventSettlement(
         var position = pending.Position with { DueMs = dueMs };
         var later = new PendingEvent(lane.Inbox.Id, position, EventState.Due, record)
         {
+            OrderingKey = pending.OrderingKey,
             HoldsKey = pending.HoldsKey,
             Progress = pending.Progress,
         };

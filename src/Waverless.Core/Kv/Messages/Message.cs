@@ -67,6 +67,9 @@ internal sealed record Message(
     /// <summary>Whether <see cref="PartitionKey"/> is final.</summary>
     public bool IsBound { get; init; }
 
+    /// <summary>Phrase that completes "the partition key ...". Null unless the key is invalid.</summary>
+    public string? KeyError { get; init; }
+
     /// <summary>Value that selects the partition in a keyed app if the message has no key at all.</summary>
     public string? Spread { get; init; }
 
@@ -169,13 +172,15 @@ internal sealed record Message(
             return this;
         }
 
-        var key =
-            !TakesKey ? null
-            : Options.PartitionKey is { } given
-                ? function.Manifest.PartitionBy?.Parse(given).Key
-                    ?? PartitionKeyText.Normalize(given)
-            : WorkKeys.Of(function, Payload.Span, target.App == app ? inherited : null);
-        return this with { PartitionKey = key, IsBound = true };
+        var found = TakesKey
+            ? WorkKeys.Find(
+                function,
+                Options.PartitionKey,
+                Payload.Span,
+                target.App == app ? inherited : null
+            )
+            : default;
+        return this with { PartitionKey = found.Key, KeyError = found.Error, IsBound = true };
     }
 
     /// <summary>Whether the sender decides the key. A workflow that has started keeps its own.</summary>
@@ -212,7 +217,7 @@ internal sealed record Message(
         if (!layout.IsKeyed)
         {
             var value = Options.PartitionKey ?? Options.OrderingKey;
-            return value is null || (known is not null && target.Partitions.Epoch == 1)
+            return value is null || (known is not null && !target.Partitions.HasChanged)
                 ? known ?? 0
                 : layout.PartitionOfValue(value);
         }

@@ -45,45 +45,20 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
         if (
             message is not { IsBound: true, TakesKey: true, ForwardedFromMs: null }
             || !catalog.TryFind(target.App, target.Function, out var found)
-            || found.Manifest.PartitionBy is not { } source
+            || found.Manifest.PartitionBy is null
         )
         {
             return null;
         }
 
-        if (
-            message is { Options.PartitionKey: { } given, Principal: null }
-            && source.Parse(given).Error is { } error
-        )
-        {
-            return new(
-                InvocationStatus.PermissionDenied,
-                $"A message to '{target}' was not sent: the partition key {error.TrimEnd('.')}."
-            );
-        }
-
-        if (message.PartitionKey is not { } key)
-        {
-            // Until the data has been repartitioned, the sender can be work from before the app had keys.
-            return sender?.App == found.App && !found.App.Partitions.IsKeyed
-                ? null
-                : new(
-                    InvocationStatus.PermissionDenied,
-                    WorkKeys.Missing(found, "Set PartitionKey in the options.")
-                );
-        }
-
-        return
-            message is { Options.PartitionKey: not null, Principal: null }
-            && source.InPayload(message.Payload.Span) is { } declared
-            && declared != key
-            ? new(
-                InvocationStatus.PermissionDenied,
-                $"A message to '{target}' has the partition key '{PartitionKeyText.Display(key)}', but "
-                    + $"'{source.Name}' in its payload is '{PartitionKeyText.Display(declared)}'. Omit "
-                    + "PartitionKey, or pass the same value."
-            )
+        // Until the data has been repartitioned, the sender can be work from before the app had keys.
+        var mayLackKey = sender?.App == found.App && !found.App.Partitions.IsKeyed;
+        var reason =
+            message.KeyError is { } error ? WorkKeys.Invalid(found, error)
+            : message.PartitionKey is null && !mayLackKey
+                ? WorkKeys.Missing(found, "Set PartitionKey in the options.")
             : null;
+        return reason is null ? null : new(InvocationStatus.PermissionDenied, reason);
     }
 
     private static MessageRejection? Of(

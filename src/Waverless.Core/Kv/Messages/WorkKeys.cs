@@ -20,6 +20,35 @@ internal static class WorkKeys
         function.Manifest.PartitionBy?.InPayload(payload)
         ?? (function.NeedsFirstPartition ? null : inherited);
 
+    /// <summary>Returns the key of new work, or the reason why its sender must not start the work.</summary>
+    /// <param name="function">Function that does the work.</param>
+    /// <param name="given">Key that the sender has set, not encoded. Null if there is none.</param>
+    /// <param name="payload">Input of the function.</param>
+    /// <param name="inherited">Key of the invocation of the same app that starts the work.</param>
+    public static FoundKey Find(
+        DeployedFunction function,
+        string? given,
+        ReadOnlySpan<byte> payload,
+        string? inherited
+    )
+    {
+        if (function.Manifest.PartitionBy is not { } source)
+        {
+            return new(
+                given is null ? Of(function, payload, inherited) : PartitionKeyText.Encode(given)
+            );
+        }
+
+        var own = given is null ? default : source.Parse(given);
+        var found = source.Find(default, payload);
+        var key = own.Key ?? found.Key ?? inherited;
+        var mismatch =
+            (found.Key ?? key) == key
+                ? null
+                : $"is '{found.Text}' in the payload, but '{own.Text}' in the options; expected one key";
+        return new(key, Error: own.Error ?? found.Error ?? mismatch);
+    }
+
     /// <summary>Returns the key with which a function runs an event. Null if there is none.</summary>
     public static string? Of(DeployedFunction function, EventRecord record)
     {
@@ -79,7 +108,14 @@ internal static class WorkKeys
             : function
                 .App.Manifest.Functions.Select(one => one.PartitionBy?.Name)
                 .OfType<string>()
-                .Distinct()
+                .Concat(
+                    function
+                        .App.Manifest.EntityKeys.OrderByDescending(key =>
+                            function.Manifest.Kvs.Any(grant => grant.Pattern.Equals(key.Pattern))
+                        )
+                        .Select(key => key.Name)
+                )
+                .Distinct(StringComparer.OrdinalIgnoreCase)
                 .Select(name => new PartitionKeySource(name));
 
     /// <summary>Returns whether an app's data had no partition keys at a time.</summary>
@@ -115,6 +151,10 @@ internal static class WorkKeys
     public static string Missing(DeployedFunction function, string fix) =>
         $"'{function.Address}' is partitioned by '{function.Manifest.PartitionBy?.Name}', but neither the "
         + $"payload nor the sender has a partition key. {fix}";
+
+    /// <summary>Returns the reason for refusing work with the given <see cref="FoundKey.Error"/>.</summary>
+    public static string Invalid(DeployedFunction function, string error) =>
+        $"The partition key '{function.Manifest.PartitionBy?.Name}' of '{function.Address}' {error}.";
 
     private static string? InDataKey(KeyPartitioner declared, ReadOnlySpan<byte> key) =>
         !key.StartsWith("@"u8) && declared.ValueIn(key) is { IsEmpty: false } value

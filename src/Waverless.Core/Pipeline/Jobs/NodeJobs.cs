@@ -208,7 +208,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
     private IEnumerable<PartitionId> PlacesOf(PartitionId likely, bool searches) =>
         searches
         && commits.Catalog.Apps.GetValueOrDefault(likely.App)?.Partitions is { } layout
-        && (layout.IsKeyed || layout.Epoch > 1)
+        && (layout.IsKeyed || layout.HasChanged)
             ? Enumerable
                 .Range(0, JobScan.PartitionsOf(layout))
                 .Select(number => layout.IdOf(number))

@@ -83,14 +83,15 @@ internal sealed class AppKvStore(
     {
         CallerContext.Leave();
         await commits.OpenAsync(ready, app, ct);
-        return await StorePartition.ScanAsync(commits, app, Layouts, partition, range, ct);
-    }
-
-    public async ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
-    {
-        CallerContext.Leave();
-        await commits.OpenAsync(ready, app, ct);
-        return await StorePartition.ScanAsync(commits, app, Layouts, null, range, ct);
+        var layouts = Layouts;
+        return await StorePartition.ScanAsync(
+            commits,
+            app,
+            layouts,
+            layouts.SelectedBy(partition),
+            range,
+            ct
+        );
     }
 
     public async ValueTask<KvScanPage> ScanAsync(KvScan scan, CancellationToken ct = default)
@@ -173,17 +174,18 @@ internal sealed class AppKvStore(
         return (await GetLayoutsAsync(ct)).Stored.Count;
     }
 
-    public async ValueTask<Revision> GetRevisionAsync(CancellationToken ct)
-    {
-        CallerContext.Leave();
-        return await GetRevisionAsync(
-            await DefaultPartitionAsync(nameof(GetRevisionAsync), ct),
-            ct
-        );
-    }
-
     public async ValueTask<Revision> GetRevisionAsync(
         int partition = 0,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        ThrowIfKeyed(await GetLayoutsAsync(ct), nameof(GetPartitionRevisionAsync));
+        return await GetPartitionRevisionAsync(partition, ct);
+    }
+
+    public async ValueTask<Revision> GetPartitionRevisionAsync(
+        int partition,
         CancellationToken ct = default
     )
     {
@@ -236,9 +238,9 @@ internal sealed class AppKvStore(
         return AcquireAsync(key, mode, lease, ct);
     }
 
-    public async IAsyncEnumerable<KvChange> WatchAsync(
+    public async IAsyncEnumerable<KvChange> WatchPartitionAsync(
+        int partition,
         Revision after = default,
-        int partition = 0,
         [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken ct = default
     )
     {
@@ -261,14 +263,14 @@ internal sealed class AppKvStore(
     }
 
     public async IAsyncEnumerable<KvChange> WatchAsync(
-        Revision after,
-        [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken ct
+        Revision after = default,
+        int partition = 0,
+        [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken ct = default
     )
     {
         CallerContext.Leave();
-        await foreach (
-            var change in WatchAsync(after, await DefaultPartitionAsync(nameof(WatchAsync), ct), ct)
-        )
+        ThrowIfKeyed(await GetLayoutsAsync(ct), nameof(WatchPartitionAsync));
+        await foreach (var change in WatchPartitionAsync(partition, after, ct))
         {
             yield return change;
             CallerContext.Leave();
@@ -281,16 +283,17 @@ internal sealed class AppKvStore(
             App = app,
         };
 
-    private async ValueTask<int> DefaultPartitionAsync(string method, CancellationToken ct) =>
-        await GetLayoutsAsync(ct)
-            is { IsKeyed: true }
-                and ({ Declared.Count: > 1 } or { Stored.Count: > 1 })
-            ? throw new InvalidOperationException(
-                $"App '{app}' has partition keys, and each partition has its own revisions. Pass "
-                    + $"'partition' to {method}: the result of GetPartitionAsync(key), or each number "
+    private void ThrowIfKeyed(AppLayouts layouts, string replacement)
+    {
+        if (layouts is { IsKeyed: true } and ({ Declared.Count: > 1 } or { Stored.Count: > 1 }))
+        {
+            throw new InvalidOperationException(
+                $"App '{app}' has partition keys, and each partition has its own revisions. Call "
+                    + $"{replacement} with the result of GetPartitionAsync(key), or with each number "
                     + "below GetPartitionCountAsync()."
-            )
-            : 0;
+            );
+        }
+    }
 
     private async ValueTask<KvLock> AcquireAsync(
         KvKey key,

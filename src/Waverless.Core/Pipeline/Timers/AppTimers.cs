@@ -18,7 +18,7 @@ internal sealed class AppTimers(
 
     private KeyPartitioner? Layout => commits.Catalog.Apps.GetValueOrDefault(app)?.Partitions;
 
-    private string? NormalKey => ownKey is null ? null : PartitionKeyText.Normalize(ownKey);
+    private string? NormalKey => ownKey is null ? null : PartitionKeyText.Encode(ownKey);
 
     public ITimers ForKey(string partitionKey)
     {
@@ -80,6 +80,30 @@ internal sealed class AppTimers(
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         await commits.OpenAsync(ready, app, ct);
         var (home, scope) = Locate(partition);
+        ThrowIfNumbered(partition);
+        PartitionId[] homes =
+            ownKey is null && Layout is { IsKeyed: true } layout
+                ? [.. layout.AllPartitions().Select(number => layout.IdOf(number))]
+                : [home];
+        return await ListAsync(homes, scope, after, limit, ct);
+    }
+
+    /// <summary>Returns a page of the timers that one partition stores.</summary>
+    public ValueTask<IReadOnlyList<TimerState>> ListPartitionAsync(
+        int partition,
+        TimerState? after,
+        int limit,
+        CancellationToken ct
+    ) => ListAsync([Locate(partition).Home], scope: null, after, limit, ct);
+
+    private async ValueTask<IReadOnlyList<TimerState>> ListAsync(
+        PartitionId[] homes,
+        string? scope,
+        TimerState? after,
+        int limit,
+        CancellationToken ct
+    )
+    {
         var prefix = scope is null ? TimerKeys.All.ToArray() : TimerKeys.TimerOf("", scope);
         var range = KvRange.Prefix(new KvKey(prefix), limit);
         if (after is not null)
@@ -102,9 +126,16 @@ internal sealed class AppTimers(
         }
 
         var found = new List<TimerState>();
+        var scan = new MergedScan(
+            range,
+            Array.ConvertAll<PartitionId, Func<KvRange, ValueTask<KvPage>>>(
+                homes,
+                home => part => commits.Engine.ScanAsync(home, part, ReadOptions.System, ct)
+            )
+        );
         while (true)
         {
-            var page = await commits.Engine.ScanAsync(home, range, ReadOptions.System, ct);
+            var page = await scan.ReadAsync(limit - found.Count);
             foreach (var entry in page.Entries)
             {
                 if (
@@ -116,12 +147,10 @@ internal sealed class AppTimers(
                 }
             }
 
-            if (page.Next is not { } next || found.Count >= limit)
+            if (page.Next is null || found.Count >= limit)
             {
                 return found;
             }
-
-            range = range with { From = next, Limit = limit - found.Count };
         }
     }
 
@@ -202,6 +231,14 @@ internal sealed class AppTimers(
     {
         await commits.OpenAsync(ready, app, ct);
         var home = Locate(partition).Home;
+        ThrowIfNumbered(partition);
+
+        var origin = default(CommitOrigin) with { Timers = batch.Timers, InheritedKey = NormalKey };
+        return await commits.CommitAsync(app, home, batch.Commit, origin, ct);
+    }
+
+    private void ThrowIfNumbered(int partition)
+    {
         if (partition != 0 && Layout is { IsKeyed: true })
         {
             throw new ArgumentException(
@@ -209,9 +246,6 @@ internal sealed class AppTimers(
                 nameof(partition)
             );
         }
-
-        var origin = default(CommitOrigin) with { Timers = batch.Timers, InheritedKey = NormalKey };
-        return await commits.CommitAsync(app, home, batch.Commit, origin, ct);
     }
 
     private (PartitionId Home, string? Scope) Locate(int number)
@@ -224,6 +258,7 @@ internal sealed class AppTimers(
         );
         return Layout is not { } layout ? (new PartitionId(app, number), null)
             : ownKey is null ? (layout.IdOf(number), null)
-            : (layout.IdOfValue(ownKey), layout.IsKeyed ? NormalKey : null);
+            : layout.IsKeyed ? (layout.IdOfValue(NormalKey), NormalKey)
+            : (layout.IdOfValue(ownKey), null);
     }
 }

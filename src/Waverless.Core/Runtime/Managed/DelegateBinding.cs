@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Entities;
+using Waverless.Functions;
 using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
@@ -146,6 +147,7 @@ internal sealed class DelegateBinding
                 ? key with
                 {
                     PayloadName = payloads.FirstOrDefault()?.Declaration.Name,
+                    Key = WithRequestName(key.Key),
                 }
                 : null,
         };
@@ -157,6 +159,27 @@ internal sealed class DelegateBinding
         {
             IgnoresPayload = Array.TrueForAll(_parameters, one => IsOutsideBody(one, Bound(one))),
         };
+    }
+
+    /// <summary>Sets the place of a key whose parameter has another name in the request.</summary>
+    private PartitionByAttribute WithRequestName(PartitionByAttribute key)
+    {
+        bool IsKey(string? name) => key.Name.Equals(name, StringComparison.OrdinalIgnoreCase);
+        return
+            key is { Header: null, Claim: null, Query: null, Member: null }
+            && !_declaration.Manifest.Http.Any(http =>
+                http.Route is { } route && NamesOf(route).Exists(IsKey)
+            )
+            && Array.Find(_parameters, one => IsKey(one.Declaration.Name)) is { } parameter
+            && ParameterSource.Of(parameter.Declaration) is { Name: { } other, Kind: var kind }
+            && !IsKey(other)
+            ? new(key.Name)
+            {
+                Header = kind == "Header" ? other : null,
+                Query = kind == "Query" ? other : null,
+                KeyType = key.KeyType,
+            }
+            : key;
     }
 
     private static List<string> NamesOf(string route)

@@ -55,6 +55,15 @@ internal sealed record FunctionDeclaration(
     /// <summary>Names of the partition keys that the function declares.</summary>
     public IEnumerable<string> KeyNames => Manifest.PartitionBy is { } key ? [key.Placeholder] : [];
 
+    /// <summary>The partitioned entity types that the function uses, with the names of their keys.</summary>
+    public IEnumerable<(KeyPattern Pattern, string Name)> EntityKeys =>
+        Entities
+            .Where(kind => kind.KeyName is not null)
+            .Select(kind => (kind.Pattern, kind.KeyName!))
+            .Concat(
+                TriggerEntity is { Rule: { } rule, KeyName: { } name } ? [(rule.Pattern, name)] : []
+            );
+
     /// <summary>Key patterns of the entities that the function uses.</summary>
     public IEnumerable<KeyPattern> EntityPatterns => Entities.Select(kind => kind.Pattern);
 

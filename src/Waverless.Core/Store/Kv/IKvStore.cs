@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Runtime.CompilerServices;
 using Waverless.Invocations;
 
 namespace Waverless.Kv;
@@ -42,22 +41,13 @@ public interface IKvStore
     /// Reads one page of a range in key order. All entries of the page come from the same snapshot.
     /// </summary>
     /// <param name="range">Range to read.</param>
-    /// <param name="partition">Number of the partition.</param>
+    /// <param name="partition">
+    /// Number of the partition. An app has only partition 0 unless its manifest declares more. Must be 0
+    /// in an app with partition keys, whose partitions are merged into a page that is not a snapshot.
+    /// </param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     ValueTask<KvPage> ScanAsync(KvRange range, int partition = 0, CancellationToken ct = default);
-
-    /// <summary>
-    /// Reads one page of a range in key order. In an app with partition keys, merges all partitions that
-    /// can contain keys of the range. In other apps, reads one snapshot of partition 0.
-    /// </summary>
-    /// <param name="range">Range to read.</param>
-    /// <param name="ct">Cancels the operation.</param>
-    /// <exception cref="StorageException">The store is closed or failed.</exception>
-    ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct) => ScanAsync(range, 0, ct);
-
-    /// <inheritdoc cref="ScanAsync(KvRange, CancellationToken)"/>
-    ValueTask<KvPage> ScanAsync(KvRange range) => ScanAsync(range, CancellationToken.None);
 
     /// <summary>
     /// Reads one page of a range in key order or in reverse order. Returns a continuation token for
@@ -143,14 +133,6 @@ public interface IKvStore
     ValueTask<Revision> GetRevisionAsync(int partition = 0, CancellationToken ct = default) =>
         throw new NotSupportedException($"{GetType().Name} cannot return its revision.");
 
-    /// <summary>Returns the revision of the latest commit in partition 0.</summary>
-    /// <param name="ct">Cancels the operation.</param>
-    /// <exception cref="InvalidOperationException">The app has partition keys. Name a partition.</exception>
-    ValueTask<Revision> GetRevisionAsync(CancellationToken ct) => GetRevisionAsync(0, ct);
-
-    /// <inheritdoc cref="GetRevisionAsync(CancellationToken)"/>
-    ValueTask<Revision> GetRevisionAsync() => GetRevisionAsync(CancellationToken.None);
-
     /// <summary>
     /// Returns every change after a revision in order and without gaps, until the watch is
     /// cancelled.
@@ -170,32 +152,30 @@ public interface IKvStore
         CancellationToken ct = default
     );
 
-    /// <summary>Returns every change of partition 0 after a revision, in order and without gaps.</summary>
+    /// <summary>Like <see cref="WatchAsync"/>, but also supports apps with partition keys.</summary>
+    /// <param name="partition">Number of the partition.</param>
     /// <param name="after">Revision of the last change that the caller has processed.</param>
     /// <param name="ct">Ends the watch.</param>
-    /// <exception cref="InvalidOperationException">The app has partition keys. Name a partition.</exception>
-    IAsyncEnumerable<KvChange> WatchAsync(Revision after, CancellationToken ct) =>
-        WatchAsync(after, 0, ct);
+    IAsyncEnumerable<KvChange> WatchPartitionAsync(
+        int partition,
+        Revision after = default,
+        CancellationToken ct = default
+    ) => throw new NotSupportedException($"{GetType().Name} gives no access to partitions.");
 
-    /// <inheritdoc cref="WatchAsync(Revision, CancellationToken)"/>
-    [OverloadResolutionPriority(1)]
-    IAsyncEnumerable<KvChange> WatchAsync(Revision after) =>
-        WatchAsync(after, CancellationToken.None);
-
-    /// <inheritdoc cref="WatchAsync(Revision, CancellationToken)"/>
-    IAsyncEnumerable<KvChange> WatchAsync(CancellationToken ct) => WatchAsync(default, ct);
-
-    /// <inheritdoc cref="WatchAsync(Revision, CancellationToken)"/>
-    IAsyncEnumerable<KvChange> WatchAsync() => WatchAsync(default, CancellationToken.None);
+    /// <summary>Like <see cref="GetRevisionAsync"/>, but also supports apps with partition keys.</summary>
+    /// <param name="partition">Number of the partition.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    ValueTask<Revision> GetPartitionRevisionAsync(int partition, CancellationToken ct = default) =>
+        throw new NotSupportedException($"{GetType().Name} gives no access to partitions.");
 
     /// <summary>Returns the number of the partition that contains a key.</summary>
     /// <param name="key">The key. It does not have to exist.</param>
     /// <param name="ct">Cancels the operation.</param>
     ValueTask<int> GetPartitionAsync(KvKey key, CancellationToken ct = default) =>
-        throw new NotSupportedException($"{GetType().Name} cannot return its partitions.");
+        throw new NotSupportedException($"{GetType().Name} gives no access to partitions.");
 
     /// <summary>Returns the number of partitions. It changes when the app is repartitioned.</summary>
     /// <param name="ct">Cancels the operation.</param>
     ValueTask<int> GetPartitionCountAsync(CancellationToken ct = default) =>
-        throw new NotSupportedException($"{GetType().Name} cannot return its partitions.");
+        throw new NotSupportedException($"{GetType().Name} gives no access to partitions.");
 }

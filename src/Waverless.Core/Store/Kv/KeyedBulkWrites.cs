@@ -44,7 +44,7 @@ internal sealed class KeyedBulkWrites(
             // Only a merged scan finds the first keys of the range.
             return await DeleteAsync(
                 range,
-                page => store.ScanAsync(page, ct),
+                page => store.ScanAsync(page, ct: ct),
                 store.Open(layout, 0, ct)
             );
         }

@@ -57,7 +57,7 @@ public static class KvStoreBulkExtensions
     /// The range, for example <c>KvRange.Prefix("orders/")</c>. Keys that are written meanwhile may
     /// remain.
     /// </param>
-    /// <param name="partition">Number of the partition.</param>
+    /// <param name="partition">Number of the partition. Must be 0, for all, with partition keys.</param>
     /// <param name="ct">Interrupts the method.</param>
     /// <returns>Number of deleted keys.</returns>
     /// <exception cref="KvWriteException">The store failed or is unavailable.</exception>
@@ -72,26 +72,6 @@ public static class KvStoreBulkExtensions
         ArgumentNullException.ThrowIfNull(store);
         return DeleteAsync(store, range, partition, ct);
     }
-
-    /// <summary>
-    /// Deletes all keys of a range, in several commits: in all partitions of an app with partition keys,
-    /// and in partition 0 of other apps. If the method is interrupted, call it again.
-    /// </summary>
-    /// <inheritdoc cref="DeleteRangeAsync(IKvStore, KvRange, int, CancellationToken)"/>
-    public static ValueTask<long> DeleteRangeAsync(
-        this IKvStore store,
-        KvRange range,
-        CancellationToken ct
-    )
-    {
-        using var outside = CallerContext.Suspend();
-        ArgumentNullException.ThrowIfNull(store);
-        return DeleteAsync(store, range, null, ct);
-    }
-
-    /// <inheritdoc cref="DeleteRangeAsync(IKvStore, KvRange, CancellationToken)"/>
-    public static ValueTask<long> DeleteRangeAsync(this IKvStore store, KvRange range) =>
-        store.DeleteRangeAsync(range, CancellationToken.None);
 
     /// <summary>
     /// Writes changes for any number of items, using several commits. Pauses while the app has too
@@ -147,7 +127,7 @@ public static class KvStoreBulkExtensions
     private static async ValueTask<long> DeleteAsync(
         IKvStore store,
         KvRange range,
-        int? partition,
+        int partition,
         CancellationToken ct
     )
     {
@@ -155,14 +135,11 @@ public static class KvStoreBulkExtensions
         return
             store is IPartitionedStore own
             && ((await own.GetLayoutsAsync(ct)).IsKeyed || partition > 0)
-            ? await new KeyedBulkWrites(own, chunks, ct).DeleteAsync(range, partition)
-            : await chunks.DeleteAsync(
+            ? await new KeyedBulkWrites(own, chunks, ct).DeleteAsync(
                 range,
-                page =>
-                    partition is { } number
-                        ? store.ScanAsync(page, number, ct)
-                        : store.ScanAsync(page, ct)
-            );
+                own.Layouts.SelectedBy(partition)
+            )
+            : await chunks.DeleteAsync(range, page => store.ScanAsync(page, partition, ct));
     }
 
     private static async ValueTask CommitAsync(IKvStore store, KvBatch batch, CancellationToken ct)

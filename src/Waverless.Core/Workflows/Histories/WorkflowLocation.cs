@@ -45,7 +45,7 @@ internal sealed class WorkflowLocation(
         Encoding.UTF8.GetBytes($"workflow-pointer/{function.Function}/{id}/");
 
     /// <summary>Returns whether a layout can have workflows outside the partition of their id.</summary>
-    public static bool HasPointers(KeyPartitioner layout) => layout.IsKeyed || layout.Epoch > 1;
+    public static bool HasPointers(KeyPartitioner layout) => layout.IsKeyed || layout.HasChanged;
 
     /// <summary>Returns a new id that selects a partition. A workflow there needs no pointer.</summary>
     public static string NewIdIn(KeyPartitioner layout, int partition, JobRecords ids)

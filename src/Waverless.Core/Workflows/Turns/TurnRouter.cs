@@ -50,7 +50,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         // A repartitioning can bring a workflow and its pointer into the same partition.
         if (
             (status.Key ?? status.Anchor) is not null
-            && (layout.Epoch > 1 || layout.IdOfValue(turn.Id) != turn.Call.Home)
+            && (layout.HasChanged || layout.IdOfValue(turn.Id) != turn.Call.Home)
         )
         {
             turn.Outbox.SendSelf(

@@ -95,6 +95,25 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
             );
     }
 
+    /// <summary>Sets the input of the next run, which has the same partition key.</summary>
+    public void ContinueAsNew(ReadOnlyMemory<byte> input)
+    {
+        if (
+            journal.Status.Key is { } key
+            && turn.Call.Function.PartitionBy?.Find(default, input.Span) is { } found
+            && (found.Error is not null || (found.Key ?? key) != key)
+        )
+        {
+            throw new ArgumentException(
+                $"'{turn.Address}' has the partition key '{journal.Status.PartitionKey}', but the key of "
+                    + $"its next input {found.Error ?? $"is '{found.Text}'"}. Start another workflow.",
+                nameof(input)
+            );
+        }
+
+        Run.NextInput = input;
+    }
+
     /// <summary>
     /// Serializes the result of a step. A failure throws <see cref="StepFailedException"/>, so that
     /// the step, which has already run, is not retried.

@@ -53,7 +53,8 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
         TimerState? last = null;
         while (
             _kind is null or UpcomingRun.Declared or UpcomingRun.Named
-            && await timers.ListAsync(last, BatchSize, partition.Number, ct) is [_, ..] batch
+            && await timers.ListPartitionAsync(partition.Number, last, BatchSize, ct)
+                is [_, ..] batch
         )
         {
             foreach (var state in batch)

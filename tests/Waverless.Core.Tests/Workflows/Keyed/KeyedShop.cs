@@ -89,7 +89,8 @@ internal sealed class KeyedShop
             ],
         };
 
-    public void UseOnePartition() => App.Partitions = new(1, []) { App = "shop" };
+    public void UseOnePartition() =>
+        App.Partitions = new(1, []) { App = "shop", Epoch = App.Partitions.Epoch };
 
     public ValueTask<InvocationResult> CallAsync(
         string function,

@@ -52,7 +52,7 @@ public sealed class KeyedWorkTests
             var timer = await shop.Node.Node.Timers("shop").SetAsync(Soon(shop, "declared"));
 
             Assert.Contains("'shop/declared' is partitioned by 'tenant'", missing.Reason);
-            Assert.Contains("key 'b', but 'tenant' in its payload is 'a'", both.Reason);
+            Assert.Contains("is 'a' in the payload, but 'b' in the options", both.Reason);
             Assert.Contains("ITimers.ForKey", timer.Reason);
         });
 

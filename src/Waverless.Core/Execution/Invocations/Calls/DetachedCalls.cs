@@ -100,12 +100,13 @@ internal sealed class DetachedCalls(
             return new DetachedCall(default, refused);
         }
 
-        return await EnqueueAsync(request, home, payload, ct);
+        return await EnqueueAsync(request, home, function.App.Declared.IsKeyed, payload, ct);
     }
 
     private async ValueTask<DetachedCall> EnqueueAsync(
         InvocationRequest request,
         PartitionId home,
+        bool isKeyed,
         byte[] payload,
         CancellationToken ct
     )
@@ -121,6 +122,8 @@ internal sealed class DetachedCalls(
             Flags = FlagsOf(request),
             Request = IncomingRequest.ToMessage(request),
             Home = home,
+            IsBound = isKeyed,
+            PartitionKey = isKeyed ? request.PartitionKey : null,
             Job = new JobTag(commits.Jobs.NewKey(), User: request.JobUser),
         };
         if (

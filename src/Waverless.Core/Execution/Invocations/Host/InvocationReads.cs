@@ -105,7 +105,7 @@ internal readonly struct InvocationReads(InvocationRun run)
         {
             await (transaction is null ? CatchUpAsync(source) : default);
             page = transaction is null
-                ? await ScanStoreAsync(source, scan.Range, ct)
+                ? await run.Commits.Engine.ScanAsync(source, scan.Range, ReadOptionsFor(source), ct)
                 : await transaction.ScanAsync(scan.Range, ct);
         }
         catch (StorageException failure)
@@ -223,14 +223,4 @@ internal readonly struct InvocationReads(InvocationRun run)
         IndexKeys.IsPerPartition(key.Span)
             ? (run.Call.Home, key)
             : run.Commits.Locate(run.Function.Address.App, key);
-
-    private ValueTask<KvPage> ScanStoreAsync(
-        PartitionId partition,
-        KvRange range,
-        CancellationToken ct
-    ) =>
-        partition.App != run.Call.Home.App
-        && AppLayouts.Of(run.Commits.Catalog, partition.App) is { IsKeyed: true } other
-            ? StorePartition.ScanAsync(run.Commits, partition.App, other, null, range, ct)
-            : run.Commits.Engine.ScanAsync(partition, range, ReadOptionsFor(partition), ct);
 }

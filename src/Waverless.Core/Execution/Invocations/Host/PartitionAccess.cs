@@ -14,8 +14,7 @@ internal static class PartitionAccess
     /// </summary>
     public static bool Owns(this Invocation call, ReadOnlySpan<byte> key) =>
         call.App is not { Declared.IsKeyed: true } app
-        // Index keys are written together with their entity, which is checked.
-        || IndexKeys.Contains(key)
+        || IndexKeys.IsPerPartition(key)
         || call.HasKey(app.Declared.ValueIn(key));
 
     /// <summary>Returns whether an invocation may write the data of a partition key.</summary>
@@ -45,7 +44,8 @@ internal static class PartitionAccess
                 + (
                     call.PartitionKey is null
                         ? "Declare PartitionBy on the function, or pass a partition key."
-                        : "Send a message to a function for that data."
+                        : "Send a message to a function for that data. If the keys are two spellings of one "
+                            + "Guid or number, set KeyType in PartitionBy."
                 )
         );
     }

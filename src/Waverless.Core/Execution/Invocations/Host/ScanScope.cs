@@ -17,9 +17,7 @@ internal sealed record ScanScope(DeployedApp App, PartitionId Partition, byte[] 
             scan.Partition.App == run.Call.Address.App
                 ? run.Function.App
                 : run.Commits.Catalog.Apps.GetValueOrDefault(scan.Partition.App);
-        return app is { Declared.IsKeyed: true } && !IndexKeys.Contains(scan.Range.From.Span)
-            ? Of(run.Function, app, scan.Range)
-            : null;
+        return app is { Declared.IsKeyed: true } ? Of(run.Function, app, scan.Range) : null;
     }
 
     private static ScanScope Of(DeployedFunction function, DeployedApp app, KvRange range)
@@ -37,12 +35,17 @@ internal sealed record ScanScope(DeployedApp App, PartitionId Partition, byte[] 
             )
             .ToList();
         var key =
-            KeyOf(app.Declared, readable, range, prefix)
+            (
+                IndexKeys.Contains(range.From.Span)
+                    ? null
+                    : KeyOf(app.Declared, readable, range, prefix)
+            )
             ?? throw new InvocationRefusedException(
                 InvocationStatus.PermissionDenied,
                 $"'{function.Address}' scans from {KeyText.Format(range.From.Span)}, a range with the data "
                     + "of several partition keys. Scan a prefix that includes one key and the separator "
-                    + "after it, or query entities across partitions."
+                    + "after it, and name the key in each read pattern that matches the prefix. Or query "
+                    + "entities across partitions."
             );
         var layout = app.Partitions;
         var stored =
@@ -81,7 +84,7 @@ internal sealed record ScanScope(DeployedApp App, PartitionId Partition, byte[] 
         var keys = new List<byte[]?>();
         foreach (var pattern in readable)
         {
-            var before = keys.Count;
+            var isCovered = false;
             foreach (var rule in layout.Rules)
             {
                 if (
@@ -90,10 +93,11 @@ internal sealed record ScanScope(DeployedApp App, PartitionId Partition, byte[] 
                 )
                 {
                     keys.Add(key);
+                    isCovered |= rule.Covers(pattern) || rule.Pattern.Matches([.. prefix, 0]);
                 }
             }
 
-            if (keys.Count == before)
+            if (!isCovered)
             {
                 keys.Add([]);
             }

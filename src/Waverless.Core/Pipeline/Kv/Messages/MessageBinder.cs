@@ -27,7 +27,7 @@ internal sealed class MessageBinder
             key is null
             && origin.IsRoot
             && catalog.Apps.TryGetValue(app, out var own)
-            && (own.Manifest.IsKeyed || own.Declared.Count > 1 || own.Partitions.Epoch > 1)
+            && (own.Manifest.IsKeyed || own.Declared.Count > 1 || own.Partitions.HasChanged)
         )
         {
             key = WorkKeys.InCommit(own.Declared, commit);

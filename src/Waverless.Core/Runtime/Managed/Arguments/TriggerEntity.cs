@@ -24,6 +24,9 @@ internal sealed record TriggerEntity(
     /// <summary>Partition rule of the entity type. Null if the type is not partitioned.</summary>
     public PartitionRule? Rule { get; init; }
 
+    /// <summary>Name of the property that is the partition key. Null if there is none.</summary>
+    public string? KeyName { get; init; }
+
     public static TriggerEntity Of<T>(bool isOptional)
         where T : class, IEntity<T> =>
         new(
@@ -34,6 +37,7 @@ internal sealed record TriggerEntity(
         )
         {
             Rule = T.Entity.Partition?.Rule,
+            KeyName = T.Entity.Partition?.Property,
         };
 
     /// <summary>Describes a parameter whose type is an entity.</summary>

@@ -31,7 +31,17 @@ internal static class KeyedApps
     {
         var errors = new List<string>();
         var ofEntities = KeyPartitioner.RulesOf(app);
-        var named = NamedRules(functions, ofEntities, errors).Except(ofEntities).ToList();
+        app = app with
+        {
+            EntityKeys =
+            [
+                .. functions
+                    .SelectMany(function => function.EntityKeys)
+                    .Where(key => ofEntities.Any(rule => rule.Pattern.Equals(key.Pattern)))
+                    .Distinct(),
+            ],
+        };
+        var named = NamedRules(app, functions, ofEntities, errors).Except(ofEntities).ToList();
         var rules = ofEntities
             .Concat(named)
             .Where(rule => !IndexKeys.Contains(rule.Pattern.LiteralPrefix))
@@ -77,6 +87,7 @@ internal static class KeyedApps
     }
 
     private static IEnumerable<PartitionRule> NamedRules(
+        AppManifest app,
         IReadOnlyList<FunctionDeclaration> functions,
         ImmutableArray<PartitionRule> ofEntities,
         List<string> errors
@@ -86,19 +97,22 @@ internal static class KeyedApps
             .SelectMany(function => function.KeyNames)
             .Distinct(StringComparer.OrdinalIgnoreCase)
             .ToList();
+        var entities = functions.SelectMany(function => function.EntityPatterns).ToHashSet();
         foreach (var function in functions)
         {
             var templates = function.Grants.Concat(function.Placeholders.Templates);
             foreach (var template in templates.Where(one => one.Pattern.App is null))
             {
-                // The function's own key wins over the keys of other functions.
+                // The function's own key wins over the keys of other functions, and these over entities.
                 var pattern = template.Pattern;
                 List<int> found =
                     function.Manifest.PartitionBy is { } key
                     && template.IndexOf(key.Placeholder) is >= 0 and var own
                         ? [own]
                     : ofEntities.Any(rule => rule.Pattern.Equals(pattern)) ? []
-                    : [.. names.Select(template.IndexOf).Where(index => index >= 0)];
+                    : Find(template, names) is [_, ..] ofFunctions ? ofFunctions
+                    : entities.Contains(pattern) ? []
+                    : Find(template, app.EntityKeys.Select(one => one.Name));
                 var isRest =
                     pattern.Tokens[^1].Kind == PatternTokenKind.Rest
                     && found.Contains(pattern.PlaceholderCount - 1);
@@ -117,6 +131,9 @@ internal static class KeyedApps
             }
         }
     }
+
+    private static List<int> Find(KeyTemplate template, IEnumerable<string> names) =>
+        [.. names.Select(template.IndexOf).Where(index => index >= 0).Distinct()];
 
     private static IEnumerable<string> FindOverlaps(ImmutableArray<PartitionRule> rules) =>
         rules.SelectMany(

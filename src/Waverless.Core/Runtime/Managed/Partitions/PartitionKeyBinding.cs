@@ -61,12 +61,20 @@ internal sealed class PartitionKeyBinding(
                 + "DateOnly or an enum. If its text is one of these, set the key type";
         }
 
+        // A sender in .NET writes a computed property to the JSON, but a client can write any value.
+        if (!manifest.Http.IsEmpty && places is [{ IsComputed: true } computed, ..])
+        {
+            return $"is {computed}, which a request cannot set; expected a property with a setter or a "
+                + "constructor parameter";
+        }
+
         var mayInherit =
             manifest.Http.IsEmpty && (function.Partition!.IsOfClass || !manifest.Triggers.IsEmpty);
         if (places.Count == 0 && !mayInherit)
         {
-            return "matches no route value, parameter or payload member; correct the name, or name the "
-                + "header, claim, query parameter or member that contains the key";
+            return "matches no route value, parameter or payload member; use the name that the request "
+                + "has (a field is no member), or name the header, claim, query parameter or member "
+                + "that contains the key";
         }
 
         var lacking = manifest.Http.FirstOrDefault(http =>
@@ -139,13 +147,14 @@ internal sealed class PartitionKeyBinding(
             ? PartitionKeyPlace.OfMember(path)
             : FindMember(path)
                 ?? throw new SignatureException(
-                    $"Its partition key '{path}' is not a member of {Body!.Name}; correct the name."
+                    $"Its partition key '{path}' is not a member of {Body!.Name}; expected a property "
+                        + "of its JSON, not a field."
                 );
     }
 
     private PartitionKeyPlace? FindMember(string path)
     {
-        var (type, names) = (Body, new List<string[]>());
+        var (type, names, isComputed) = (Body, new List<string[]>(), false);
         foreach (var step in path.Split('.'))
         {
             var members =
@@ -158,12 +167,17 @@ internal sealed class PartitionKeyBinding(
                 return null;
             }
 
+            isComputed |= member is { Set: null, AssociatedParameter: null };
             var others = members.Where(one => one != member).Select(one => one.Name);
             names.Add([.. JsonNamesOf(member).Except(others, StringComparer.OrdinalIgnoreCase)]);
             type = Nullable.GetUnderlyingType(member.PropertyType) ?? member.PropertyType;
         }
 
-        return new(KeyInputPart.Payload, path, type!) { Path = [.. names] };
+        return new(KeyInputPart.Payload, path, type!)
+        {
+            Path = [.. names],
+            IsComputed = isComputed,
+        };
     }
 
     /// <summary>Returns the names under which requests and messages can contain a member.</summary>
