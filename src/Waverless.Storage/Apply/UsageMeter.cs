@@ -87,7 +87,8 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
     private static ApplyDecision Reject(string what, string max) =>
         ApplyDecision.Reject(
             CommitRejection.QuotaExceeded,
-            $"commit: the app would have {what}, but its quota is {max}; delete data first"
+            $"commit: the app would have {what}, but its quota is {max}; delete data first. "
+                + "If the app has several partitions, these numbers are the share of one partition"
         );
 
     private void Measure(Commit commit)
