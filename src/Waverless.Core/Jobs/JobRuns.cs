@@ -57,9 +57,19 @@ internal sealed class JobRuns(
 
             var commit = new Commit();
             Require(commit, tag.Key, number);
+            if (job is null)
+            {
+                // A repartitioning may have moved the job away, and nothing would end a new status.
+                commit.RequireEvent(
+                    System.Text.Encoding.UTF8.GetBytes(lane.Function),
+                    pending.State,
+                    pending.Position
+                );
+            }
+
             records.Started(commit, lane, pending, tag);
             var result = await system.CommitAsync(id.Home, commit, CancellationToken.None);
-            if (result.Status != CommitStatus.ConditionFailed)
+            if (result.Status != CommitStatus.ConditionFailed || result.FailedCondition > 0)
             {
                 // If the store is full, the job runs nevertheless, and its status is written later.
                 break;

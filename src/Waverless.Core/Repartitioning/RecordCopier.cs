@@ -122,7 +122,11 @@ internal sealed class RecordCopier(
     }
 
     private async Task<IEnumerable<Relocation>> ReadAsync((KeyArea Area, KvKey Key) record) =>
-        await _placement.OfAsync(record.Area, record.Key, await store.GetAsync(at, record.Area, record.Key));
+        await _placement.OfAsync(
+            record.Area,
+            record.Key,
+            await store.GetAsync(at, record.Area, record.Key)
+        );
 
     private async Task CopyAsync(IEnumerable<Task<IEnumerable<Relocation>>> placements)
     {

@@ -1,7 +1,7 @@
-using Microsoft.Extensions.DependencyInjection;
-using Waverless.Nodes;
 using System.Net;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Nodes;
 
 namespace Waverless.AspNetCore.Management;
 
@@ -20,18 +20,25 @@ public sealed class PartitionChangeTests
         }
 
         await UploadAsync(cluster.Clients[1], 32);
-        await Eventually.HoldsAsync(() => Enumerable.Range(1, 3).All(node => cluster.ServicesOf(node).GetRequiredService<Node>() is var running && running.Catalog.Current.Apps["app"].Partitions.Count == 32 && !running.Layouts.Changes.Any()));
+        await Eventually.HoldsAsync(() =>
+            Enumerable
+                .Range(1, 3)
+                .All(node =>
+                    cluster.ServicesOf(node).GetRequiredService<Node>() is var running
+                    && running.Catalog.Current.Apps["app"].Partitions.Count == 32
+                    && !running.Layouts.Changes.Any()
+                )
+        );
         for (var i = 0; i < 10; i++)
         {
-            using var read = await cluster.Clients[i % 3].GetAsync($"/_waverless/api/v1/kv/app/value?key=cart_{i}");
+            using var read = await cluster
+                .Clients[i % 3]
+                .GetAsync($"/_waverless/api/v1/kv/app/value?key=cart_{i}");
             Assert.Equal(HttpStatusCode.OK, read.StatusCode);
         }
     }
 
-    private static async Task UploadAsync(
-        HttpClient client,
-        int partitions
-    )
+    private static async Task UploadAsync(HttpClient client, int partitions)
     {
         var manifest =
             $"partition: {partitions}\n{Zip.Manifest}\n"

@@ -1,5 +1,5 @@
-using Waverless.Concurrency;
 using System.Text;
+using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -31,7 +31,7 @@ internal sealed class RepartitionSimulation
             seed,
             hasDatabase ? 3 : 1,
             hasDatabase
-                ? loop => new SimDatabase(loop) { LostResponses = 0.002, LateOperations = 0.0005 }
+                ? loop => new SimDatabase(loop) { LostResponses = 0.002, LateOperations = 0.002 }
                 : null
         );
         _sim.Functions = _ => TenantApp.Create(_partitions, _sim.Loop.Clock, _sim.Violations);

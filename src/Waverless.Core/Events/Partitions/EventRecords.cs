@@ -43,7 +43,12 @@ internal sealed class EventRecords(
         try
         {
             var result = await engine.CommitAsync(partition, commit, CancellationToken.None);
-            if (!result.IsCommitted && !PartitionFence.IsReason(result.Reason))
+
+            // A failed condition means that the update is no longer needed.
+            if (
+                result.Status is not (CommitStatus.Committed or CommitStatus.ConditionFailed)
+                && !PartitionFence.IsReason(result.Reason)
+            )
             {
                 Log.BookkeepingRefused(logger, partition, result.Reason);
             }

@@ -1,7 +1,7 @@
-using Waverless.Nodes;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Nodes;
 using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Management.Replays;
@@ -56,7 +56,9 @@ public sealed class ChangedFunctionTests
 
         Assert.Contains(homes, home => home != "0");
         await UploadAsync(node, "fns: {home: {http.post: {call: indirect}}}");
-        await Eventually.HoldsAsync(() => !node.Services.GetRequiredService<Node>().Layouts.Changes.Any());
+        await Eventually.HoldsAsync(() =>
+            !node.Services.GetRequiredService<Node>().Layouts.Changes.Any()
+        );
         using var list = await node.Client.GetAsync(Api + "?function=app/home");
         foreach (var entry in (await list.JsonAsync()).GetProperty("invocations").EnumerateArray())
         {
