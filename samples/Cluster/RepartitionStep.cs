@@ -45,7 +45,8 @@ internal sealed class RepartitionStep(PostgresCluster cluster)
             );
         }
 
-        return $"{before} partitions became {await SpreadAsync(PartitionsAfter)}. {Tenants * DeskApp.Imported} "
+        return $"{before} partitions became {await SpreadAsync(PartitionsAfter)}. "
+            + $"{Tenants * DeskApp.Imported} "
             + $"old tickets, and {_opened.Sum()} new ones that their workflows closed once";
     }
 

@@ -8,7 +8,7 @@ using Waverless.Runtime;
 
 namespace Scorecard.Rows;
 
-/// <summary>An app whose function reads and writes a key of its tenant, and callers for random tenants.</summary>
+/// <summary>An app whose function updates a key of its tenant, and callers for random tenants.</summary>
 internal sealed class PartitionedCalls(string app, int partitions)
 {
     private const int Tenants = 10_000;

@@ -57,9 +57,10 @@ internal sealed class JobRuns(
 
             var commit = new Commit();
             Require(commit, tag.Key, number);
-            if (job is null)
+            if (job is null or { HasEnded: true })
             {
-                // A repartitioning may have moved the job away, and nothing would end a new status.
+                // The job may have moved, or ended with a commit whose result was lost. Nothing would then
+                // end a new status.
                 commit.RequireEvent(
                     System.Text.Encoding.UTF8.GetBytes(lane.Function),
                     pending.State,

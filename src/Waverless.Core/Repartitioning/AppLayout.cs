@@ -7,8 +7,8 @@ using Waverless.Kv.Transfer;
 namespace Waverless.Repartitioning;
 
 /// <summary>
-/// Keeps the layout of one app current on this node. While the stored layout is not the declared one, the node
-/// polls the plan and does its steps for the partitions that the node owns.
+/// Keeps the layout of one app current on this node. While the stored layout is not the declared one, the
+/// node polls the plan and does its steps for the partitions that the node owns.
 /// </summary>
 internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedApp first)
 {
@@ -244,6 +244,7 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
             }
             else
             {
+                _pausedAt = app.LayoutGate.IsOpen ? parts.Delays.GetTimestamp() : _pausedAt;
                 app.LayoutGate.Close(Change?.Text ?? $"Partition {store.IdOf(0)} is unavailable.");
             }
 
@@ -284,11 +285,7 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
             parts.Known.Save(store.App, plan.Layout);
         }
 
-        if (plan.IsPaused && before is not { IsPaused: true })
-        {
-            _pausedAt = parts.Delays.GetTimestamp();
-        }
-        else if (!plan.IsPaused && before is { IsPaused: true })
+        if (!plan.IsPaused && before is { IsPaused: true })
         {
             var pauseMs = (long)parts.Delays.GetElapsedTime(_pausedAt).TotalMilliseconds;
             Log.Switched(parts.Logger, store.App, plan.Layout.Count, pauseMs);
@@ -296,7 +293,13 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
 
         if (plan.Step == LayoutStep.Copy && before?.Step != LayoutStep.Copy)
         {
-            Log.Copying(parts.Logger, store.App, plan.Layout.Count, plan.Other.Count);
+            Log.Copying(
+                parts.Logger,
+                store.App,
+                plan.Layout.Count,
+                plan.Other.Count,
+                _app.LayoutGate.IsOpen ? "keeps running" : "is paused until then"
+            );
         }
         else if (plan.Step == LayoutStep.None && before is { Step: not LayoutStep.None })
         {

@@ -17,5 +17,8 @@ internal sealed record LayoutChange(string App, LayoutStep Step, bool IsBlocking
             LayoutStep.Undo => "deleting the copies of a cancelled change.",
             _ => "switching to the new partitions.",
         }
-        + (IsBlocking ? " The app is paused, because this version has other partition keys." : "");
+        + (IsBlocking ? " The app is paused, because this version has other partition keys." : "")
+        + (
+            IsBlocking && Step == LayoutStep.None ? " Stop the hosts that run another version." : ""
+        );
 }

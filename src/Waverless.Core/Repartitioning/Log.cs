@@ -9,9 +9,9 @@ internal static partial class Log
     [LoggerMessage(
         1510,
         LogLevel.Information,
-        "App '{App}' is being repartitioned from {From} to {To} partitions. It keeps running."
+        "App '{App}' is being repartitioned from {From} to {To} partitions. It {State}."
     )]
-    public static partial void Copying(ILogger logger, string app, int from, int to);
+    public static partial void Copying(ILogger logger, string app, int from, int to, string state);
 
     [LoggerMessage(
         1511,
@@ -33,4 +33,18 @@ internal static partial class Log
         "A step of the repartitioning of app '{App}' is repeated."
     )]
     public static partial void StepFailed(ILogger logger, Exception failure, string app);
+
+    [LoggerMessage(
+        1514,
+        LogLevel.Warning,
+        "Timers of '{App}/{Function}', such as '{Name}', get no partition key from their payload. They still "
+            + "fire, but functions with a key cannot change or delete them. If they belong to a key, delete "
+            + "them with ITimers, and set them again with ITimers.ForKey."
+    )]
+    public static partial void TimersWithoutKey(
+        ILogger logger,
+        string app,
+        string function,
+        string name
+    );
 }

@@ -107,7 +107,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
 
         if (_copier is null)
         {
-            _copier = new RecordCopier(store, app, at, plan, parts.Limits);
+            _copier = new RecordCopier(store, app, at, plan, parts);
             await _copier.OpenAsync();
         }
 

@@ -18,7 +18,7 @@ internal sealed class RecordCopier(
     DeployedApp app,
     int at,
     LayoutPlan plan,
-    KvLimits limits
+    LayoutParts parts
 )
 {
     private const int BatchBytesMax = 1024 * 1024;
@@ -35,7 +35,7 @@ internal sealed class RecordCopier(
             .Select(prefix => (KeyArea.System, KvRange.Prefix(prefix))),
     ];
 
-    private readonly RecordPlacement _placement = new(store, app, at, plan);
+    private readonly RecordPlacement _placement = new(store, app, at, plan, parts.Logger);
     private readonly byte[] _token = [.. RelocationMarks.Prefix, (byte)'t', (byte)at];
     private readonly ulong[] _tokens = new ulong[plan.Involved];
     private readonly List<Relocation> _batch = [];
@@ -146,7 +146,7 @@ internal sealed class RecordCopier(
             var bytes =
                 relocation.Copies.Sum(copy => copy.Entry.Value.Length)
                 + (4 * relocation.Key.Span.Length);
-            if (_batchBytes + bytes > Math.Min(BatchBytesMax, limits.BatchBytesMax / 4))
+            if (_batchBytes + bytes > Math.Min(BatchBytesMax, parts.Limits.BatchBytesMax / 4))
             {
                 await FlushAsync();
             }

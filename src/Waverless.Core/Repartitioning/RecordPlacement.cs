@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
+using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
@@ -19,8 +21,15 @@ internal readonly record struct RecordCopy(int Partition, KvEntry Entry);
 internal sealed record Relocation(KeyArea Area, KvKey Key, bool IsLeaving, RecordCopy[] Copies);
 
 /// <summary>Decides where the records of one partition belong in the next layout.</summary>
-internal sealed class RecordPlacement(LayoutStore store, DeployedApp app, int at, LayoutPlan plan)
+internal sealed class RecordPlacement(
+    LayoutStore store,
+    DeployedApp app,
+    int at,
+    LayoutPlan plan,
+    ILogger logger
+)
 {
+    private readonly ConcurrentDictionary<string, bool> _warned = new(StringComparer.Ordinal);
     private readonly KeyPartitioner _to = plan.Other.ToPartitioner(store.App, 0, []);
 
     /// <summary>Returns the relocations of a record, and of the records that depend on it.</summary>
@@ -105,6 +114,16 @@ internal sealed class RecordPlacement(LayoutStore store, DeployedApp app, int at
             key.Span,
             stored.Value.Span
         );
+        if (
+            _to.IsKeyed
+            && !plan.Layout.IsKeyed
+            && TimerKeys.ScopeOf(name) is null
+            && _warned.TryAdd(timer.Function, true)
+        )
+        {
+            Log.TimersWithoutKey(logger, store.App, timer.Function, TimerKeys.NameOf(name));
+        }
+
         if (partition == at && key.Span.SequenceEqual(name))
         {
             await ReplaceAsync(stored, value);

@@ -124,7 +124,7 @@ internal sealed class CommitApplier
             Write(state, operation, number, ref ordinal, skipped);
         }
 
-        if (_batch.Count == records && IsErasure(commit))
+        if (_batch.Count == records && CommitCheck.IsErasure(commit))
         {
             // The commit asked only to erase a key's history, and there was nothing to erase. Do not
             // assign a revision, because each revision pushes an older record out of the change log.
@@ -153,21 +153,6 @@ internal sealed class CommitApplier
             ApplyOutcome.Applied,
             CommitResult.Committed(_identity.At(revision))
         );
-    }
-
-    /// <summary>Returns whether a commit only removes past values of a key.</summary>
-    private static bool IsErasure(Commit commit)
-    {
-        var reader = commit.Read();
-        while (reader.TryRead(out var operation))
-        {
-            if (operation.Tag is not (CommitTag.Forget or CommitTag.Quota or CommitTag.DeferredMax))
-            {
-                return false;
-            }
-        }
-
-        return commit.CompletionCount > 0;
     }
 
     private CommitResult? CheckDuplicate(PartitionState state, CommandId id) =>

@@ -260,4 +260,19 @@ internal sealed class CommitCheck(
 
         return true;
     }
+
+    /// <summary>Returns whether a commit only removes past values of a key.</summary>
+    public static bool IsErasure(Commit commit)
+    {
+        var reader = commit.Read();
+        while (reader.TryRead(out var operation))
+        {
+            if (operation.Tag is not (CommitTag.Forget or CommitTag.Quota or CommitTag.DeferredMax))
+            {
+                return false;
+            }
+        }
+
+        return commit.CompletionCount > 0;
+    }
 }

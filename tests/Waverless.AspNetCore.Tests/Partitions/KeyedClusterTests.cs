@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
-using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Timers;

@@ -122,7 +122,7 @@ internal sealed class RepartitionSimulation
             && app.Partitions.Count == Math.Max(1, _partitions)
         );
 
-    /// <summary>Places orders until the end, and repeats each until it succeeds. Returns their number.</summary>
+    /// <summary>Places orders until the end, each until it succeeds. Returns their number.</summary>
     private async Task<int> OrderAsync(string tenant)
     {
         for (var number = 0; ; number++)
@@ -220,7 +220,8 @@ internal sealed class RepartitionSimulation
 
         Assert.True(
             expected.ToHashSet().SetEquals(found),
-            $"expected {string.Join(' ', expected.Except(found))}\nfound {string.Join(' ', found.Except(expected))}"
+            $"expected {string.Join(' ', expected.Except(found))}\n"
+                + $"found {string.Join(' ', found.Except(expected))}"
         );
         foreach (var (workflow, job) in _started)
         {

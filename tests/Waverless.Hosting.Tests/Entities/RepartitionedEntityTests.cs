@@ -1,9 +1,12 @@
+using Waverless.Apps;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Waverless.Entities;
 using Waverless.Entities.Storing;
 using Waverless.Hosting.Support;
 using Waverless.Kv;
 using Waverless.Maintenance;
+using Waverless.Timers;
 
 namespace Waverless.Hosting.Entities;
 
@@ -88,6 +91,29 @@ public sealed class RepartitionedEntityTests : IDisposable
             .AllAsync()
             .ToListAsync();
         Assert.Equal(tickets.Select(one => one.Rank).Order(), found.Select(one => one.Rank));
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.TimersWithoutKey)]
+    public async Task A_timer_that_gets_no_key_stays_and_is_reported()
+    {
+        await using (var plain = await StartAsync<PlainTicket>(1))
+        {
+            await plain
+                .Node.Timers("desk")
+                .SetAsync(
+                    new NamedTimer("remind-7", "run", FunctionTimer.Every(TimeSpan.FromDays(1)))
+                );
+        }
+
+        await using var node = await StartAsync<Ticket>(4);
+        await SettledAsync(node, 4);
+
+        Assert.Single(await node.Node.Timers("desk").ListAsync());
+        Assert.Contains(
+            node.Log.Of(LogLevel.Warning),
+            line => line.Contains("such as 'remind-7'", StringComparison.Ordinal)
+        );
     }
 
     [Theory]

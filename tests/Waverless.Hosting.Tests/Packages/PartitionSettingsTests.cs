@@ -7,7 +7,7 @@ using Waverless.Maintenance;
 
 namespace Waverless.Hosting.Packages;
 
-/// <summary>Versions with other partition settings find the data of their app, also after a restart.</summary>
+/// <summary>Versions with other partition settings find their data, also after a restart.</summary>
 public sealed class PartitionSettingsTests : IDisposable
 {
     private readonly TempFolder _folder = new();

@@ -58,7 +58,7 @@ internal sealed class PartitionLayout
     public PartitionLayout NeededBy(AppManifest version) =>
         new(version.Partitions, RulesFor(version), version.IsKeyed);
 
-    /// <summary>Returns whether this layout keeps all keys together that a version expects together.</summary>
+    /// <summary>Returns whether this layout keeps the keys together that a version uses together.</summary>
     public bool CanRun(AppManifest version) =>
         IsSingle
         || (

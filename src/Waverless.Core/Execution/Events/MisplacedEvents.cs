@@ -8,8 +8,8 @@ using Waverless.Workflows;
 namespace Waverless.Events;
 
 /// <summary>
-/// Forwards an event that is due in another partition than its key selects. The sender may have had an earlier
-/// layout, or may lack the app.
+/// Forwards an event that is due in another partition than its key selects. The sender may have had an
+/// earlier layout, or may lack the app.
 /// </summary>
 internal static class MisplacedEvents
 {
