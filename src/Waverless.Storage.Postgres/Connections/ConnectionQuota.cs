@@ -124,8 +124,10 @@ internal sealed class ConnectionQuota(NpgsqlDataSource source, int size, Session
 
             return result;
         }
-        catch (Exception) when (IsKeeping)
+        catch (Exception e)
         {
+            PreparedStatements.ClearPoolIfLost(source, e);
+
             // The other connections probably lead to the same failed or demoted server.
             await CloseIdleAsync().ConfigureAwait(false);
             throw;

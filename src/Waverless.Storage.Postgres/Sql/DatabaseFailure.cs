@@ -2,6 +2,7 @@ using System.Data;
 using Npgsql;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;
+using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Sql;
 
@@ -59,6 +60,11 @@ internal static class DatabaseFailure
             PostgresErrorCodes.IdleSessionTimeout => new TransactionFailure(
                 InvocationStatus.Conflict,
                 "The database has closed the function's connection after 'idle_session_timeout'."
+            ),
+            _ when PreparedStatements.AreLost(error) => new TransactionFailure(
+                InvocationStatus.Conflict,
+                $"The function's connection has lost its prepared statements: {error.MessageText} "
+                    + $"({error.SqlState}). Do not run DEALLOCATE ALL or DISCARD ALL."
             ),
             PostgresErrorCodes.ReadOnlySqlTransaction => new TransactionFailure(
                 InvocationStatus.Unavailable,

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using Waverless.Apps;
+using Waverless.Kv.Logs;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Log;
 
@@ -89,6 +90,15 @@ internal sealed class FunctionConnections(PostgresConnections node, ILogger logg
         {
             _free.Release();
         }
+    }
+
+    /// <summary>
+    /// Replaces unusable connections. Returns the database error that caused an exception, or null.
+    /// </summary>
+    public TransactionFailure? HandleFailure(Exception exception, NpgsqlConnection? connection)
+    {
+        PreparedStatements.ClearPoolIfLost(node.Sources.Functions, exception);
+        return DatabaseFailure.Of(exception, connection);
     }
 
     /// <summary>Logs, at most once per minute, that a function had to give way to the node.</summary>

@@ -80,10 +80,13 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
         return transaction;
     }
 
-    public TransactionFailure? FailureOf(Exception exception) =>
-        DatabaseFailure.Of(exception, _connection) is { } failure
-            ? _transaction?.Fail(failure) ?? failure
-            : null;
+    public TransactionFailure? FailureOf(Exception exception)
+    {
+        var failure = _connections is null
+            ? DatabaseFailure.Of(exception, _connection)
+            : _connections.HandleFailure(exception, _connection);
+        return failure is null ? null : _transaction?.Fail(failure) ?? failure;
+    }
 
     public async ValueTask DisposeAsync()
     {

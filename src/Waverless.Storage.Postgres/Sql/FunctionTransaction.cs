@@ -397,7 +397,7 @@ internal sealed class FunctionTransaction(
 
     private void Fail(Exception e) =>
         Fail(
-            DatabaseFailure.Of(e, connection)
+            connections.HandleFailure(e, connection)
                 ?? new TransactionFailure(
                     InvocationStatus.Failed,
                     $"The function's database transaction could not be committed: {e.Message}"
