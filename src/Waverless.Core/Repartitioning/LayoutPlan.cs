@@ -96,7 +96,10 @@ internal sealed record LayoutPlan(uint Epoch, PartitionLayout Layout)
                 .. Former.Select(one => new FormerLayout(
                     one.Layout.ToPartitioner(app, 0, []),
                     one.EndedMs
-                )),
+                )
+                {
+                    Replaced = [.. one.Layout.Rules.Except(Layout.Rules)],
+                }),
             ]
         );
 
@@ -108,11 +111,7 @@ internal sealed record LayoutPlan(uint Epoch, PartitionLayout Layout)
             {
                 Step = LayoutStep.Clean,
                 Other = Layout,
-                Former =
-                [
-                    (new PartitionLayout(Layout.Count, [], Layout.IsKeyed), nowMs),
-                    .. Former.Take(FormerMax - 1),
-                ],
+                Former = [(Layout, nowMs), .. Former.Take(FormerMax - 1)],
                 Revision = Revision,
             },
             LayoutStep.Clean or LayoutStep.Undo => this with

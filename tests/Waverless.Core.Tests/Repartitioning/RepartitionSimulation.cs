@@ -21,8 +21,6 @@ internal sealed class RepartitionSimulation
     private readonly ClusterSim _sim;
     private readonly List<(string Workflow, string Job)> _started = [];
     private int _partitions;
-    private int _open;
-    private bool _isHeld;
     private bool _isOver;
 
     public RepartitionSimulation(int seed, bool hasDatabase)
@@ -69,9 +67,6 @@ internal sealed class RepartitionSimulation
 
     private async Task ChangeAsync(int partitions)
     {
-        // A version without keys does not find the idempotency records of keys, so no order may be open.
-        _isHeld = partitions == 0;
-        await _sim.Loop.UntilAsync(() => !_isHeld || _open == 0, TimeSpan.FromMinutes(1));
         _partitions = partitions;
         foreach (var id in _sim.Nodes.Keys.ToList())
         {
@@ -79,7 +74,6 @@ internal sealed class RepartitionSimulation
             await _sim.BootAsync(id);
         }
 
-        _isHeld = false;
         var step = (LayoutStep)Random.Next(1, (int)LayoutStep.Undo);
         while (!IsDone() && !Changes.Any(change => change.Step >= step))
         {
@@ -127,8 +121,6 @@ internal sealed class RepartitionSimulation
     {
         for (var number = 0; ; number++)
         {
-            await _sim.Loop.UntilAsync(() => !_isHeld, TimeSpan.FromMinutes(5));
-            _open++;
             var (order, id) = (new TenantApp.Order(tenant, number, _isOver), $"{tenant}-{number}");
             var job = await PlaceAsync(order, id);
             _started.Add((id, job));
@@ -141,7 +133,6 @@ internal sealed class RepartitionSimulation
                 _sim.Violations.Add($"{order} was not recognized as a repetition");
             }
 
-            _open--;
             if (order.IsLast)
             {
                 return number + 1;

@@ -131,6 +131,10 @@ internal sealed class KeyPartitioner
 }
 
 /// <summary>An earlier layout of an app. Its idempotency records stay where they are.</summary>
-/// <param name="Partitions">The layout, without its rules.</param>
+/// <param name="Partitions">The layout.</param>
 /// <param name="EndedMs">Time at which the next layout took effect, in Unix milliseconds.</param>
-internal readonly record struct FormerLayout(KeyPartitioner Partitions, long EndedMs);
+internal readonly record struct FormerLayout(KeyPartitioner Partitions, long EndedMs)
+{
+    /// <summary>Rules of the layout that the current layout has changed or removed.</summary>
+    public ImmutableArray<PartitionRule> Replaced { get; init; } = [];
+}

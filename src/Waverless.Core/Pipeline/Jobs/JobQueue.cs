@@ -142,7 +142,9 @@ internal sealed class JobQueue(CommitPipeline commits)
             }
         }
 
-        return null;
+        return await FormerRecords.SearchAsync(commits, target.App, message, ct) is { } found
+            ? await FindAsync(found.Home, found.Key, message, ct)
+            : null;
     }
 
     /// <summary>Returns the earlier job with the same idempotency key.</summary>

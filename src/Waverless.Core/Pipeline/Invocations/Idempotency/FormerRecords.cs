@@ -1,5 +1,8 @@
 using System.Buffers;
+using System.Security.Cryptography;
+using System.Text;
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
@@ -23,9 +26,7 @@ internal static class FormerRecords
         layout.Former.IsEmpty
             ? []
             : layout
-                .Former.Where(former =>
-                    commits.Jobs.NowMs - former.EndedMs < commits.Retention.TotalMilliseconds
-                )
+                .Former.Where(former => IsRetained(commits, former))
                 .Select(former =>
                     (
                         layout.IdOf(partitionIn(former.Partitions)),
@@ -48,6 +49,74 @@ internal static class FormerRecords
                 layout => message.PartitionIn(target, layout)
             )
             : [];
+
+    /// <summary>
+    /// Returns where earlier layouts have a record under a partition key that the app has since changed or
+    /// removed. Such a record belongs to the operation only if its fingerprint matches.
+    /// </summary>
+    /// <param name="commits">The commit pipeline.</param>
+    /// <param name="app">App that stores the record.</param>
+    /// <param name="function">Function of the operation. Null for a batch.</param>
+    /// <param name="keyOf">Returns the key of the record without a scope.</param>
+    /// <param name="ct">Cancels the search.</param>
+    public static ValueTask<(PartitionId Home, string? Scope)[]> SearchAsync(
+        CommitPipeline commits,
+        string app,
+        DeployedFunction? function,
+        Func<byte[]> keyOf,
+        CancellationToken ct
+    )
+    {
+        var layout = commits.Catalog.Apps.GetValueOrDefault(app)?.Partitions;
+        var (count, endedMs) = (0, 0L);
+        foreach (var former in layout?.Former ?? [])
+        {
+            if (IsRetained(commits, former) && HadOtherKey(former, layout!, function))
+            {
+                count = Math.Max(count, former.Partitions.Count);
+                endedMs = Math.Max(endedMs, former.EndedMs);
+            }
+        }
+
+        return count == 0 ? new([]) : ScanAsync(commits, layout!, count, endedMs, keyOf(), ct);
+    }
+
+    /// <summary>Finds the record of a message under a changed or removed partition key, or null.</summary>
+    public static async ValueTask<(PartitionId Home, byte[] Key)?> SearchAsync(
+        CommitPipeline commits,
+        string app,
+        Message message,
+        CancellationToken ct
+    )
+    {
+        var target = message.Resolve(app);
+        commits.Catalog.TryFind(target.App, target.Function, out var function);
+        var places = await SearchAsync(
+            commits,
+            target.App,
+            function,
+            () => IdempotencyScope.OfMessage(message, app, scope: null),
+            ct
+        );
+        foreach (var (home, scope) in places)
+        {
+            var key = IdempotencyScope.OfMessage(message, app, scope);
+            var into = new ArrayBufferWriter<byte>();
+            await commits.Engine.GetAsync(home, new KvKey(key), ReadOptions.System, into, ct);
+            if (
+                into.WrittenCount >= SHA256.HashSizeInBytes
+                && MessageAppender.HasFingerprint(
+                    message,
+                    into.WrittenSpan[..SHA256.HashSizeInBytes]
+                )
+            )
+            {
+                return (home, key);
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Returns whether an earlier layout can have the record of one of the messages.</summary>
     public static bool MayContain(
@@ -92,13 +161,80 @@ internal static class FormerRecords
                 isDuplicate |= read.Found;
             }
 
-            if (!isDuplicate)
+            if (
+                !isDuplicate
+                && (!NeedsRead(message) || await SearchAsync(commits, app, message, ct) is null)
+            )
             {
                 fresh.Add(message);
             }
         }
 
         return fresh;
+    }
+
+    private static bool IsRetained(CommitPipeline commits, FormerLayout former) =>
+        commits.Jobs.NowMs - former.EndedMs < commits.Retention.TotalMilliseconds;
+
+    // A function keeps its key if it uses partitioned data, and all of that data keeps its rules.
+    private static bool HadOtherKey(
+        FormerLayout former,
+        KeyPartitioner layout,
+        DeployedFunction? function
+    )
+    {
+        if (!former.Partitions.IsKeyed || (layout.IsKeyed && former.Replaced.IsEmpty))
+        {
+            return false;
+        }
+
+        return !layout.IsKeyed
+            || former.Replaced.Any(IsUsed)
+            || !former.Partitions.Rules.Any(IsUsed);
+
+        bool IsUsed(PartitionRule rule) =>
+            function?.Manifest.Kvs.Any(grant => grant.Pattern.Intersects(rule.Pattern)) == true;
+    }
+
+    private static async ValueTask<(PartitionId Home, string? Scope)[]> ScanAsync(
+        CommitPipeline commits,
+        KeyPartitioner layout,
+        int count,
+        long endedMs,
+        byte[] prefix,
+        CancellationToken ct
+    )
+    {
+        // A record that expires later belongs to another key of the current layout.
+        var lastMs = layout.IsKeyed
+            ? endedMs + (long)commits.Retention.TotalMilliseconds
+            : long.MaxValue;
+        var all = await Enumerable
+            .Range(0, count)
+            .Select(number => InAsync(layout.IdOf(number)))
+            .AllEndedAsync();
+        return [.. all.SelectMany(places => places)];
+
+        async Task<List<(PartitionId, string?)>> InAsync(PartitionId home)
+        {
+            var places = new List<(PartitionId, string?)>();
+            var range = KvRange.Prefix(new KvKey(prefix));
+            while (true)
+            {
+                var page = await commits.Engine.ScanAsync(home, range, ReadOptions.System, ct);
+                foreach (var entry in page.Entries.Where(entry => entry.DeadlineMs <= lastMs))
+                {
+                    places.Add((home, Encoding.UTF8.GetString(entry.Key.Span[prefix.Length..])));
+                }
+
+                if (page.Next is not { } next)
+                {
+                    return places;
+                }
+
+                range = range.ContinueAt(next);
+            }
+        }
     }
 
     // The sender of a job needs the id of the earlier job, so the job queue reads its record.

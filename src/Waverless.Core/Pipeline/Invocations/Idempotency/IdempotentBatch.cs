@@ -64,6 +64,26 @@ internal static class IdempotentBatch
                 }
             }
 
+            foreach (
+                var at in await FormerRecords.SearchAsync(
+                    commits,
+                    home.App,
+                    function: null,
+                    () => IdempotencyScope.OfBatch(key),
+                    ct
+                )
+            )
+            {
+                var formerKey = IdempotencyScope.OfBatch(key, at.Scope);
+                if (
+                    await FindAsync(commits, at.Home, formerKey, fingerprint, ct) is
+                    { IsCommitted: true } stored
+                )
+                {
+                    return stored;
+                }
+            }
+
             commit.RequireAbsent(recordKey, KeyArea.System);
             commit.PutFor(
                 recordKey,

@@ -92,7 +92,36 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
                 }
             }
 
-            return await run(first);
+            return await FindUnderOtherKeysAsync() ?? await run(first);
+        }
+
+        async ValueTask<InvocationResult?> FindUnderOtherKeysAsync()
+        {
+            var places = await FormerRecords.SearchAsync(
+                commits,
+                function.Address.App,
+                function,
+                () => IdempotencyScope.OfCall(function.Address, request.Principal, request.Key),
+                CancellationToken.None
+            );
+            InvocationResult? match = null;
+            foreach (var at in places)
+            {
+                if (
+                    await FindAsync(function, CallAt(at, request.Principal, mayBeJob: false)) is
+                    { Status: not InvocationStatus.IdempotencyKeyReused } found
+                )
+                {
+                    if (match is not null)
+                    {
+                        return Ambiguous(function);
+                    }
+
+                    match = found;
+                }
+            }
+
+            return match;
         }
     }
 
@@ -236,6 +265,13 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
         InvocationResult.Fail(
             InvocationStatus.IdempotencyKeyReused,
             $"The idempotency key was already used to call '{function.Address}' with another payload."
+        );
+
+    private static InvocationResult Ambiguous(DeployedFunction function) =>
+        InvocationResult.Fail(
+            InvocationStatus.IdempotencyKeyReused,
+            $"Calls to '{function.Address}' with this idempotency key and payload took effect for several "
+                + "partition keys before the app's key changed. Use another idempotency key for a new call."
         );
 
     private static InvocationResult Busy(DeployedFunction function) =>
