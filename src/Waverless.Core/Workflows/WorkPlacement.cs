@@ -16,7 +16,7 @@ internal static class WorkPlacement
 
     /// <summary>
     /// Returns the partition of a stored event, and its record with the partition key. The caller must run
-    /// or store that record. It is the same instance if nothing was added.
+    /// or store that record. It is the same instance if the key is unchanged.
     /// </summary>
     /// <exception cref="StorageException">The event's workflow could not be read.</exception>
     public static ValueTask<(int Partition, EventRecord Record)> OfEventAsync(
@@ -43,7 +43,7 @@ internal static class WorkPlacement
             target is not null
             && app.Manifest.IsKeyed
             && WorkKeys.PredatesKeys(app.Partitions, record.CreatedMs);
-        if (target is not null && record.PartitionKey is null)
+        if (target is not null)
         {
             record = WithKey(record, WorkKeys.Of(target, record));
         }
@@ -175,7 +175,7 @@ internal static class WorkPlacement
         systemKey.StartsWith("workflow"u8) ? Encoding.UTF8.GetString(systemKey).Split('/', 4) : [];
 
     private static EventRecord WithKey(EventRecord record, string? key) =>
-        key is null ? record : record with { PartitionKey = key };
+        key is null || key == record.PartitionKey ? record : record with { PartitionKey = key };
 
     /// <summary>Returns the workflow that has sent a call or started a child. Otherwise null.</summary>
     private static ReplyAddress? SenderOf(EventRecord record) =>

@@ -66,7 +66,13 @@ internal static class WorkKeys
 
         if (record.PartitionKey is not null || !app.Manifest.IsKeyed)
         {
-            return record.PartitionKey;
+            // A workflow keeps its key, so the message that starts the workflow keeps it too.
+            return
+                function.Manifest.PartitionBy is { } source
+                && PredatesKeyChange(app, record.CreatedMs)
+                && !WorkflowInput.IsIn(record.Key.Span)
+                ? source.InEvent(record) ?? record.PartitionKey
+                : record.PartitionKey;
         }
 
         if (WorkflowInput.IsIn(record.Key.Span) && !WorkflowInput.IsStartIn(record.Key.Span))
@@ -85,7 +91,12 @@ internal static class WorkKeys
     /// <summary>Returns the key of work that was stored before its app had keys, or null.</summary>
     public static string? OfEarlierWork(DeployedFunction function, ReadOnlySpan<byte> payload)
     {
-        if (function.Manifest.PartitionBy?.InPayload(payload) is { } declared)
+        if (
+            (
+                InTriggerKey(function, payload) ?? function.Manifest.PartitionBy?.InPayload(payload)
+            ) is
+            { } declared
+        )
         {
             return declared;
         }
@@ -99,6 +110,26 @@ internal static class WorkKeys
         }
 
         return null;
+    }
+
+    // The input of a workflow that a key trigger has started is the data key.
+    private static string? InTriggerKey(DeployedFunction function, ReadOnlySpan<byte> input)
+    {
+        if (!function.Manifest.IsWorkflow || function.NeedsFirstPartition)
+        {
+            return null;
+        }
+
+        var key = function.Manifest.PartitionBy?.InKey(input);
+        foreach (var trigger in function.Manifest.Triggers)
+        {
+            if (trigger.Pattern.App is null && trigger.Pattern.Matches(input))
+            {
+                return key ?? InDataKey(function.App.Declared, input);
+            }
+        }
+
+        return key;
     }
 
     // Only the names of other functions' keys apply. Such a function can take its whole payload as the key.
@@ -131,6 +162,24 @@ internal static class WorkKeys
 
         return !layout.IsKeyed;
     }
+
+    /// <summary>Returns whether an app has partitioned its data by another value since a time.</summary>
+    private static bool PredatesKeyChange(DeployedApp app, long timeMs)
+    {
+        var layout = app.Partitions;
+        foreach (var former in layout.Former)
+        {
+            if (!former.Replaced.IsEmpty && timeMs <= former.EndedMs)
+            {
+                return true;
+            }
+        }
+
+        return app.LayoutGate.IsChanging && HasConflict(layout, app.Declared);
+    }
+
+    private static bool HasConflict(KeyPartitioner stored, KeyPartitioner declared) =>
+        stored.Rules.Except(declared.Rules).Any(rule => declared.Rules.Any(rule.ConflictsWith));
 
     /// <summary>Returns the first partition key in the data keys of a commit, or null.</summary>
     public static string? InCommit(KeyPartitioner declared, Commit commit)
