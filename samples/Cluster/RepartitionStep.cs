@@ -46,8 +46,8 @@ internal sealed class RepartitionStep(PostgresCluster cluster)
         }
 
         return $"{before} partitions became {await SpreadAsync(PartitionsAfter)}. "
-            + $"{Tenants * DeskApp.Imported} "
-            + $"old tickets, and {_opened.Sum()} new ones that their workflows closed once";
+            + $"{Tenants * DeskApp.Imported} old tickets, "
+            + $"and {_opened.Sum()} new ones that their workflows closed once";
     }
 
     private async Task RepartitionAsync()

@@ -53,6 +53,31 @@ public sealed class JobTests
         });
     }
 
+    [Fact]
+    [ExpectsLog(Faults.Functions | Faults.Store)]
+    public void A_job_stays_succeeded_if_the_result_of_its_commit_is_lost()
+    {
+        AddApp();
+
+        _sim.Run(async () =>
+        {
+            var node = await _sim.BootAsync();
+            var lost = 0;
+            node.Engine.Answer = (_, commit, result) =>
+                commit.CompletionCount > 0 && lost++ == 0
+                    ? result with
+                    {
+                        Status = CommitStatus.Unknown,
+                    }
+                    : result;
+            var id = await node.Node.Jobs.EnqueueTextAsync("app/work", "tea");
+            await _sim.DelayAsync(60_000);
+
+            Assert.NotEqual(0, lost);
+            Assert.Equal(JobState.Succeeded, (await node.Node.Jobs.FindAsync(id))!.State);
+        });
+    }
+
     [Theory]
     [InlineData("work", true)]
     [InlineData("work", false)]

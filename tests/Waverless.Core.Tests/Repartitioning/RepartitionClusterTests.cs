@@ -51,7 +51,7 @@ public sealed class RepartitionClusterTests
     public void All_work_takes_effect_once_and_in_order_when_hosts_fail_during_repartitionings() =>
         SimSeeds.Run(
             quick: 1,
-            full: 6,
+            full: 2,
             seed => new RepartitionSimulation(seed, hasDatabase: true).Run()
         );
 

@@ -1,6 +1,6 @@
-using Waverless.Apps;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Waverless.Apps;
 using Waverless.Entities;
 using Waverless.Entities.Storing;
 using Waverless.Hosting.Support;
