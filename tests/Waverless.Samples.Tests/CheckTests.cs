@@ -53,7 +53,7 @@ public sealed class CheckTests
         Assert.SkipWhen(exitCode == 2, child.Output);
 
         Assert.True(exitCode == 0, child.Output);
-        Assert.Contains("All 7 steps passed.", child.Output);
+        Assert.Contains("All 8 steps passed.", child.Output);
     }
 
     [Fact]
