@@ -38,18 +38,30 @@ public sealed class KeyChangeTests : IDisposable
     [Fact]
     public async Task Equal_calls_of_two_keys_do_not_share_a_response_after_a_change_of_the_key()
     {
+        string job;
         await using (var before = await StartAsync("tenant"))
         {
             await CallAsync(before, "acme", "old");
             await CallAsync(before, "globex", "old");
+            await CallAsync(before, "acme", "single");
+            job = await EnqueueAsync(before, "acme");
         }
 
         await using var node = await StartAsync("user");
         await Task.Delay(5);
 
-        Assert.Contains("several partition keys", (await CallAsync(node, "ann", "old")).Error);
+        Assert.Contains("for another key", (await CallAsync(node, "ann", "old")).Error);
+        Assert.Contains("for another key", (await CallAsync(node, "ann", "single")).Error);
+        Assert.NotEqual(job, await EnqueueAsync(node, "ann"));
         Assert.Equal("ann", (await CallAsync(node, "ann", "new")).Text);
         Assert.Equal("bob", (await CallAsync(node, "bob", "new")).Text);
+
+        static async Task<string> EnqueueAsync(TestNode node, string key) =>
+            await node.Node.Jobs.EnqueueAsync(
+                "e/key",
+                "{}"u8.ToArray(),
+                new() { PartitionKey = key, IdempotencyKey = "job" }
+            );
 
         static ValueTask<InvocationResult> CallAsync(TestNode node, string key, string once) =>
             node.Invoker.InvokeAsync(
@@ -183,7 +195,7 @@ public sealed class KeyChangeTests : IDisposable
                     .AddFunction(
                         "e/key",
                         (FunctionContext context) => context.PartitionKey ?? "",
-                        f => f.Rpc()
+                        f => f.Rpc().OnMessage()
                     )
                     .AddWorkflow(
                         "e/flow",

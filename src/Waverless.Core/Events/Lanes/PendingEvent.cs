@@ -2,7 +2,6 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 
 namespace Waverless.Events;
 
@@ -57,6 +56,10 @@ internal sealed class PendingEvent
     public KvKey OrderingKey { get; set; }
 
     /// <summary>Adds the partition key of a message to its ordering key, before a lane gets it.</summary>
+    /// <remarks>
+    /// The result must not depend on the app's layout, because a lane can load events before that is known.
+    /// Without a declaration, the key of an old message does depend on it.
+    /// </remarks>
     public void ScopeOrder(CatalogSnapshot catalog, string app, string function)
     {
         // The ordering key of a workflow is its id, which is unique in the whole app.
@@ -65,8 +68,8 @@ internal sealed class PendingEvent
             && Record.Kind == EventKind.Message
             && !WorkflowInput.IsIn(Record.Key.Span)
             && catalog.TryFind(app, function, out var target)
-            && target.App.Manifest.IsKeyed
-            && WorkKeys.Of(target, Record) is { } key
+            && target.Manifest.PartitionBy is { } source
+            && (source.InEvent(Record) ?? Record.PartitionKey) is { } key
         )
         {
             // No UTF-8 text contains the separator.

@@ -91,6 +91,11 @@ internal static class FormerRecords
     {
         var target = message.Resolve(app);
         commits.Catalog.TryFind(target.App, target.Function, out var function);
+        if (!IsKeyIn(function, message.Payload.Span, message.PartitionKey))
+        {
+            return null;
+        }
+
         var places = await SearchAsync(
             commits,
             target.App,
@@ -117,6 +122,16 @@ internal static class FormerRecords
 
         return null;
     }
+
+    /// <summary>
+    /// Returns whether an operation has no key, or has the key of its payload. Otherwise, a record with the
+    /// same fingerprint can belong to another key.
+    /// </summary>
+    public static bool IsKeyIn(
+        DeployedFunction? function,
+        ReadOnlySpan<byte> payload,
+        string? key
+    ) => key is null || function?.Manifest.PartitionBy?.InPayload(payload) == key;
 
     /// <summary>Returns whether an earlier layout can have the record of one of the messages.</summary>
     public static bool MayContain(

@@ -112,7 +112,10 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
                     { Status: not InvocationStatus.IdempotencyKeyReused } found
                 )
                 {
-                    if (match is not null)
+                    if (
+                        match is not null
+                        || !FormerRecords.IsKeyIn(function, request.Payload.Bytes.ToArray(), key)
+                    )
                     {
                         return Ambiguous(function);
                     }
@@ -270,8 +273,9 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
     private static InvocationResult Ambiguous(DeployedFunction function) =>
         InvocationResult.Fail(
             InvocationStatus.IdempotencyKeyReused,
-            $"Calls to '{function.Address}' with this idempotency key and payload took effect for several "
-                + "partition keys before the app's key changed. Use another idempotency key for a new call."
+            $"A call to '{function.Address}' with this idempotency key and payload took effect before the "
+                + "app's partition key changed, possibly for another key. Use another idempotency key for a "
+                + "new call."
         );
 
     private static InvocationResult Busy(DeployedFunction function) =>
