@@ -5,9 +5,10 @@ namespace Scorecard.Rows;
 /// <summary>The cost of many partitions on one host. The calls come from host code, without HTTP.</summary>
 internal sealed class PartitionsRow() : PostgresRow("postgres-partitions")
 {
-    private const int Rounds = 9;
+    // Enough calls for a checkpoint of each partition.
+    private const int Calls = 1_200_000;
     private const int Callers = 64;
-    private const int Calls = 6_400;
+    private const int WarmUpCalls = 6_400;
 
     protected override async Task<Line> MeasureAsync(string database, TemporaryFolder data)
     {
@@ -21,13 +22,17 @@ internal sealed class PartitionsRow() : PostgresRow("postgres-partitions")
                 one.AddTo(waverless, Callers, () => Task.CompletedTask);
             }
         );
-        Task<double> ManyAsync() => many.RateAsync([node], Callers, Calls);
-        Task<double> OneAsync() => one.RateAsync([node], Callers, Calls);
+        Task<double> ManyAsync() => many.RateAsync([node], Callers, WarmUpCalls);
+        Task<double> OneAsync() => one.RateAsync([node], Callers, WarmUpCalls);
         await WarmUp.RunAsync(ManyAsync, OneAsync);
-        return Line.From(
+        var oneRate = await one.RateAsync([node], Callers, Calls);
+        var manyRate = await many.RateAsync([node], Callers, Calls);
+        return new Line(
             "PostgreSQL, calls, 64 partitions on one host",
             "/s",
-            await Comparison.RunAsync(Rounds, ManyAsync, OneAsync),
+            manyRate,
+            oneRate,
+            manyRate / oneRate,
             Bar.RatioAtLeast(0.85),
             "the same app with one partition",
             many.Errors + one.Errors
