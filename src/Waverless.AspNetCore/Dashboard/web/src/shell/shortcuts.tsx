@@ -1,4 +1,4 @@
-import { useEffect } from 'preact/hooks';
+import { useLayoutEffect } from 'preact/hooks';
 import { go, href } from '../router';
 import { turnTheme } from '../ui/colors';
 import { views } from '../views';
@@ -14,8 +14,9 @@ const isTyping = (target: EventTarget | null): boolean =>
  * Registers the keyboard shortcuts of the page. They are disabled while the user types in a field.
  */
 export function useShortcuts(): void {
-  useEffect(() => {
-    let wentAt = 0;
+  // Runs before the first paint, so that no key is lost once the page is visible.
+  useLayoutEffect(() => {
+    let wentAt = -Infinity;
     const press = (event: KeyboardEvent) => {
       if (event.key.toLowerCase() === 'k' && (event.ctrlKey || event.metaKey)) {
         event.preventDefault();
@@ -27,7 +28,7 @@ export function useShortcuts(): void {
       }
       const view = views.find((candidate) => candidate.key === event.key);
       if (event.timeStamp - wentAt < secondKeyMs && view) {
-        wentAt = 0;
+        wentAt = -Infinity;
         go(href([view.path]));
       } else if (event.key === 'g') {
         wentAt = event.timeStamp;
