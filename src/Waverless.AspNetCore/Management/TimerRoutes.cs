@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Waverless.Apps;
 using Waverless.AspNetCore.Management.Keys;
 using Waverless.Cluster.Views;
 
@@ -13,22 +14,16 @@ internal sealed class TimerRoutes(NodeAccess node)
         routes.MapMethods(
             ApiPath.Root + "timers/{app}/{function}/run",
             [HttpMethods.Post],
-            guard.Protect(StoreFailures.HandleErrors(RunAsync))
+            guard.Protect(AppData.For(node, RunAsync))
         );
 
-    private async Task RunAsync(HttpContext context)
+    private async Task RunAsync(HttpContext context, DeployedApp deployed)
     {
         Task RejectAsync(string code, string reason) =>
             ViewResponses.RejectAsync(context, ViewResponse.Error(code, reason));
 
         var (route, query) = (context.Request.RouteValues, ViewResponses.QueryOf(context));
         var (app, function) = ((string)route["app"]!, (string)route["function"]!);
-        if (!node.Catalog.Apps.TryGetValue(app, out var deployed))
-        {
-            await RejectAsync(ViewResponse.NotFound, $"There is no app '{app}'.");
-            return;
-        }
-
         var last = deployed.Partitions.Count - 1;
         if (!query.TryGetNumber("partition", 0, last, 0, out var partition))
         {

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Waverless.Apps;
 using Waverless.AspNetCore.Problems;
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
@@ -20,18 +21,10 @@ internal sealed class KeyListRoute(NodeAccess node)
     private static readonly string[] Get = [HttpMethods.Get];
 
     public void Map(IEndpointRouteBuilder routes, ManagementGuard guard) =>
-        routes.MapMethods(Path, Get, guard.Protect(StoreFailures.HandleErrors(HandleAsync)));
+        routes.MapMethods(Path, Get, guard.Protect(AppData.For(node, HandleAsync)));
 
-    private async Task HandleAsync(HttpContext context)
+    private async Task HandleAsync(HttpContext context, DeployedApp app)
     {
-        var name = (string)context.Request.RouteValues["app"]!;
-        if (!node.Catalog.Apps.TryGetValue(name, out var app))
-        {
-            var detail = $"There is no app '{name}'.";
-            await ProblemWriter.WriteAsync(context, StatusTable.NotFound, detail);
-            return;
-        }
-
         var query = ViewResponses.QueryOf(context);
         if (ViewPage.Read(query, out var page) is { } refused)
         {
@@ -56,7 +49,7 @@ internal sealed class KeyListRoute(NodeAccess node)
 
         last = query["partition"] is null ? last : at.Partition;
         var range = KvRange.Prefix(query["prefix"] ?? "", page.Limit);
-        await HandleAsync(context, name, range, at, last);
+        await HandleAsync(context, app.Manifest.Name, range, at, last);
     }
 
     private async Task HandleAsync(

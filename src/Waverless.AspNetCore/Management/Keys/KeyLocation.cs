@@ -28,24 +28,16 @@ internal readonly record struct KeyLocation(PartitionId Partition, KvKey Key)
     public bool IsMisplaced { get; private init; }
 
     /// <summary>
-    /// Wraps an endpoint in a handler that reads the app and the key from the request. The handler
-    /// accepts only deployed apps. This check protects the cluster's secrets, which are stored
-    /// under the names of apps that are not deployed.
+    /// Wraps an endpoint in a handler that reads the app and the key from the request.
     /// </summary>
     public static RequestDelegate ForRead(
         NodeAccess node,
         Func<HttpContext, KeyLocation, Task> endpoint
     ) =>
-        StoreFailures.HandleErrors(context =>
-        {
-            var name = context.Request.RouteValues["app"] as string ?? "";
-            return !node.Catalog.Apps.TryGetValue(name, out var app)
-                    ? ProblemWriter.WriteAsync(
-                        context,
-                        StatusTable.NotFound,
-                        $"There is no app '{name}'."
-                    )
-                : KeyOf(context.Request) is not { Length: > 0 } key
+        AppData.For(
+            node,
+            (context, app) =>
+                KeyOf(context.Request) is not { Length: > 0 } key
                     ? ProblemWriter.WriteAsync(context, StatusTable.BadRequest, Expected)
                 : Of(context.Request.Query, app, key) is { } place ? endpoint(context, place)
                 : ProblemWriter.WriteAsync(
@@ -53,8 +45,8 @@ internal readonly record struct KeyLocation(PartitionId Partition, KvKey Key)
                     StatusTable.BadRequest,
                     $"'partition' is '{context.Request.Query["partition"]}'; expected 0 to "
                         + $"{app.Partitions.Count - 1}. Omit it to use the key's own partition."
-                );
-        });
+                )
+        );
 
     /// <summary>
     /// Wraps an endpoint that changes a key. Works like <see cref="ForRead"/>, but also rejects the

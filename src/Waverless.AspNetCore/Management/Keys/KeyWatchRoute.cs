@@ -2,8 +2,8 @@ using System.Threading.Channels;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Waverless.Apps;
 using Waverless.AspNetCore.Management.Live;
-using Waverless.AspNetCore.Problems;
 using Waverless.Hosting.Api;
 using Waverless.Hosting.Views;
 using Waverless.Kv;
@@ -17,41 +17,34 @@ internal sealed class KeyWatchRoute(NodeAccess node, EventStreams streams)
     private static readonly string[] Get = [HttpMethods.Get];
 
     public void Map(IEndpointRouteBuilder routes, ManagementGuard guard) =>
-        routes.MapMethods(Path, Get, guard.Protect(HandleAsync));
+        routes.MapMethods(Path, Get, guard.Protect(AppData.For(node, HandleAsync)));
 
-    private Task HandleAsync(HttpContext context)
+    private Task HandleAsync(HttpContext context, DeployedApp app)
     {
-        var name = (string)context.Request.RouteValues["app"]!;
-        if (!node.Catalog.Apps.TryGetValue(name, out var app))
-        {
-            var detail = $"There is no app '{name}'.";
-            return ProblemWriter.WriteAsync(context, StatusTable.NotFound, detail);
-        }
-
         KvKey prefix = context.Request.Query["prefix"].ToString();
-        var partitions = Enumerable
-            .Range(0, app.Partitions.Count)
-            .Select(number => new PartitionId(name, number));
+        var (name, count) = (app.Manifest.Name, app.Partitions.Count);
         return streams.ServeAsync(
             context,
-            (events, ct) => WatchAllAsync(partitions, prefix, events, ct)
+            (events, ct) => WatchAllAsync(name, count, prefix, events, ct)
         );
     }
 
     /// <summary>
-    /// Watches the given partitions. Ends as soon as one partition can no longer be watched,
+    /// Watches the partitions of an app. Ends as soon as one partition can no longer be watched,
     /// because the client would otherwise miss changes without noticing.
     /// </summary>
     private async Task WatchAllAsync(
-        IEnumerable<PartitionId> partitions,
+        string app,
+        int count,
         KvKey prefix,
         ChannelWriter<ServerEvent> events,
         CancellationToken ct
     )
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var watches = partitions
-            .Select(one => WatchAsync(one, prefix, events, ending.Token))
+        var watches = Enumerable
+            .Range(0, count)
+            .Select(number => WatchAsync(new(app, number), prefix, events, ending.Token))
             .ToList();
         try
         {

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
 using Waverless.Kv;
+using Waverless.Nodes;
 using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Management.Keys;
@@ -178,15 +179,47 @@ public sealed class KeyRoutesTests
         Assert.True(int.Parse(change.GetProperty("preview").GetString()!) >= 1);
     }
 
+    [Theory]
+    [InlineData("?partition=15")]
+    [InlineData("/history?key=a&partition=15")]
+    public async Task A_request_waits_until_the_node_knows_the_partitions(string path)
+    {
+        await using var cluster = await WebCluster.StartAsync(1);
+        await UploadAsync(cluster, 16);
+        var app = cluster.ServicesOf(1).GetRequiredService<Node>().Catalog.Current.Apps["app"];
+        await Eventually.HoldsAsync(() => app.LayoutGate.IsOpen && app.Partitions.Count == 16);
+        var stored = app.Partitions;
+        app.LayoutGate.Close("The layout is unknown.");
+        app.Partitions = new KeyPartitioner(app.Manifest with { Partitions = 1 });
+
+        var request = cluster.Clients[0].GetAsync($"{Api}kv/app{path}");
+        await Task.WhenAny(request, Task.Delay(300));
+        app.Partitions = stored;
+        app.LayoutGate.Open();
+
+        using var response = await request;
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_watch_ends_with_an_error_event_when_the_app_is_repartitioned()
+    {
+        await using var cluster = await WebCluster.StartAsync(1);
+        await UploadAsync(cluster, 2);
+        using var events = await EventReader.OpenAsync(cluster.Clients[0], Api + "kv/app/watch");
+
+        await UploadAsync(cluster, 4);
+
+        var (name, data) = await events.NextAsync().WaitAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal("error", name);
+        Assert.Contains("the change log of app#", data.ToString(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_watch_ends_with_an_error_event_when_a_partition_owner_is_down()
     {
         await using var cluster = await WebCluster.StartAsync(3);
-        using (var form = Zip.Form(("app", Zip.App("one", "partition: 16\n" + Zip.Manifest))))
-        using (var upload = await cluster.Clients[0].PostAsync("/appmgmt/upload_app", form))
-        {
-            Assert.Equal(HttpStatusCode.OK, upload.StatusCode);
-        }
+        await UploadAsync(cluster, 16);
 
         await cluster.StopAsync(3);
         using var events = await EventReader.OpenAsync(cluster.Clients[0], Api + "kv/app/watch");
@@ -254,6 +287,15 @@ public sealed class KeyRoutesTests
 
         Assert.Equal(1, app.GetProperty("keys").GetInt32());
         Assert.InRange(app.GetProperty("bytes").GetInt64(), Bytes, Bytes * 1.01);
+    }
+
+    private static async Task UploadAsync(WebCluster cluster, int partitions)
+    {
+        using var form = Zip.Form(
+            ("app", Zip.App("one", $"partition: {partitions}\n" + Zip.Manifest))
+        );
+        using var upload = await cluster.Clients[0].PostAsync("/appmgmt/upload_app", form);
+        Assert.Equal(HttpStatusCode.OK, upload.StatusCode);
     }
 
     private static Task<WebNode> StartAsync() =>
