@@ -72,10 +72,8 @@ internal static class EventCodec
 
     /// <summary>Encodes the outcome of a run.</summary>
     /// <param name="outcome">The outcome.</param>
-    /// <param name="isJob">
-    /// Whether the node that owns the event's partition stores the response as the result of a job.
-    /// </param>
-    public static RunReply Encode(in FunctionOutcome outcome, bool isJob = false)
+    /// <param name="pending">The event. Null if it has not run.</param>
+    public static RunReply Encode(in FunctionOutcome outcome, PendingEvent? pending = null)
     {
         var wire = new RunReply
         {
@@ -93,11 +91,15 @@ internal static class EventCodec
             wire.StackTrace = trace;
         }
 
-        if (
-            isJob && outcome is { CompletionCommitted: false, Result: { IsCompleted: true } result }
-        )
+        var result = outcome.Result;
+        var isJob = pending?.Job is not null && !outcome.CompletionCommitted;
+        if (result.IsCompleted && (isJob || pending?.Record.Cascade.WantsResponse == true))
         {
-            wire.Body = UnsafeByteOperations.UnsafeWrap(result.Body);
+            // One byte above the limit is enough for the writer's error.
+            var length = isJob
+                ? result.Body.Length
+                : Math.Min(result.Body.Length, AwaitedWrite.ResponseBytesMax + 1);
+            wire.Body = UnsafeByteOperations.UnsafeWrap(result.Body[..length]);
             if (ResponseHead.Join(result.ContentType, result.Head) is { } type)
             {
                 wire.ContentType = type;

@@ -159,13 +159,7 @@ internal sealed class EventRequests(
                 };
             }
 
-            var reply = EventCodec.Encode(
-                outcome with
-                {
-                    Result = result,
-                },
-                pending.Job is not null
-            );
+            var reply = EventCodec.Encode(outcome with { Result = result }, pending);
             if (!result.IsCompleted)
             {
                 reply.Rule = EventCodec.RuleOf(function.Manifest, result.Status);

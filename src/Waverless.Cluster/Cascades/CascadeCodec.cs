@@ -49,6 +49,9 @@ internal static class CascadeCodec
             case Kind.Deferred:
                 registry.Deferred(of, (int)item.Count);
                 break;
+            case Kind.Responded when item.Response is { } response:
+                registry.Responded(of, CallCodec.Decode(response, response.Body.Memory));
+                break;
             default:
                 break;
         }

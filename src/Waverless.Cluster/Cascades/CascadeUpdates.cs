@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
+using Google.Protobuf;
+using Waverless.Cluster.Calls;
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Peers;
 using Waverless.Events;
+using Waverless.Invocations;
 using Item = Waverless.Cluster.Messages.Wire.CascadeNews.Types.Item;
 using Kind = Waverless.Cluster.Messages.Wire.CascadeNews.Types.Item.Types.Kind;
 
@@ -44,7 +47,18 @@ internal sealed class CascadeUpdates(
 
     public void Deferred(in CascadeRef of, int count) => Add(of, Kind.Deferred, default, count);
 
-    private void Add(in CascadeRef of, Kind kind, EventId id, int count)
+    public void Responded(in CascadeRef of, in InvocationResult result)
+    {
+        var item = CascadeCodec.Encode(of, Kind.Responded, default, 0);
+        item.Response = CallCodec.Encode(result);
+        item.Response.Body = ByteString.CopyFrom(result.Body.Span);
+        Add(of, item);
+    }
+
+    private void Add(in CascadeRef of, Kind kind, EventId id, int count) =>
+        Add(of, CascadeCodec.Encode(of, kind, id, count));
+
+    private void Add(in CascadeRef of, Item item)
     {
         var line = _queues.GetOrAdd(of.RootNode, static _ => new UpdateQueue());
         if (line.Waiting.Count >= WaitingMax)
@@ -52,7 +66,7 @@ internal sealed class CascadeUpdates(
             return;
         }
 
-        line.Waiting.Enqueue(CascadeCodec.Encode(of, kind, id, count));
+        line.Waiting.Enqueue(item);
         if (Interlocked.Exchange(ref line.State, 2) == 0)
         {
             var node = new NodeId(of.RootNode);
@@ -109,9 +123,15 @@ internal sealed class CascadeUpdates(
         public Waverless.Cluster.Messages.Wire.CascadeNews Take()
         {
             var news = new Waverless.Cluster.Messages.Wire.CascadeNews { Sequence = ++_sequence };
-            while (news.Items.Count < ItemsMax && Waiting.TryDequeue(out var item))
+            var bytes = 0;
+            while (
+                bytes < AwaitedWrite.ResponseBytesMax
+                && news.Items.Count < ItemsMax
+                && Waiting.TryDequeue(out var item)
+            )
             {
                 news.Items.Add(item);
+                bytes += item.Response?.Body.Length ?? 0;
             }
 
             return news;

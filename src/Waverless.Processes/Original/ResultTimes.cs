@@ -15,36 +15,50 @@ internal static class ResultTimes
     /// </summary>
     /// <param name="response">Response of the function.</param>
     /// <param name="moment">Time of the call in Unix milliseconds.</param>
-    public static ReadOnlyMemory<byte> Add(ReadOnlyMemory<byte> response, long moment)
+    public static ReadOnlyMemory<byte> Add(ReadOnlyMemory<byte> response, long moment) =>
+        Set(response, moment, [ArrivalTimeKey, StartTimeKey]);
+
+    /// <summary>Like <see cref="Add"/>, but sets only the time at which the request arrived.</summary>
+    public static ReadOnlyMemory<byte> SetArrival(ReadOnlyMemory<byte> response, long moment) =>
+        Set(response, moment, [ArrivalTimeKey]);
+
+    private static ReadOnlyMemory<byte> Set(
+        ReadOnlyMemory<byte> response,
+        long moment,
+        string[] names
+    )
     {
         try
         {
             using var document = JsonDocument.Parse(response);
             return document.RootElement.ValueKind == JsonValueKind.Object
-                ? Add(document.RootElement, moment)
+                ? Set(document.RootElement, moment, names)
                 : response;
         }
-        catch (JsonException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             return response;
         }
     }
 
-    private static ReadOnlyMemory<byte> Add(JsonElement response, long moment)
+    private static ReadOnlyMemory<byte> Set(JsonElement response, long moment, string[] names)
     {
         var buffer = new ArrayBufferWriter<byte>();
         using var json = new Utf8JsonWriter(buffer);
         json.WriteStartObject();
         foreach (var property in response.EnumerateObject())
         {
-            if (property.Name is not (ArrivalTimeKey or StartTimeKey))
+            if (!names.Contains(property.Name))
             {
                 property.WriteTo(json);
             }
         }
 
-        json.WriteNumber(ArrivalTimeKey, moment);
-        json.WriteNumber(StartTimeKey, moment);
+        foreach (var name in names)
+        {
+            json.WriteNumber(name, moment);
+        }
+
         json.WriteEndObject();
         json.Flush();
         return buffer.WrittenMemory;

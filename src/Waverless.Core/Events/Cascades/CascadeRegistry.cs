@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Waverless.Invocations;
 
 namespace Waverless.Events;
 
@@ -24,6 +25,7 @@ internal sealed class CascadeRegistry(
 )
 {
     private readonly ConcurrentDictionary<ulong, Cascade> _open = new();
+    private readonly ConcurrentDictionary<ulong, AwaitedWrite> _writes = new();
     private ulong _lastId;
     private volatile bool _stopped;
 
@@ -33,6 +35,39 @@ internal sealed class CascadeRegistry(
         var cascade = new Cascade(new CascadeRef(nodeId, bootId, id, 0), time);
         _open[id] = cascade;
         return cascade;
+    }
+
+    public AwaitedWrite BeginWrite()
+    {
+        var id = Interlocked.Increment(ref _lastId) | CascadeRef.WriteFlag;
+        return _writes[id] = new AwaitedWrite(new CascadeRef(nodeId, bootId, id, 0));
+    }
+
+    public void Close(AwaitedWrite write) => _writes.TryRemove(write.Root.Id, out _);
+
+    /// <summary>Passes the result of an event's run to a writer that waits for it.</summary>
+    public void Responded(in CascadeRef of, in InvocationResult result)
+    {
+        if (!of.WantsResponse)
+        {
+            return;
+        }
+
+        var passed =
+            result.Body.Length <= AwaitedWrite.ResponseBytesMax
+                ? result
+                : InvocationResult.Fail(
+                    InvocationStatus.Failed,
+                    $"The function has completed, but its response exceeds {AwaitedWrite.ResponseBytesMax} bytes."
+                );
+        if (IsRemote(of))
+        {
+            reporter!.Responded(of, passed);
+        }
+        else
+        {
+            FindWrite(of)?.Responded(passed);
+        }
     }
 
     /// <summary>Removes a cascade after its caller has stopped waiting.</summary>
@@ -74,7 +109,8 @@ internal sealed class CascadeRegistry(
     /// Returns whether a caller may be waiting for a cascade. An id of 0 means that no caller waits.
     /// A caller on another node is assumed to be still waiting.
     /// </summary>
-    public bool IsAwaited(in CascadeRef cascade) => IsRemote(cascade) || Find(cascade) is not null;
+    public bool IsAwaited(in CascadeRef cascade) =>
+        IsRemote(cascade) || Find(cascade) is not null || FindWrite(cascade) is not null;
 
     public void Created(in CascadeRef of, EventId id)
     {
@@ -97,6 +133,7 @@ internal sealed class CascadeRegistry(
         else
         {
             Find(of)?.Ended(id, of.Depth, failed);
+            FindWrite(of)?.Ended(id, failed);
         }
     }
 
@@ -132,7 +169,15 @@ internal sealed class CascadeRegistry(
     }
 
     private bool IsRemote(in CascadeRef of) =>
-        of.Id != 0 && of.RootNode != nodeId && reporter is not null;
+        of.Id != 0
+        && of.RootNode != nodeId
+        && reporter is not null
+        && ((of.Id & CascadeRef.WriteFlag) == 0 || of.WantsResponse);
+
+    private AwaitedWrite? FindWrite(in CascadeRef of) =>
+        of.WantsResponse && of.RootNode == nodeId && of.BootId == bootId
+            ? _writes.GetValueOrDefault(of.Id)
+            : null;
 
     private Cascade? Find(in CascadeRef of) =>
         of.Id != 0

@@ -1,3 +1,5 @@
+using Waverless.Invocations;
+
 namespace Waverless.Events;
 
 /// <summary>
@@ -19,4 +21,7 @@ internal interface ICascadeReporter
     /// Reports delayed messages, which start cascades of their own when they run.
     /// </summary>
     void Deferred(in CascadeRef of, int count);
+
+    /// <summary>Reports the result of a run. See <see cref="CascadeRef.WantsResponse"/>.</summary>
+    void Responded(in CascadeRef of, in InvocationResult result);
 }

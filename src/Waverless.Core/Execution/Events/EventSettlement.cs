@@ -48,6 +48,7 @@ internal sealed partial class EventSettlement(
         switch (result?.Status)
         {
             case InvocationStatus.Completed:
+                parts.Cascades.Responded(pending.Record.Cascade, result.Value);
                 OnCompleted(lane, pending, outcome!.Value.CompletionCommitted);
                 lane.Release(pending);
                 return default;
@@ -277,6 +278,7 @@ internal sealed partial class EventSettlement(
         InvocationResult result
     )
     {
+        parts.Cascades.Responded(pending.Record.Cascade, result);
         var attempts = pending.Record.Attempt + 1;
         Log.EventFailed(
             parts.Logger,

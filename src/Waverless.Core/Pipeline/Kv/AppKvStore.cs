@@ -344,7 +344,7 @@ internal sealed class AppKvStore(
             trace = trace with { Carried = carried };
         }
 
-        var origin = new CommitOrigin(null, default, trace)
+        var origin = new CommitOrigin(null, batch.Cascade, trace)
         {
             Messages = batch.Messages,
             Timers = batch.Timers,

@@ -1,3 +1,4 @@
+using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv.Messages;
 using Waverless.Timers;
@@ -21,6 +22,9 @@ public sealed class KvBatch
 
     /// <summary>The messages, in order.</summary>
     internal IReadOnlyList<Message> Messages => _messages;
+
+    /// <summary>The cascade of the events, if host code commits the batch and waits for them.</summary>
+    internal CascadeRef Cascade { get; set; }
 
     /// <summary>Number of conditions, writes, messages and timers.</summary>
     public int Count => Commit.OperationCount + _messages.Count + (Timers?.Count ?? 0);

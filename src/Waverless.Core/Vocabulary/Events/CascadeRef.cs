@@ -15,4 +15,11 @@ namespace Waverless.Events;
 /// Distance from the root call: 0 for the call itself, 1 for an event that the call causes directly,
 /// and so on.
 /// </param>
-public readonly record struct CascadeRef(uint RootNode, ulong BootId, ulong Id, int Depth);
+public readonly record struct CascadeRef(uint RootNode, ulong BootId, ulong Id, int Depth)
+{
+    /// <summary>Bit in <see cref="Id"/> of a write whose caller waits only for its direct events.</summary>
+    internal const ulong WriteFlag = 1UL << 62;
+
+    /// <summary>Whether the writer of the event's key waits for the response of the function.</summary>
+    internal bool WantsResponse => (Id & WriteFlag) != 0 && Depth == 1;
+}
