@@ -4,6 +4,7 @@ using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
 using Waverless.Entities.Maintenance;
+using Waverless.Events;
 using Waverless.Hosting;
 using Waverless.Hosting.Audit;
 using Waverless.Hosting.Cluster;
@@ -58,11 +59,11 @@ internal sealed class NodeAccess(IServiceProvider services)
 
     public AppVersions Versions => services.GetRequiredService<AppVersions>();
 
+    public CascadeRegistry Cascades => services.GetRequiredService<Node>().Cascades;
+
     public DetachedCalls Detached => services.GetRequiredService<Node>().Detached;
 
     public AppInstaller Installer => services.GetRequiredService<AppInstaller>();
-
-    public IStoreMaintenance Maintenance => services.GetRequiredService<IStoreMaintenance>();
 
     /// <summary>
     /// The storage engine. In a cluster, it gives access to the partitions of all nodes.

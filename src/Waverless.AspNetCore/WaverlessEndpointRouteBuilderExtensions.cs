@@ -5,6 +5,7 @@ using Waverless.AspNetCore.Dashboard;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Management;
 using Waverless.AspNetCore.Telemetry;
+using Waverless.Hosting.Cluster;
 using Waverless.Invocations;
 using Waverless.Telemetry;
 
@@ -57,7 +58,9 @@ public static class WaverlessEndpointRouteBuilderExtensions
         NodeStartupLog.Register(services);
         HostTelemetry.Start(services, ServerSpans.Add);
         var options = HttpSettings.Read(services, configure);
-        WebServices.Share(services, options);
+        services
+            .GetService<RequestSettings>()
+            ?.UseMapped(new WebFramework(), options.StrictBinding, options.BackupFolder);
         var routes = endpoints.MapGroup("");
         var node = new NodeAccess(services);
         FunctionRoutes.Map(routes, node, options);

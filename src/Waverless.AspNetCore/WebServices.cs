@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Functions;
+using Waverless.Hosting.Cluster;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.AspNetCore;
@@ -21,6 +22,12 @@ internal static class WebServices
     public static void Register(IServiceCollection services)
     {
         AccessResponse.Register(services);
+        services.AddSingleton<IWebFramework>(new WebFramework());
+        services
+            .AddOptions<JsonOptions>()
+            .PostConfigure<RequestSettings>(
+                (json, settings) => settings.Configure(json.SerializerOptions)
+            );
         services.AddSingleton<MatcherPolicy>(new HostRoutesPolicy());
         services.AddSingleton<MatcherPolicy>(new PlainPathPolicy());
         services.AddSingleton(provider => new UploadedAppDescriptions(provider));
@@ -30,30 +37,5 @@ internal static class WebServices
         services.AddSingleton<IActionDescriptorChangeProvider>(provider =>
             provider.GetRequiredService<UploadedAppDescriptions>()
         );
-    }
-
-    /// <summary>Lets functions use the host's JSON options, results and forms.</summary>
-    public static void Share(IServiceProvider services, WaverlessHttpOptions options)
-    {
-        if (services.GetService<HostResults>() is { } results)
-        {
-            results.Framework = new WebFramework();
-        }
-
-        if (services.GetService<HostJson>() is not { } json)
-        {
-            return;
-        }
-
-        json.IsStrict = options.StrictBinding;
-        if (
-            services.GetService<IOptions<JsonOptions>>()?.Value.SerializerOptions is
-            { TypeInfoResolver: not null } own
-        )
-        {
-            // Type metadata is cached only for read-only options.
-            json.Options = new JsonSerializerOptions(own);
-            json.Options.MakeReadOnly();
-        }
     }
 }

@@ -106,9 +106,16 @@ internal sealed class ClusterConnection : IClusterConnection
         View = _loads.SnapshotOf(Members.Current, 0);
         _nodeLoss.ApplyView(Members.Current);
         Members.Changed += ApplyView;
-        var calls = new RemoteCalls(Peers, time, bootId);
+        var calls = new RemoteCalls(Peers, time, bootId, cluster.RequestSettings);
+        var isMaster = Members.Local.Profile.Roles.HasFlag(NodeRoles.Master);
+        if (isMaster)
+        {
+            WorkerMetrics.Observe(parts.Meters, () => View);
+        }
+
         Picker = new NodePicker(Owners, cluster.Scheduler, parts.Schedulers, () => View)
         {
+            IsMaster = isMaster,
             OwnWaitMs = () => warming.Gauge.WaitMs,
             Apps = Apps,
         };

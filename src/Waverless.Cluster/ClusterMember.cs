@@ -237,7 +237,8 @@ internal sealed class ClusterMember : IClusterMember
             _services.Runner.Calls,
             Self,
             _connection.FindDeployed,
-            _time
+            _time,
+            _connection.Parts.RequestSettings
         ).Serve(_requests);
         new ExchangeRequests(_services.Invoker).Serve(_requests);
         new EventRequests(_services.Runner, _services.Catalog, _services.Parts.Threads).Serve(

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
+using Waverless.Cluster.Calls;
 using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Leases;
 using Waverless.Cluster.Membership;
@@ -66,6 +67,9 @@ internal sealed record ClusterParts : IClusterConnector
     /// Handles the requests of other nodes for a view of this node. Null if the node has no views.
     /// </summary>
     public Func<ViewRequest, CancellationToken, ValueTask<ViewReply>>? ViewHandler { get; init; }
+
+    /// <summary>Null if the node runs no .NET functions for HTTP requests.</summary>
+    public IRequestSettings? RequestSettings { get; init; }
 
     /// <inheritdoc/>
     public IClusterConnection Connect(

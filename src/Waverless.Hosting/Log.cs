@@ -7,6 +7,14 @@ namespace Waverless.Hosting;
 internal static partial class Log
 {
     [LoggerMessage(
+        4070,
+        LogLevel.Warning,
+        "A node with the HTTP settings [{Sender}] forwards requests, but this node runs them with [{Own}]. "
+            + "Give all nodes the same 'Waverless:Http:StrictBinding' and ConfigureHttpJson()."
+    )]
+    public static partial void RequestSettingsDiffer(ILogger logger, string sender, string own);
+
+    [LoggerMessage(
         4000,
         LogLevel.Information,
         "Waverless is ready with {Apps} after {Seconds:0.00} s. Data: {DataFolder}"

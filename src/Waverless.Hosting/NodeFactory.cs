@@ -127,6 +127,7 @@ internal static class NodeFactory
                     services.GetRequiredService<NodeFolders>(),
                     services.GetRequiredService<AppInstaller>
                 ),
+                RequestSettings = services.GetRequiredService<RequestSettings>().UseConfigured(),
                 ViewHandler = (request, ct) =>
                     services.GetRequiredService<NodeViews>().HandleAsync(request, ct),
             };

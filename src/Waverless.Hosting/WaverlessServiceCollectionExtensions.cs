@@ -98,6 +98,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<HostResources>();
         services.AddSingleton<HostJson>();
         services.AddSingleton<HostResults>();
+        services.AddSingleton(provider => new RequestSettings(provider));
         AddWeb(services);
         AddLoggers(services);
         services.AddMetrics();

@@ -5,6 +5,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -68,6 +70,11 @@ internal sealed class WebFramework : IWebFramework
         await body.CompleteAsync();
         return body.Result;
     }
+
+    public JsonSerializerOptions? JsonOptionsOf(IServiceProvider services) =>
+        services
+            .GetService<IOptions<Microsoft.AspNetCore.Http.Json.JsonOptions>>()
+            ?.Value.SerializerOptions;
 
     public (object? Value, bool IsJson) ContentOf(object result) =>
         result switch

@@ -52,16 +52,16 @@ internal static class ManagementRoutes
         new JobRoutes(node).Map(routes, guard);
         new WorkflowRoutes(node).Map(routes, guard);
         new ReplayRoutes(node, time).Map(routes, guard);
-        new StoreRoutes(node).Map(routes, guard);
         new TimerRoutes(node).Map(routes, guard);
         new TriggerRoutes(node).Map(routes, guard);
-        new MaintenanceRoutes(node, options, time).Map(routes, guard);
+        new MaintenanceRoutes(node).Map(routes, guard);
         new ClusterRoutes(node).Map(routes, guard);
         new NodeChangeRoutes(node).Map(routes, guard);
         new VersionRoutes(node, logger).Map(routes, guard);
         DocumentRoute.Map(routes, guard);
         new SessionRoute(node).Map(routes, guard);
         new TryRoute(node, time).Map(routes, guard);
+        new DataUploadRoute(node, time).Map(routes, guard);
         MapKeys(routes, guard, node, streams);
         new LogStreamRoute(node, streams, time).Map(routes, guard);
         new EventStreamRoute(streams, new LiveFeed(node, time)).Map(routes, guard);

@@ -21,6 +21,9 @@ internal sealed record Problem(ProblemKind Kind, string? Detail)
     /// <summary>Apps of the same upload that were deployed before this one was rejected.</summary>
     public IReadOnlyList<string> Deployed { get; init; } = [];
 
+    /// <summary>Whether the detail is repeated as <c>err_msg</c>, as in the original Waverless.</summary>
+    public bool HasOriginalMessage { get; init; }
+
     public static Problem From(AppRejectedException rejection) =>
         new(StatusTable.Of(rejection), rejection.Message)
         {

@@ -68,6 +68,11 @@ internal static class ProblemWriter
             json.WriteString("app", app);
         }
 
+        if (problem.HasOriginalMessage)
+        {
+            json.WriteString("err_msg", problem.Detail);
+        }
+
         WriteErrors(json, problem.Errors);
         WriteList(json, "reasons", problem.Reasons);
         WriteList(json, "deployed", problem.Deployed);

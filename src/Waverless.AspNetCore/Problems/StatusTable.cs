@@ -380,7 +380,17 @@ internal static class StatusTable
             ViewResponse.NotFound => NotFound,
             ViewResponse.BadRequest => BadRequest,
             ViewResponse.NodeUnresponsive => NodeUnresponsive,
-            _ => new ProblemKind(409, code, "The request conflicts with the current state"),
+            _ => Array.Find(
+                [
+                    BackupsOff,
+                    BackupRejected,
+                    MaintenanceBusy,
+                    StorageFull,
+                    StorageFailed,
+                    Unavailable,
+                ],
+                kind => kind.Code == code
+            ) ?? new ProblemKind(409, code, "The request conflicts with the current state"),
         };
 
     /// <summary>Returns the problem for a rejected change of the cluster's nodes.</summary>

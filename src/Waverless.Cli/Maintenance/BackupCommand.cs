@@ -9,6 +9,12 @@ namespace Waverless.Cli.Maintenance;
 /// <summary><c>waverless backup</c>: makes a consistent backup of a running node's store.</summary>
 internal static class BackupCommand
 {
+    private static readonly Option<string?> Node = new("--node")
+    {
+        Description = "Another node of the cluster. Default: the node that is called",
+        HelpName = "ID",
+    };
+
     public static Command Create()
     {
         var name = new Argument<string?>("name")
@@ -24,10 +30,14 @@ internal static class BackupCommand
         )
         {
             name,
+            Node,
         }.WithAction(
             async (run, ct) =>
             {
-                var query = QueryText.Of(("name", run.GetOptional(name)));
+                var query = QueryText.Of(
+                    ("name", run.GetOptional(name)),
+                    ("node", run.GetOptional(Node))
+                );
                 var response = await run.Node.PostAsync<BackupInfo>("backups", query, null, ct);
                 run.Output.PrintResponse(
                     response,

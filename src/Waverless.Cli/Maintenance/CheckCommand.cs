@@ -9,17 +9,26 @@ namespace Waverless.Cli.Maintenance;
 /// <summary><c>waverless check</c>: checks the integrity of a node's store.</summary>
 internal static class CheckCommand
 {
+    private static readonly Option<string?> Node = new("--node")
+    {
+        Description = "Another node of the cluster. Default: the node that is called",
+        HelpName = "ID",
+    };
+
     public static Command Create() =>
         new ToolCommand(
             "check",
             "Checks the integrity of a node's store by reading all of its data",
             "waverless check"
-        ).WithAction(
+        )
+        {
+            Node,
+        }.WithAction(
             async (run, ct) =>
             {
                 var response = await run.Node.PostAsync<IntegrityInfo>(
                     "integrity-check",
-                    QueryText.None,
+                    QueryText.Of(("node", run.GetOptional(Node))),
                     null,
                     ct
                 );

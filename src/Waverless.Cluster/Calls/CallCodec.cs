@@ -93,7 +93,8 @@ internal static class CallCodec
         CallRequest wire,
         Payload payload,
         TimeSpan? timeout,
-        IHttpExchange? exchange = null
+        IHttpExchange? exchange = null,
+        IResponseSink? sink = null
     )
     {
         if (wire.App.Length == 0 || wire.Function.Length == 0 || wire.Hops == 0)
@@ -114,6 +115,7 @@ internal static class CallCodec
             Hops = (int)Math.Min(wire.Hops, int.MaxValue),
             Trace = TraceOf(wire).ToContext(),
             Exchange = exchange,
+            Sink = sink,
             HttpMethod = wire.HasHttpMethod ? wire.HttpMethod : null,
             HttpPath = wire.HasHttpPath ? wire.HttpPath : null,
             HttpHead = wire.HasHttpQuery

@@ -14,7 +14,8 @@ internal sealed class CallRequests(
     NestedCalls nested,
     NodeId self,
     Func<string, DeployedApp?> inService,
-    TimeProvider time
+    TimeProvider time,
+    IRequestSettings? settings = null
 )
 {
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromHours(24);
@@ -54,7 +55,7 @@ internal sealed class CallRequests(
             ? Payload.From(wire.Payload.Memory, wire.HasContentType ? wire.ContentType : null)
             : Payload.None;
         var timeout = patience - CallLimits.ResponseGrace;
-        var result = await RunAsync(wire, version, payload, timeout, ct);
+        var result = await RunAsync(wire, version, payload, timeout, null, ct);
         var reply = CallCodec.Encode(result);
         if (result.Body.Length <= CallLimits.MessageBytesMax)
         {
@@ -86,6 +87,16 @@ internal sealed class CallRequests(
             return;
         }
 
+        var payload = Payload.From(stream.Input, wire.HasContentType ? wire.ContentType : null);
+        if (wire.IsBuffered)
+        {
+            var read = await PayloadReader.ReadAsync(payload, CallLimits.MessageBytesMax, ct);
+            payload =
+                read.Rejection is { } refusal ? throw new InvalidDataException(refusal.Error)
+                : wire.HasPayload ? read.Payload
+                : Payload.None;
+        }
+
         if (!TryEnter(wire, inService(wire.App), out var version))
         {
             PeerFrames.Write(stream.Output, 0, new CallReply { OtherVersion = true });
@@ -93,9 +104,17 @@ internal sealed class CallRequests(
             return;
         }
 
-        var type = wire.HasContentType ? wire.ContentType : null;
-        var result = await RunAsync(wire, version, Payload.From(stream.Input, type), null, ct);
-        await WriteAsync(stream, result, ct);
+        var sink = wire.AcceptsParts ? new RemoteSink(stream.Output, time) : null;
+        Task<InvocationResult> RunCallAsync(CancellationToken cancel) =>
+            RunAsync(wire, version, payload, null, sink, cancel).AsTask();
+
+        if (
+            (sink is null ? await RunCallAsync(ct) : await sink.RunAsync(RunCallAsync, ct)) is
+            { } result
+        )
+        {
+            await WriteAsync(stream, result, ct);
+        }
     }
 
     private async ValueTask SendResultAsync(TransportStream stream, CancellationToken ct)
@@ -149,12 +168,13 @@ internal sealed class CallRequests(
         DeployedApp? held,
         Payload payload,
         TimeSpan? timeout,
+        IResponseSink? sink,
         CancellationToken ct
     )
     {
         try
         {
-            return await InvokeAsync(wire, held, payload, timeout, ct);
+            return await InvokeAsync(wire, held, payload, timeout, sink, ct);
         }
         finally
         {
@@ -167,10 +187,12 @@ internal sealed class CallRequests(
         DeployedApp? version,
         Payload payload,
         TimeSpan? timeout,
+        IResponseSink? sink,
         CancellationToken ct
     )
     {
-        if (CallCodec.Decode(wire, payload, timeout) is not { } request)
+        settings?.Compare(wire.HttpSettings);
+        if (CallCodec.Decode(wire, payload, timeout, sink: sink) is not { } request)
         {
             return new ValueTask<InvocationResult>(
                 InvocationResult.Fail(InvocationStatus.BadPayload, "The forwarded call is invalid.")

@@ -37,7 +37,7 @@ internal sealed class CallRouter(
             return PlaceOfExchange(function, route);
         }
 
-        // Only this node can stream to the caller, but only the owner can commit a database transaction.
+        // A stream from this node needs no connection, but only the owner can commit a database transaction.
         if (
             route.IsStreamed
             && !function.UsesTransaction
@@ -334,12 +334,13 @@ internal sealed class CallRouter(
     {
         var mayRunHere = allowed.IndexOf(picker.Self) >= 0;
 
-        // If this node may run the function, two kinds of calls stay here to save a hop:
+        // If this node may run the function, three kinds of calls stay here to save a hop:
         // - A call that was already forwarded.
         // - An RPC that is not bound to a partition. The function must use the default scheduler and
         //   have no waiting calls on this node.
+        // - Such a call from outside, if this node leaves the scheduling to the masters.
         var isNearest =
-            route.Trigger == TriggerKind.Rpc
+            (route.Trigger == TriggerKind.Rpc || picker.KeepsRequests)
             && !picker.HasOwnScheduler(function)
             && function.Gate.Waiting == 0;
         if (mayRunHere && (route.Hops > 0 || (isNearest && !isBound)))

@@ -36,6 +36,20 @@ internal sealed class NodePicker(
     /// <summary>The apps of all nodes. Null unless the cluster shares a database.</summary>
     public ClusterApps? Apps { get; init; }
 
+    public bool IsMaster { get; init; } = true;
+
+    /// <summary>
+    /// Whether this node runs the requests that it receives without asking the scheduler. A node that is no
+    /// master does so while it has a free processor, unless the cluster has selected another scheduler.
+    /// </summary>
+    public bool KeepsRequests =>
+        !IsMaster
+        && usual is AdaptiveScheduler
+        && OwnWaitMs() == 0
+        && cluster() is var view
+        && view.IndexOf(Self) is >= 0 and var own
+        && view.Nodes[own].Active < view.Nodes[own].Slots;
+
     public NodeId Self => owners.Self;
 
     public PartitionOwners Owners => owners;

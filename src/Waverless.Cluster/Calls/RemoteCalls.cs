@@ -8,11 +8,17 @@ using Waverless.Cluster.Peers;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Messaging;
+using Waverless.Runtime;
 
 namespace Waverless.Cluster.Calls;
 
 /// <summary>Calls functions on other nodes. Connection errors are returned as results.</summary>
-internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong bootId)
+internal sealed class RemoteCalls(
+    PeerClient peers,
+    TimeProvider time,
+    ulong bootId,
+    IRequestSettings? settings = null
+)
 {
     private static readonly TimeSpan TimeoutDefault = TimeSpan.FromMinutes(10);
 
@@ -39,12 +45,27 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
         var wire = CallCodec.Encode(request, caller, TraceRef.From(trace));
         var chain = caller?.Invocation?.CallChain(bootId) ?? caller?.RemoteChain ?? [];
         wire.Callers.AddRange(chain.Select(LockWaitCodec.Encode));
+        if (
+            settings is not null
+            && request.Target?.App.Loaded.Traits.Kind == InstanceKind.Managed
+            && wire.HasHttpMethod
+        )
+        {
+            wire.HttpSettings = settings.Summary;
+        }
+
         var timeout = TimeoutOf(left, caller);
         try
         {
             var isLarge =
                 request.Payload.Reader is not null
                 || request.Payload.Bytes.Length > CallLimits.MessageBytesMax;
+            if (request.Sink is { IsNeeded: true })
+            {
+                (wire.AcceptsParts, wire.IsBuffered) = (true, !isLarge);
+                return await RelayAsync(node, wire, request, connectTimeout, ct);
+            }
+
             return isLarge
                 ? await StreamAsync(node, wire, request.Payload, connectTimeout, ct)
                 : await SendAsync(node, wire, request.Payload, timeout, ct);
@@ -142,6 +163,82 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
             : VersionMismatch(node, call, CallFailure.OtherVersion);
     }
 
+    /// <summary>Like <see cref="StreamAsync"/>, and passes on the parts of the response at once.</summary>
+    private async ValueTask<CallOutcome> RelayAsync(
+        NodeId node,
+        CallRequest call,
+        InvocationRequest request,
+        TimeSpan connectTimeout,
+        CancellationToken ct
+    )
+    {
+        await using var stream = await peers.ConnectAsync(
+            node,
+            ClusterMessages.LargeCall,
+            connectTimeout,
+            time,
+            ct
+        );
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
+
+        // The function can respond before it has read its whole payload.
+        var sending = SendAsync();
+        var hasStarted = false;
+        try
+        {
+            CallReply? reply;
+            while (
+                (reply = await PeerFrames.ReadAsync(stream.Input, CallReply.Parser, ct))
+                    is { IsPart: true }
+                        or { IsProbe: true }
+            )
+            {
+                if (reply.IsPart)
+                {
+                    hasStarted = true;
+                    var part = CallCodec.Decode(reply, reply.Body.Memory);
+                    await request.Sink!.WriteAsync(part.ContentType, part.Head, part.Body, ct);
+                }
+            }
+
+            return Responded((await ReadResponseAsync(stream, ct, reply)).Result);
+        }
+        catch (Exception broken) when (hasStarted && broken is IOException or InvalidDataException)
+        {
+            // Another attempt would repeat the parts.
+            return Responded(
+                InvocationResult.Fail(
+                    InvocationStatus.NodeLost,
+                    $"'{request.Function}': {broken.Message}"
+                )
+            );
+        }
+        finally
+        {
+            await ending.CancelAsync();
+            await sending;
+        }
+
+        async Task SendAsync()
+        {
+            try
+            {
+                PeerFrames.Write(stream.Output, 0, call);
+                await stream.Output.FlushAsync(ending.Token);
+                await CopyAsync(request.Payload, stream.Output, ending.Token);
+                await stream.Output.CompleteAsync();
+            }
+            catch (TransportStreamException)
+            {
+                // The reader gets the reply of a node that has stopped reading, or the same error.
+            }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                stream.Abort(TransportErrorCode.Cancelled);
+            }
+        }
+    }
+
     private static CallOutcome VersionMismatch(NodeId node, CallRequest call, CallFailure failure)
     {
         var result = InvocationResult.Fail(
@@ -188,10 +285,11 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
 
     private static async ValueTask<(InvocationResult Result, bool IsOther)> ReadResponseAsync(
         TransportStream stream,
-        CancellationToken ct
+        CancellationToken ct,
+        CallReply? reply = null
     )
     {
-        var reply =
+        reply ??=
             await PeerFrames.ReadAsync(stream.Input, CallReply.Parser, ct)
             ?? throw new InvalidDataException("The stream ended before the response.");
         var max = CallLimits.ResponseBytesMax;

@@ -2,8 +2,8 @@ namespace Waverless.Cluster.Views;
 
 /// <summary>
 /// Information about a node that administrators can read, as a JSON object. A view is available
-/// over HTTP and to other nodes, even if the node itself has no HTTP endpoint. Views are read-only
-/// and thread-safe.
+/// over HTTP and to other nodes, even if the node itself has no HTTP endpoint. Views are
+/// thread-safe, and public views are read-only.
 /// </summary>
 internal interface INodeView
 {
@@ -14,6 +14,9 @@ internal interface INodeView
     /// Whether the view is available over HTTP. If false, only other nodes can read it.
     /// </summary>
     bool IsPublic => true;
+
+    /// <summary>Maximum time to wait for another node.</summary>
+    TimeSpan Timeout => TimeSpan.FromSeconds(10);
 
     /// <summary>Reads the view. Errors in the query are returned, not thrown.</summary>
     ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct);

@@ -17,9 +17,6 @@ internal sealed class NodeViews
     /// <summary>Name of the query parameter that selects the node.</summary>
     public const string NodeArgument = "node";
 
-    /// <summary>Timeout for the response of another node.</summary>
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(10);
-
     private readonly FrozenDictionary<string, INodeView> _views;
     private readonly ClusterMember? _cluster;
     private readonly NodeId _self;
@@ -186,7 +183,7 @@ internal sealed class NodeViews
             ClusterMessages.View,
             request,
             ViewReply.Parser,
-            ResponseTimeout,
+            view.Timeout,
             ct
         );
         if (response.Reply is { } reply)

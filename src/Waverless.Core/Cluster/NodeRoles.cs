@@ -7,7 +7,7 @@ public enum NodeRoles
     /// <summary>No role.</summary>
     None = 0,
 
-    /// <summary>Accepts requests and schedules them.</summary>
+    /// <summary>Spreads its requests over the workers, and publishes their load as metrics.</summary>
     Master = 1,
 
     /// <summary>Owns partitions and runs functions.</summary>

@@ -152,7 +152,8 @@ public static class FunctionContextAnswerExtensions
             ? RunAsync(context, framework, result)
             : throw new InvalidOperationException(
                 $"'{context.Address}' returned an IResult, but the host has not called "
-                    + $"MapWaverless(); expected a {nameof(FunctionResponse)}."
+                    + $"MapWaverless(); expected a {nameof(FunctionResponse)}. "
+                    + "A worker without endpoints needs only the package Waverless.AspNetCore."
             );
     }
 

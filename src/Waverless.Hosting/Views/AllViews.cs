@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Audit;
 using Waverless.Hosting.Checks;
+using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Logs;
 using Waverless.Maintenance;
 using Waverless.Nodes;
@@ -30,6 +31,9 @@ internal static class AllViews
             new AppView(node, Get<AppVersions>()),
             new FunctionsView(node),
             new KeysView(node, Get<IStoreMaintenance>()),
+            new StatisticsView(Get<IStoreMaintenance>()),
+            new IntegrityView(Get<IStoreMaintenance>()),
+            new BackupView(Get<IStoreMaintenance>(), Get<RequestSettings>(), time),
             new KeyChangesView(node.KeyHistory),
             new PastValueView(node.KeyHistory),
             new LocksView(node),

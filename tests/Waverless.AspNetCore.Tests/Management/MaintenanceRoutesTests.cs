@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Hosting.Views;
 using Waverless.Kv;
 using Waverless.Maintenance;
 using Waverless.Storage;

@@ -9,13 +9,13 @@ namespace Waverless.AspNetCore.Management.Keys;
 /// <summary>Writes the result of a commit as an HTTP response.</summary>
 internal static class CommitResponse
 {
-    public static Task WriteAsync(HttpContext context, in CommitResult result)
-    {
-        if (result.IsCommitted)
-        {
-            return ManagementResponse.WriteAsync(context, new WriteResult(result.Revision.Number));
-        }
+    public static Task WriteAsync(HttpContext context, in CommitResult result) =>
+        result.IsCommitted
+            ? ManagementResponse.WriteAsync(context, new WriteResult(result.Revision.Number))
+            : ProblemWriter.WriteAsync(context, ProblemOf(result));
 
+    public static Problem ProblemOf(in CommitResult result)
+    {
         var kind = result switch
         {
             { Status: CommitStatus.ConditionFailed } => StatusTable.ConditionFailed,
@@ -24,7 +24,7 @@ internal static class CommitResponse
             { Rejection: CommitRejection.Malformed } => StatusTable.BadRequest,
             _ => StatusTable.Of(CommitFailures.StatusOf(result)),
         };
-        return ProblemWriter.WriteAsync(context, kind, result.Reason ?? DescribeFailure(result));
+        return new Problem(kind, result.Reason ?? DescribeFailure(result));
     }
 
     private static string DescribeFailure(in CommitResult result) =>

@@ -114,7 +114,8 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
             await using var value = await KeyValue.ReadAsync(
                 store,
                 place.Key,
-                context.Request,
+                context.Request.Body,
+                context.Request.ContentLength,
                 context.RequestAborted
             );
             await CommitResponse.WriteAsync(context, await value.CommitAsync(edit, lifetime));

@@ -15,20 +15,27 @@ internal sealed class KeyValue : IAsyncDisposable
     private KeyValue(KvKey key, ReadOnlyMemory<byte> bytes, KvBlobWriter? writer, KvBlob? blob) =>
         (_key, _bytes, _writer, _blob) = (key, bytes, writer, blob);
 
-    /// <summary>Reads a value from the body of a request.</summary>
+    /// <summary>The value. Empty for a blob.</summary>
+    public ReadOnlyMemory<byte> Bytes => _bytes;
+
+    public bool IsBlob => _blob is not null;
+
+    public static KeyValue Of(KvKey key, ReadOnlyMemory<byte> bytes) => new(key, bytes, null, null);
+
+    /// <summary>Reads a value of at most <c>bytesMax</c> bytes. Null means any length.</summary>
     /// <exception cref="KvWriteException">
     /// The value exceeds the limit for blobs, or the store is full.
     /// </exception>
     public static async Task<KeyValue> ReadAsync(
         IKvStore store,
         KvKey key,
-        HttpRequest from,
+        Stream body,
+        long? bytesMax,
         CancellationToken ct
     )
     {
         var most = new KvLimits().ValueBytesMax;
-        var body = from.Body;
-        var buffer = new byte[Math.Min(from.ContentLength ?? most, most) + 1];
+        var buffer = new byte[Math.Min(bytesMax ?? most, most) + 1];
         var length = await body.ReadAtLeastAsync(buffer, buffer.Length, false, ct);
         if (length <= most)
         {

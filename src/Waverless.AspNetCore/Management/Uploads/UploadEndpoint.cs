@@ -4,6 +4,7 @@ using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
 using Waverless.Hosting.Api;
+using Waverless.Hosting.Views;
 using Waverless.Kv;
 
 namespace Waverless.AspNetCore.Management;

@@ -79,7 +79,7 @@ internal sealed class UploadReader(long bytesMax, PackageLimits limits)
             );
     }
 
-    private static string BoundaryOf(HttpRequest request)
+    public static string BoundaryOf(HttpRequest request, string field = "APP=@FILE.zip")
     {
         if (
             !MediaTypeHeaderValue.TryParse(request.ContentType, out var type)
@@ -90,7 +90,7 @@ internal sealed class UploadReader(long bytesMax, PackageLimits limits)
                 new Problem(
                     StatusTable.NotMultipart,
                     $"The content type is '{request.ContentType}'; expected multipart/form-data, "
-                        + "as 'curl -F APP=@FILE.zip' sends it."
+                        + $"as 'curl -F {field}' sends it."
                 )
             );
         }

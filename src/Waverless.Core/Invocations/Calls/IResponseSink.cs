@@ -3,7 +3,7 @@ namespace Waverless.Invocations;
 /// <summary>Sends the response of a function to an HTTP caller while the function is still running.</summary>
 internal interface IResponseSink
 {
-    /// <summary>Whether the response is known to have parts, which another node could not send.</summary>
+    /// <summary>Whether the response is known to have parts.</summary>
     bool IsNeeded { get; }
 
     /// <summary>Sends the next part of the body. The first call also sends the status and headers.</summary>

@@ -144,7 +144,8 @@ public static class FunctionContextBindingExtensions
         var framework =
             context.HostResults.Framework
             ?? throw new InvalidOperationException(
-                $"'{context.Address}' reads a form, but the host has not called MapWaverless()."
+                $"'{context.Address}' reads a form, but the host has not called MapWaverless(). "
+                    + "A worker without endpoints needs only the package Waverless.AspNetCore."
             );
         var value = framework.ReadForm<T>(context, name);
         return value is not null || isOptional

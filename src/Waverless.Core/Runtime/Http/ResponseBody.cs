@@ -5,7 +5,7 @@ namespace Waverless.Runtime;
 
 /// <summary>
 /// The body of a response that a function produces in parts. Each part is sent immediately if the HTTP
-/// caller is connected to this node and waits. Otherwise, the parts are collected.
+/// caller waits for them. Otherwise, the parts are collected.
 /// </summary>
 /// <param name="context">Context of the invocation.</param>
 /// <param name="contentType">Media type, unless the function sets another before the first part.</param>

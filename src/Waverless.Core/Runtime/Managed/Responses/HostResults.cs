@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
@@ -5,13 +6,16 @@ namespace Waverless.Runtime.Managed;
 /// <summary>Gives functions access to ASP.NET Core, which this assembly does not reference.</summary>
 internal sealed class HostResults
 {
-    /// <summary>Null if the host has no HTTP endpoints.</summary>
+    /// <summary>Null if the host runs no HTTP requests, or lacks the package for them.</summary>
     public IWebFramework? Framework { get; set; }
 }
 
 /// <summary>Handles the parameters and return values whose types belong to ASP.NET Core.</summary>
 internal interface IWebFramework
 {
+    /// <summary>Returns the JSON options of the host's endpoints.</summary>
+    JsonSerializerOptions? JsonOptionsOf(IServiceProvider services);
+
     /// <summary>Runs an <c>IResult</c> with the services of the invocation.</summary>
     ValueTask<InvocationResult> RunAsync(FunctionContext context, object result);
 

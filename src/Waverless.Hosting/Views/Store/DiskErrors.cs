@@ -1,4 +1,4 @@
-namespace Waverless.AspNetCore.Management;
+namespace Waverless.Hosting.Views;
 
 /// <summary>Detects errors that are caused by a full disk.</summary>
 internal static class DiskErrors

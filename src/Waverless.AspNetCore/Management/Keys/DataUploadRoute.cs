@@ -1,0 +1,137 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Waverless.Apps;
+using Waverless.AspNetCore.Functions;
+using Waverless.AspNetCore.Problems;
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Processes.Original;
+
+namespace Waverless.AspNetCore.Management.Keys;
+
+/// <summary>
+/// Maps <c>POST /upload_data</c> of the original Waverless, which writes a key and returns the response of
+/// the last function that the write triggers directly.
+/// </summary>
+internal sealed class DataUploadRoute(NodeAccess node, TimeProvider time)
+{
+    public const string Name = "upload_data";
+
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(3);
+
+    // The order lets an endpoint of the host keep the path.
+    public void Map(IEndpointRouteBuilder routes, ManagementGuard guard) =>
+        routes.MapMethods("/" + Name, [HttpMethods.Post], guard.Protect(HandleAsync)).WithOrder(1);
+
+    private async Task HandleAsync(HttpContext context)
+    {
+        Task RejectAsync(Problem problem) =>
+            ProblemWriter.WriteAsync(context, problem with { HasOriginalMessage = true });
+
+        var arrivedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        RequestBody.LiftServerLimit(context);
+        var write = node.Cascades.BeginWrite();
+        try
+        {
+            int events;
+            await using (var upload = await DataUpload.ReadAsync(node, context.Request))
+            {
+                AuditRecorder.SetTarget(context, $"{upload.App}/{upload.Key}");
+                events = await CommitAsync(upload, write, context.RequestAborted);
+            }
+
+            var result = await WaitAsync(write, events, context.RequestAborted);
+            await FunctionResponder.WriteAsync(
+                context,
+                ResultTimes.SetArrival(result.Body, arrivedMs),
+                result.ContentType
+            );
+        }
+        catch (UploadException refused)
+        {
+            await RejectAsync(refused.Problem);
+        }
+        catch (KvWriteException refused)
+        {
+            await RejectAsync(CommitResponse.ProblemOf(refused.Result));
+        }
+        catch (StorageException failure)
+        {
+            await RejectAsync(new Problem(StoreFailures.KindOf(failure), failure.Message));
+        }
+        finally
+        {
+            node.Cascades.Close(write);
+        }
+    }
+
+    /// <summary>Writes the key, and returns the number of events that the write has created.</summary>
+    private async Task<int> CommitAsync(DataUpload upload, AwaitedWrite write, CancellationToken ct)
+    {
+        var triggers = DataUpload.TriggersOf(node.Catalog, upload.App, upload.Key);
+        var onlyIfNew = triggers.Count(target => target.Trigger.Kind == KeyTriggerKind.New);
+
+        // Only a condition tells whether the triggers for new keys have fired.
+        for (var isNew = true; ; isNew = !isNew)
+        {
+            ct.ThrowIfCancellationRequested();
+            var edit = node.Edit(
+                upload.App,
+                upload.Key,
+                batch =>
+                {
+                    batch.Cascade = write.Root;
+                    if (onlyIfNew > 0)
+                    {
+                        _ = isNew
+                            ? batch.RequireAbsent(upload.Key)
+                            : batch.RequirePresent(upload.Key);
+                    }
+                },
+                ct
+            );
+            var result = await upload.Value.CommitAsync(edit, null);
+            if (result.IsCommitted)
+            {
+                return triggers.Count - (isNew ? 0 : onlyIfNew);
+            }
+
+            if (
+                onlyIfNew == 0
+                || result is not { Status: CommitStatus.ConditionFailed, FailedCondition: 0 }
+            )
+            {
+                throw new UploadException(CommitResponse.ProblemOf(result));
+            }
+        }
+    }
+
+    private async Task<InvocationResult> WaitAsync(
+        AwaitedWrite write,
+        int events,
+        CancellationToken ct
+    )
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct, node.Stopping);
+        try
+        {
+            var result = await write.WaitAsync(events).WaitAsync(WaitTimeout, time, ending.Token);
+            return result.IsCompleted
+                ? result
+                : throw new UploadException(
+                    new Problem(StatusTable.Failed, $"The key was written. {result.Error}")
+                );
+        }
+        catch (Exception e) when (e is TimeoutException or OperationCanceledException)
+        {
+            throw new UploadException(
+                new Problem(
+                    StatusTable.TimedOut,
+                    "The key was written, but its functions have not ended yet."
+                )
+            );
+        }
+    }
+}

@@ -1,0 +1,149 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Cluster.Calls;
+using Waverless.Hosting.Logs;
+using Waverless.Runtime;
+using Waverless.Runtime.Managed;
+
+namespace Waverless.Hosting.Cluster;
+
+/// <summary>
+/// The HTTP settings that apply where a request runs. A cluster node needs them even if it has no endpoints,
+/// because other nodes forward their requests to it.
+/// </summary>
+internal sealed class RequestSettings(IServiceProvider services) : IRequestSettings
+{
+    private readonly HostJson _json = services.GetRequiredService<HostJson>();
+    private bool _isMapped;
+    private string? _summary;
+    private int _hasWarned;
+
+    /// <summary>Null if backups through the management API are disabled.</summary>
+    public string? BackupFolder { get; private set; }
+
+    public string Summary =>
+        _summary ??= string.Join(
+            ", ",
+            Describe(_json.Options)
+                .Except(Describe(new(JsonSerializerDefaults.Web)))
+                .Concat(_json.IsStrict ? ["StrictBinding"] : [])
+                .Order(StringComparer.Ordinal)
+        );
+
+    /// <summary>Applies the callbacks of <c>ConfigureHttpJson</c>.</summary>
+    public void Configure(JsonSerializerOptions options)
+    {
+        foreach (var setup in services.GetServices<JsonSetup>())
+        {
+            setup.Configure(options);
+        }
+    }
+
+    /// <summary>Uses the settings of <c>MapWaverless()</c>.</summary>
+    public void UseMapped(IWebFramework framework, bool isStrict, string? backupFolder)
+    {
+        _isMapped = true;
+        Use(framework, isStrict, backupFolder);
+    }
+
+    /// <summary>Uses the host's configuration, unless the host has mapped its endpoints.</summary>
+    public RequestSettings UseConfigured()
+    {
+        if (!_isMapped)
+        {
+            var http = services.GetService<IConfiguration>()?.GetSection("Waverless:Http");
+            Use(
+                services.GetService<IWebFramework>(),
+                http?.GetValue<bool>("StrictBinding") ?? false,
+                http?["BackupFolder"]
+            );
+        }
+
+        return this;
+    }
+
+    // Hosts with endpoints differ for a while when a rolling update changes a setting.
+    public void Compare(string sender)
+    {
+        if (
+            !_isMapped
+            && sender.Length > 0
+            && sender != Summary
+            && Interlocked.Exchange(ref _hasWarned, 1) == 0
+        )
+        {
+            var logger = services
+                .GetRequiredService<NodeLoggers>()
+                .CreateLogger("Waverless.Cluster");
+            Log.RequestSettingsDiffer(
+                logger,
+                sender,
+                Summary.Length > 0 ? Summary : "the defaults"
+            );
+        }
+    }
+
+    private static IEnumerable<string> Describe(JsonSerializerOptions? json) =>
+        json is null
+            ? []
+            :
+            [
+                $"names like {json.PropertyNamingPolicy?.ConvertName("FirstName") ?? "FirstName"}",
+                $"keys like {json.DictionaryKeyPolicy?.ConvertName("FirstName") ?? "FirstName"}",
+                $"IncludeFields={json.IncludeFields}",
+                $"DefaultIgnoreCondition={json.DefaultIgnoreCondition}",
+                $"NumberHandling={json.NumberHandling}",
+                $"UnmappedMemberHandling={json.UnmappedMemberHandling}",
+                $"PropertyNameCaseInsensitive={json.PropertyNameCaseInsensitive}",
+                $"RespectNullableAnnotations={json.RespectNullableAnnotations}",
+                $"RespectRequiredConstructorParameters={json.RespectRequiredConstructorParameters}",
+                $"ReferenceHandler={json.ReferenceHandler?.GetType().Name}",
+                .. json.Converters.Select(converter => converter.GetType().Name),
+            ];
+
+    private void Use(IWebFramework? framework, bool isStrict, string? backupFolder)
+    {
+        services.GetRequiredService<HostResults>().Framework = framework;
+        (_json.IsStrict, BackupFolder, _summary) = (isStrict, backupFolder, null);
+        if (
+            (framework is null ? CreateJson() : framework.JsonOptionsOf(services)) is
+            { TypeInfoResolver: not null } own
+        )
+        {
+            // Type metadata is cached only for read-only options.
+            _json.Options = new JsonSerializerOptions(own);
+            _json.Options.MakeReadOnly();
+        }
+    }
+
+    /// <summary>Creates options with the defaults of ASP.NET Core.</summary>
+    [UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2026",
+        Justification = "Guarded by the feature switch."
+    )]
+    [UnconditionalSuppressMessage(
+        "AOT",
+        "IL3050",
+        Justification = "Guarded by the feature switch."
+    )]
+    private JsonSerializerOptions CreateJson()
+    {
+        var options = new JsonSerializerOptions(JsonSerializerDefaults.Web)
+        {
+            Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+            TypeInfoResolver = JsonSerializer.IsReflectionEnabledByDefault
+                ? new DefaultJsonTypeInfoResolver()
+                : JsonTypeInfoResolver.Combine(),
+        };
+        Configure(options);
+        return options;
+    }
+
+    /// <summary>A callback of <c>ConfigureHttpJson</c>.</summary>
+    internal sealed record JsonSetup(Action<JsonSerializerOptions> Configure);
+}
