@@ -56,6 +56,7 @@
     - name: Run several hosts
       items:
         - { name: "PostgreSQL", href: guides/postgres.md }
+        - { name: "Deploy and remove apps", href: guides/apps.md }
         - { name: "Rolling updates", href: guides/updates.md }
         - { name: "Cluster without a database", href: guides/cluster.md }
         - { name: "Scheduling", href: guides/scheduling.md }

@@ -63,7 +63,7 @@ internal sealed class NodeAccess(IServiceProvider services)
 
     public DetachedCalls Detached => services.GetRequiredService<Node>().Detached;
 
-    public AppInstaller Installer => services.GetRequiredService<AppInstaller>();
+    public NodeApps Apps => services.GetRequiredService<NodeApps>();
 
     /// <summary>
     /// The storage engine. In a cluster, it gives access to the partitions of all nodes.

@@ -35,6 +35,7 @@ internal static class CommandTree
             FunctionsCommand.Create(),
             GraphCommand.Create(),
             RollbackCommand.Create(),
+            RemoveCommand.Create(),
             LogsCommand.Create(),
             TopCommand.Create(),
             SeriesCommand.Create(),

@@ -269,7 +269,12 @@ internal sealed class ClusterMember : IClusterMember
 
     private ClusterCatalog CreateCatalog(IPackageDepot depot)
     {
-        var record = new NodeRecord { Node = Self.Value, BootId = _services.BootId };
+        var record = new NodeRecord
+        {
+            Node = Self.Value,
+            BootId = _services.BootId,
+            CanRemoveApps = true,
+        };
         var logger = _services.Parts.Loggers.CreateLogger("Waverless.Cluster");
         var store = new CatalogStore(Metadata);
         var recovery = new CatalogRecovery(
@@ -288,7 +293,10 @@ internal sealed class ClusterMember : IClusterMember
             _time,
             _services.Tasks.Health,
             logger
-        );
+        )
+        {
+            Removals = new ClusterRemovals(store, depot, _services, PresentNodes),
+        };
     }
 
     private ShardLeases? CreateLeases() =>

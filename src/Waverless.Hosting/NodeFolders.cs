@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Hosting.Packages;
+using Waverless.Storage.Native;
 
 namespace Waverless.Hosting;
 
@@ -41,6 +42,8 @@ internal sealed class NodeFolders : IDisposable
                 : dataFolder;
         Files = new AppFiles(() => Path.Combine(Root, "files"));
         Packages = new PackageFolder(UploadsOf(_root), logger, problems, time);
+        // No app name begins with an underscore.
+        Removals = new RemovalFiles(_isTemporary ? null : Path.Combine(Uploads, "_removed"));
     }
 
     /// <summary>
@@ -80,6 +83,8 @@ internal sealed class NodeFolders : IDisposable
 
     public AppFiles Files { get; }
 
+    public RemovalFiles Removals { get; }
+
     /// <summary>
     /// Uploaded packages. A node without a data folder deletes them when it stops.
     /// </summary>
@@ -89,6 +94,31 @@ internal sealed class NodeFolders : IDisposable
     public static string StoreOf(string dataFolder) => Path.Combine(dataFolder, "store");
 
     private static string UploadsOf(string root) => Path.Combine(root, "packages");
+
+    /// <summary>Deletes the packages and the unpacked programs of an app.</summary>
+    /// <param name="app">Name of the app.</param>
+    /// <param name="withFiles">Whether to also delete the files that the app's functions read.</param>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public void Delete(string app, bool withFiles)
+    {
+        Packages.Retire(app);
+        DeleteIn(Uploads);
+        if (withFiles)
+        {
+            DeleteIn(Path.Combine(_root, "files"));
+        }
+
+        DeleteIn(Processes);
+
+        void DeleteIn(string parent)
+        {
+            if (new DirectoryInfo(Path.Combine(parent, app)) is { Exists: true } folder)
+            {
+                folder.Delete(recursive: true);
+                FolderSync.Flush(parent);
+            }
+        }
+    }
 
     public void Dispose()
     {

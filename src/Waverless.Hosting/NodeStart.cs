@@ -15,6 +15,7 @@ namespace Waverless.Hosting;
 internal sealed class NodeStart(
     Node node,
     AppStartup startup,
+    LocalRemovals removals,
     ClusterSetup cluster,
     IOptions<WaverlessOptions> options,
     TimeProvider time,
@@ -54,7 +55,11 @@ internal sealed class NodeStart(
         try
         {
             await node.OpenAsync(
-                async () => apps = await startup.DeployAsync(node.Deployer, ct),
+                async () =>
+                {
+                    apps = await startup.DeployAsync(node.Deployer, node.Catalog, ct);
+                    removals.Resume();
+                },
                 ct
             );
         }

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
 using Waverless.Hosting;
@@ -146,6 +147,9 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton(_ => new SingletonTypes(services));
         services.AddSingleton<AppInstaller>();
         services.AddSingleton<AppVersions>();
+        services.AddSingleton<LocalRemovals>();
+        services.AddSingleton<NodeApps>();
+        services.AddSingleton<IApps>(provider => provider.GetRequiredService<NodeApps>());
         services.AddSingleton<ITriggerSwitch>(provider =>
         {
             // In a cluster, triggers are paused and resumed on all nodes.

@@ -66,6 +66,9 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     /// <summary>Events that have failed and will not be retried.</summary>
     public IDeadLetters DeadLetters => _node.DeadLetters;
 
+    /// <summary>Deploys, lists, rolls back and removes apps.</summary>
+    public IApps Apps => Services.GetRequiredService<IApps>();
+
     /// <summary>Starts a host with the functions that a callback adds.</summary>
     /// <param name="configure">Adds apps and functions, as in <c>AddWaverless</c>.</param>
     /// <param name="ct">Cancels the start.</param>

@@ -11,6 +11,8 @@ internal static class LogId
     public const int DeployedWithWarning = 1003;
     public const int FileNameGuessed = 1004;
     public const int HttpOutIgnored = 1005;
+    public const int RemovalNotDrained = 1007;
+    public const int ForeignEventsDeleted = 1008;
     public const int BookkeepingRefused = 1100;
     public const int BookkeepingFailed = 1101;
     public const int EventUnreadable = 1102;

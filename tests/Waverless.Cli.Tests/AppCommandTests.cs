@@ -122,6 +122,18 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
         Assert.Contains("fn2", response.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Remove_keeps_the_data_unless_it_is_asked_to_delete_it()
+    {
+        var folder = Repository.PathOf("samples/QuickStart/apps/fn2");
+        (await node.Tool.RunAsync("deploy", folder, "--name", "leaving")).Ends(ExitCode.Ok);
+        (await node.Tool.RunAsync("remove", "leaving")).Ends(ExitCode.Ok);
+        var kept = await node.Tool.RunAsync("apps", "--removed");
+        Assert.Contains("leaving", kept.Ends(ExitCode.Ok).Out, StringComparison.Ordinal);
+        (await node.Tool.RunAsync("remove", "leaving", "--delete-data")).Ends(ExitCode.Ok);
+        (await node.Tool.RunAsync("remove", "leaving")).Ends(ExitCode.NotFound);
+    }
+
     private static IEnumerable<string> Names(JsonElement response, string list, string name) =>
         response
             .GetProperty(list)

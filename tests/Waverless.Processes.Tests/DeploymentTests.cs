@@ -57,6 +57,29 @@ public sealed class DeploymentTests
         int Starts() => node.Logs.GetSnapshot().Count(log => log.Id.Id == 6000);
     }
 
+    [Fact]
+    public async Task Removing_an_app_ends_its_process_and_deletes_its_folder()
+    {
+        await using var node = await ProcessNode.StartAsync(
+            ProcessPackage.OfScript("exit 1", _manifest)
+        );
+        await Installer(node.Services)
+            .InstallAsync(ProcessPackage.OfFunctions(_manifest, "tenant"), default);
+        var pid = node
+            .Logs.GetSnapshot()
+            .Single(log => log.Id.Id == 6000)
+            .GetStructuredStateValue("Pid");
+        using var process = System.Diagnostics.Process.GetProcessById(
+            int.Parse(pid!, provider: null)
+        );
+
+        Assert.True(await node.Services.GetRequiredService<IApps>().RemoveAsync("tenant"));
+
+        await Eventually.HoldsAsync(() => process.HasExited);
+        var folder = node.Services.GetRequiredService<NodeFolders>().Processes;
+        Assert.False(Directory.Exists(Path.Combine(folder, "tenant")));
+    }
+
     private static AppInstaller Installer(IServiceProvider services) =>
         services.GetRequiredService<AppInstaller>();
 

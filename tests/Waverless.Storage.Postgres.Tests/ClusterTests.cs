@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.Hosting.Cluster;
 using Waverless.Kv;
 using Waverless.Storage.Logs;
@@ -236,6 +237,45 @@ public sealed class ClusterTests
         await nodes.LeaveAsync(second.Node.Id, Ct);
         await Eventually.HoldsAsync(() => second.Shards == 0 && first.Shards == 256);
         await WriteAsync(first, "1");
+    }
+
+    [Fact]
+    public async Task The_data_of_a_removed_app_is_kept_or_stays_deleted_when_hosts_are_replaced()
+    {
+        var database = SharedServer.NewSchema();
+        var source = AppSource.FromFolder(Path.Combine(AppContext.BaseDirectory, "fn2"));
+        ulong last;
+        await using (var first = await PostgresHost.StartAsync(database))
+        {
+            await AppsOf(first).DeployAsync("shop", source, Ct);
+            await AppsOf(first).DeployAsync("kept", source, Ct);
+            await first.Store("kept").SetTextAsync("tea", "4", Ct);
+            for (var bytes = 0L; bytes <= PartitionCheckpoint.LogBytesMax; bytes += Large.Length)
+            {
+                await first.Store("shop").SetAsync("large", Large, Ct);
+            }
+
+            await SqlDatabase.WaitForCheckpointAsync(database, "shop");
+            last = (await first.Store("shop").SetTextAsync("tea", "3", Ct)).Revision.Number;
+            await using var second = await PostgresHost.StartAsync(database);
+            Assert.True(await AppsOf(second).RemoveAsync("shop", AppDataPolicy.Delete, Ct));
+            Assert.True(await AppsOf(first).RemoveAsync("kept", ct: Ct));
+        }
+
+        await using var third = await PostgresHost.StartAsync(database);
+        Assert.Equal(
+            [("kept", AppState.Removed)],
+            (await AppsOf(third).ListAsync(Ct)).Select(app => (app.Name, app.State))
+        );
+        await AppsOf(third).DeployAsync("shop", source, Ct);
+        await AppsOf(third).DeployAsync("kept", source, Ct);
+        Assert.Equal("4", await third.Store("kept").GetTextAsync("tea", Ct));
+        Assert.Empty((await third.Store("shop").ScanAsync(KvRange.Prefix(""), 0, Ct)).Entries);
+        Assert.True(
+            (await third.Store("shop").SetTextAsync("tea", "5", Ct)).Revision.Number > last
+        );
+
+        static IApps AppsOf(PostgresHost host) => host.Services.GetRequiredService<IApps>();
     }
 
     private static async Task WriteAsync(PostgresHost host, string value)

@@ -202,6 +202,16 @@ internal static class StatusTable
         "not_switched",
         "A node cannot run the requested app version"
     );
+    public static readonly ProblemKind NotRemovable = new(
+        409,
+        "not_removable",
+        "The app cannot be removed"
+    );
+    public static readonly ProblemKind RemovalPending = new(
+        409,
+        "removal_pending",
+        "The app is still being removed"
+    );
     public static readonly ProblemKind BackupsOff = new(
         404,
         "backups_off",

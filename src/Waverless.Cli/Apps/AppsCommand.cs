@@ -20,6 +20,10 @@ internal static class AppsCommand
         {
             Description = "Prints only the manifest of the app",
         };
+        var removed = new Option<bool>("--removed")
+        {
+            Description = "Lists the removed apps that still have data",
+        };
         return new ToolCommand(
             "apps",
             "Lists the deployed apps or shows one of them",
@@ -29,6 +33,7 @@ internal static class AppsCommand
         {
             app,
             manifest,
+            removed,
             ScopeOptions.Text,
             PageOptions.Limit,
             PageOptions.After,
@@ -36,6 +41,7 @@ internal static class AppsCommand
             (run, ct) =>
                 run.GetOptional(app) is { } one ? ShowAsync(run, one, run.Get(manifest), ct)
                 : run.Get(manifest) ? throw ToolException.Usage("--manifest requires an app.")
+                : run.Get(removed) ? ListRemovedAsync(run, ct)
                 : ListAsync(run, ct)
         );
     }
@@ -50,6 +56,18 @@ internal static class AppsCommand
         var response = await run.Node.GetAsync<AppList>("apps", query, ct);
         run.Output.PrintResponse(response, TableOf);
         run.NoteNext(response.Value);
+    }
+
+    private static async Task ListRemovedAsync(CommandRun run, CancellationToken ct)
+    {
+        var response = await run.Node.GetAsync<RemovedAppList>("removed-apps", QueryText.None, ct);
+        var table = new TextTable("App", "State") { EmptyText = "No removed app has data." };
+        foreach (var app in response.Value.Apps)
+        {
+            table.Add(app.App, app.Pending ? "being removed" : "data kept");
+        }
+
+        run.Output.PrintResponse(response, _ => table);
     }
 
     private static async Task ShowAsync(

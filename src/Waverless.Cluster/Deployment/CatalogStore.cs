@@ -199,6 +199,35 @@ internal sealed class CatalogStore(IKvStore store)
         await store.CommitAsync(batch, ct);
     }
 
+    /// <summary>Deletes the packages of an app, unless its record has changed.</summary>
+    /// <exception cref="StorageException">The metadata cannot be reached.</exception>
+    public async Task DeleteVersionsAsync(AppRecord record, ulong number, CancellationToken ct)
+    {
+        foreach (var version in record.Versions)
+        {
+            var batch = new KvBatch()
+                .RequireRevision((KvKey)CatalogKeys.AppOf(record.App), number)
+                .RequireAbsent((KvKey)CatalogKeys.UploadOf(version.Hash));
+            await AddDeletesAsync(batch, version.Hash, ct);
+            if (
+                await store.CommitAsync(batch, ct) is
+                { IsCommitted: false, Status: not CommitStatus.ConditionFailed } failed
+            )
+            {
+                throw Unreachable(failed.Reason);
+            }
+        }
+    }
+
+    /// <summary>Returns the record of a node. Null if the node has not registered yet.</summary>
+    /// <exception cref="StorageException">The metadata cannot be reached.</exception>
+    public async Task<NodeRecord?> FindNodeAsync(NodeId node, CancellationToken ct)
+    {
+        var into = new ArrayBufferWriter<byte>();
+        var read = await store.GetAsync(CatalogKeys.NodeOf(node), into, ct);
+        return read.Found ? NodeRecord.Parser.ParseFrom(into.WrittenSpan) : null;
+    }
+
     private async Task AddDeletesAsync(KvBatch batch, string hash, CancellationToken ct)
     {
         batch.Delete((KvKey)CatalogKeys.PackageOf(hash));

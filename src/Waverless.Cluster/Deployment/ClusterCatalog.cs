@@ -56,6 +56,8 @@ internal sealed class ClusterCatalog(
 
     public CatalogStore Store => catalog;
 
+    public required ClusterRemovals Removals { get; init; }
+
     public IPackageDepot Depot => depot;
 
     /// <summary>
@@ -139,6 +141,7 @@ internal sealed class ClusterCatalog(
             records = await catalog.AllAsync(ct);
         }
 
+        Removals.EndLost(records);
         var isBehind = false;
         foreach (var record in records)
         {
@@ -228,6 +231,16 @@ internal sealed class ClusterCatalog(
     {
         var app = record.App;
         _latest[app] = record.Deployment;
+        if (!await Removals.TryUnloadAsync(record))
+        {
+            return false;
+        }
+
+        if (record.DataPhase != RemovalPhase.None)
+        {
+            Forget(record);
+        }
+
         var isOn = true;
         if (record.Active.Length > 0)
         {
@@ -248,7 +261,14 @@ internal sealed class ClusterCatalog(
             );
         }
 
-        if (record.Preparing.Length > 0)
+        Removals.Follow(record);
+        if (record.Preparing.Length > 0 && record.IsRemoving)
+        {
+            // Only a node of an earlier release begins a deployment during a removal.
+            var key = CatalogKeys.AckOf(app, record.Deployment, DeployPhase.Ready, _self);
+            await catalog.AckAsync(key, AppOperationException.Pending(app).Message, ct);
+        }
+        else if (record.Preparing.Length > 0)
         {
             var trial = _trials.GetValueOrDefault((app, record.Preparing));
             var isRollback = record.Versions.Any(version => version.Hash == record.Preparing);
@@ -280,6 +300,23 @@ internal sealed class ClusterCatalog(
         }
 
         return isOn;
+    }
+
+    private void Forget(AppRecord removed)
+    {
+        var app = removed.App;
+        _deployed.TryRemove(app, out _);
+        _acknowledged.Remove((app, DeployPhase.Ready));
+        _acknowledged.Remove((app, DeployPhase.On));
+        if (depot.IsBuiltIn(app))
+        {
+            _active.TryRemove(app, out _);
+        }
+        else
+        {
+            // The entry makes this node reject the commits of a node that has missed the removal.
+            _active[app] = "";
+        }
     }
 
     private async Task PrepareAsync(AppPackage package, StartTrial? trial, CancellationToken ct)

@@ -26,6 +26,7 @@ internal sealed class ClusterDeployer(
     /// <exception cref="StorageException">The cluster's metadata cannot be reached.</exception>
     public async Task DeployAsync(AppPackage package, CancellationToken ct)
     {
+        await catalog.Removals.WaitAsync(package.Manifest.Name, ct);
         await SweepAsync(ct);
         var (app, hash) = (package.Manifest.Name, package.ContentHash);
         var packed = catalog.Depot.Pack(package);
@@ -102,7 +103,7 @@ internal sealed class ClusterDeployer(
         if (now.ActiveDeployment != number)
         {
             throw new DeployException(
-                $"'{app}' {hash} was not deployed: a later deployment has replaced it."
+                $"'{app}' {hash} was not deployed: a later deployment or removal has replaced it."
             );
         }
 
@@ -227,6 +228,11 @@ internal sealed class ClusterDeployer(
     /// </summary>
     private static void Begin(AppRecord record, string hash)
     {
+        if (record.IsRemoving)
+        {
+            throw AppOperationException.Pending(record.App);
+        }
+
         if (record.Preparing != hash)
         {
             record.Preparing = hash;

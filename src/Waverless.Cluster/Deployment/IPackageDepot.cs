@@ -46,4 +46,11 @@ internal interface IPackageDepot
     /// <exception cref="AppRejectedException">The version cannot run on this node.</exception>
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     Task InstallAsync(AppPackage package, CancellationToken ct);
+
+    /// <summary>Returns whether the host's code or folders provide an app.</summary>
+    bool IsBuiltIn(string app);
+
+    /// <summary>Unloads an app, deletes its packages, and stores the state of its data.</summary>
+    /// <exception cref="IOException">The disk is full or has failed.</exception>
+    Task RemoveAsync(string app, AppRemoval removal);
 }

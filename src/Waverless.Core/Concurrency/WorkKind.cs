@@ -73,6 +73,13 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
             "The app stays in its former partitions, or is paused."
         );
 
+    public static WorkKind Removal { get; } =
+        new(
+            "removal",
+            "Removing app",
+            "The app's data uses space, and its name cannot be deployed."
+        );
+
     public static WorkKind History { get; } =
         new("history", "Writing the", "Invocations are missing from the history.");
 

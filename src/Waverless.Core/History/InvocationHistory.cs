@@ -1,3 +1,6 @@
+using System.Text;
+using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Kv;
 
 namespace Waverless.History;
@@ -8,6 +11,9 @@ namespace Waverless.History;
 /// </summary>
 internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
 {
+    /// <summary>Hides the invocations of apps whose data was deleted. Null to hide none.</summary>
+    public IReadOnlyDictionary<string, AppRemoval>? Removals { get; init; }
+
     /// <summary>
     /// Returns a page of entries, newest first. Includes all invocations that have ended before the
     /// call.
@@ -16,7 +22,7 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
     {
         await queue.FlushAsync();
         var search = new PageSearch(filter);
-        store.Read(search);
+        Read(search);
         return search.ToPage();
     }
 
@@ -25,7 +31,7 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
     {
         await queue.FlushAsync();
         var search = new EntrySearch(id);
-        store.Read(search);
+        Read(search);
         return search.Found;
     }
 
@@ -33,6 +39,28 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
     /// Waits until the entries of all invocations that have already ended are stored.
     /// </summary>
     public Task FlushAsync() => queue.FlushAsync();
+
+    private void Read(IHistorySearch search) =>
+        store.Read(Removals is { Count: > 0 } ? new WithoutDeleted(search, Removals) : search);
+
+    private sealed class WithoutDeleted(
+        IHistorySearch inner,
+        IReadOnlyDictionary<string, AppRemoval> removals
+    ) : IHistorySearch
+    {
+        public bool MayBeIn(HistoryRange range) => inner.MayBeIn(range);
+
+        public bool Visit(ReadOnlySpan<byte> record)
+        {
+            var head = new HistoryRecordHeader(record);
+            var names = head.IsSupported ? record[HistoryRecordHeader.Bytes..] : default;
+            var isDeleted =
+                Leb128.TryReadBytes(ref names, out var app)
+                && removals.TryGetValue(Encoding.UTF8.GetString(app), out var removal)
+                && head.StartedMicros < removal.DeletedMicros;
+            return isDeleted || inner.Visit(record);
+        }
+    }
 }
 
 /// <summary>Searches for the entry with a given id. Use a new instance for each search.</summary>

@@ -326,7 +326,7 @@ internal sealed class JobRecords(
     }
 
     /// <summary>Replaces a partition that the app has lost. The reply is forwarded from there.</summary>
-    private ReplyAddress Reachable(ReplyAddress caller) =>
+    public ReplyAddress Reachable(ReplyAddress caller) =>
         catalog.Current.Apps.GetValueOrDefault(caller.Workflow.App)?.Partitions is { } layout
         && caller.Partition >= layout.Count
             ? caller with

@@ -62,10 +62,17 @@ internal sealed class Node : IAsyncDisposable
         KeyHistory = new KeyHistory(_node.LocalEngine);
         Triggers = new TriggerSwitch(_events.Queues, _timers.Deadlines, _node.LocalEngine, ready);
         Deployer = CreateDeployer(_node, _events, _timers, Layouts);
+        Remover = new AppRemover(_node, _events, _writes, _timers)
+        {
+            Deployer = Deployer,
+            Layouts = Layouts,
+            Runner = Runner,
+        };
         Member = _node.Connection?.Join(
             new NodeServices(_node, _events, _writes, _execution, _timers)
             {
                 Deployer = Deployer,
+                Remover = Remover,
                 Triggers = Triggers,
                 Layouts = Layouts,
             }
@@ -90,6 +97,8 @@ internal sealed class Node : IAsyncDisposable
     public IClusterMember? Member { get; }
 
     public AppDeployer Deployer { get; }
+
+    public AppRemover Remover { get; }
 
     public Repartitioner Layouts { get; }
 
@@ -349,7 +358,7 @@ internal sealed class Node : IAsyncDisposable
         }
     }
 
-    private static AppDeployer CreateDeployer(
+    private AppDeployer CreateDeployer(
         NodeFoundation node,
         NodeEvents events,
         NodeTimers timers,
@@ -368,6 +377,7 @@ internal sealed class Node : IAsyncDisposable
             node.Parts.Loggers.CreateLogger<AppDeployer>(),
             app =>
             {
+                Remover.OnDeployed(app);
                 layouts.OnAppChanged(app);
                 timers.OnAppChanged(app);
 

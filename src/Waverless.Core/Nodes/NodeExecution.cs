@@ -95,7 +95,7 @@ internal sealed class NodeExecution
                 parts.Time,
                 node.BootId
             );
-            history = new InvocationHistory(store, queue);
+            history = new InvocationHistory(store, queue) { Removals = node.Catalog.Removals };
         }
 
         return new InvocationListeners(node.Warming, metrics, node.Spans, parts.Observer)

@@ -74,6 +74,8 @@ internal sealed class NodeServices(
 
     public required AppDeployer Deployer { get; init; }
 
+    public required AppRemover Remover { get; init; }
+
     /// <summary>Pauses and resumes the triggers of this node.</summary>
     public required TriggerSwitch Triggers { get; init; }
 

@@ -25,6 +25,7 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
     private DeployedApp? _applied;
     private DeployedApp? _moving;
     private bool _hasFailed;
+    private volatile bool _isRemoved;
     private long _pausedAt;
 
     // 0: idle. 1: running. 2: running, and the plan must be read again.
@@ -69,6 +70,24 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
         }
     }
 
+    /// <summary>Ends the work for a removed app. A later deployment continues the stored plan.</summary>
+    public async Task StopAsync()
+    {
+        lock (_lock)
+        {
+            _isRemoved = true;
+            var gate = _app.LayoutGate;
+            (gate.Epoch, gate.Involved) = (0, 0);
+            parts.Events.Catalog.SetChanging(gate, isChanging: false);
+            gate.Open();
+        }
+
+        while (parts.Readiness.IsReady && !parts.Tasks.IsStopping && Volatile.Read(ref _state) != 0)
+        {
+            await parts.Tasks.DelayAsync(PausePollInterval);
+        }
+    }
+
     private static bool IsSettled(LayoutPlan plan, DeployedApp app) =>
         plan.Step == LayoutStep.None && plan.Layout.NeededBy(app.Manifest).IsSameAs(plan.Layout);
 
@@ -80,6 +99,7 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
             Interlocked.Exchange(ref _state, 1);
             while (
                 !parts.Tasks.IsStopping
+                && !_isRemoved
                 && parts.Events.Catalog.Current.Apps.ContainsKey(store.App)
                 && await TryStepAsync()
             )
@@ -218,6 +238,11 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
         bool isResumed;
         lock (_lock)
         {
+            if (_isRemoved)
+            {
+                return;
+            }
+
             var (app, before) = (_app, _plan);
             var plan = _plan =
                 read is null || (read.Revision < before?.Revision && parts.Peers is null)

@@ -71,6 +71,10 @@ internal sealed class Repartitioner(LayoutParts parts, IStorageEngine local) : I
     /// <summary>Called when the version of an app, or the owner of its data, has changed.</summary>
     public void OnAppChanged(string app) => _apps.GetValueOrDefault(app)?.Wake();
 
+    /// <summary>Stops repartitioning a removed app, and releases its last version.</summary>
+    public Task RemoveAsync(string app) =>
+        _apps.TryRemove(app, out var layout) ? layout.StopAsync() : Task.CompletedTask;
+
     private LayoutStore StoreOf(string app, IStorageEngine engine) =>
         new(app, engine, parts.Tasks, parts.Events.Stopping);
 }

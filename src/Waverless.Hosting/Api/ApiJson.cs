@@ -166,6 +166,8 @@ internal static class ApiJsonWarmup
 [JsonSerializable(typeof(TriggersInfo))]
 [JsonSerializable(typeof(TriggersReport))]
 [JsonSerializable(typeof(UploadResult))]
+[JsonSerializable(typeof(RemovalResult))]
+[JsonSerializable(typeof(RemovedAppList))]
 [JsonSerializable(typeof(VersionList))]
 [JsonSerializable(typeof(WorkflowChangeResult))]
 [JsonSerializable(typeof(WorkflowDetail))]

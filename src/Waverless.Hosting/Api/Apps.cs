@@ -66,6 +66,16 @@ internal sealed record UploadResult(DeploymentInfo[] Apps);
 /// <summary>The version of an app that was activated.</summary>
 internal sealed record DeploymentInfo(string App, string Version);
 
+/// <summary>The outcome of an app's removal.</summary>
+internal sealed record RemovalResult(string App, bool DataDeleted);
+
+/// <summary>A removed app that still has data.</summary>
+/// <param name="App">Name of the app.</param>
+/// <param name="Pending">Whether the removal is unfinished.</param>
+internal sealed record RemovedApp(string App, bool Pending);
+
+internal sealed record RemovedAppList(RemovedApp[] Apps);
+
 internal sealed record FunctionList(FunctionInfo[] Functions, string? Next) : MergedResponse, IPage;
 
 /// <summary>A function with its declaration and its statistics.</summary>

@@ -131,6 +131,50 @@ internal sealed class AppInstaller(
         }
     }
 
+    /// <inheritdoc cref="IPackageDepot.IsBuiltIn"/>
+    public bool IsBuiltIn(string app) => startup.BuiltInOf(app) is not null;
+
+    /// <inheritdoc cref="IPackageDepot.RemoveAsync"/>
+    public async Task RemoveLocalAsync(string app, AppRemoval removal)
+    {
+        await _installLock.WaitAsync();
+        try
+        {
+            if (removal.Phase != RemovalPhase.Deleting && startup.BuiltInOf(app) is { } own)
+            {
+                // The app was added to the host after the removal.
+                folders.Removals.Save(app, removal);
+                await DeployAsync(own, CancellationToken.None);
+                folders.Packages.Retire(app);
+                node.Catalog.SetRemoval(app, removal with { Phase = RemovalPhase.None });
+                return;
+            }
+
+            var known = node.Remover.Find(app);
+            var deletes =
+                removal.DeletedMicros > known.DeletedMicros || known.Phase == RemovalPhase.Deleting;
+            // After a crash, this phase makes the node delete the files again.
+            var first = deletes ? removal with { Phase = RemovalPhase.Deleting } : removal;
+            if (first != known)
+            {
+                folders.Removals.Save(app, first);
+            }
+
+            await node.Remover.UnloadAsync(app, first);
+            problems.Remove(app);
+            folders.Delete(app, withFiles: deletes);
+            if (first != removal)
+            {
+                folders.Removals.Save(app, removal);
+                await node.Remover.UnloadAsync(app, removal);
+            }
+        }
+        finally
+        {
+            _installLock.Release();
+        }
+    }
+
     public void Dispose() => _installLock.Dispose();
 
     /// <summary>Installs a package. The caller must hold the installation lock.</summary>

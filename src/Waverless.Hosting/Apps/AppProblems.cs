@@ -17,4 +17,6 @@ internal sealed class AppProblems
     public void Add(string app, string reason) => _reasons[app] = reason;
 
     public void Remove(string app) => _reasons.TryRemove(app, out _);
+
+    public bool Contains(string app) => _reasons.ContainsKey(app);
 }

@@ -48,14 +48,28 @@ internal sealed class AppStartup(
     /// <exception cref="AppRejectedException">
     /// At least one of the host's own apps cannot run. The message lists every reason.
     /// </exception>
-    public async Task<int> DeployAsync(AppDeployer deployer, CancellationToken ct)
+    public async Task<int> DeployAsync(
+        AppDeployer deployer,
+        AppCatalog catalog,
+        CancellationToken ct
+    )
     {
         FindBuiltIn();
+        foreach (var (app, removal) in folders.Removals.Load(logger))
+        {
+            catalog.SetRemoval(app, removal);
+        }
+
         var uploaded = FindUploaded();
         var rejections = new List<AppRejectedException>();
         var count = 0;
         foreach (var app in _builtIn.Keys.Union(uploaded.Keys).Order(StringComparer.Ordinal))
         {
+            if (catalog.Removals.GetValueOrDefault(app).Phase == RemovalPhase.Deleting)
+            {
+                continue;
+            }
+
             if (
                 uploaded.TryGetValue(app, out var upload)
                 && await TryDeployUploadAsync(deployer, upload, ct)

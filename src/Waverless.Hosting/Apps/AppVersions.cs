@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Deployment;
+using Waverless.Cluster.Messages.Wire;
 using Waverless.Nodes;
 
 namespace Waverless.Hosting;
@@ -24,6 +25,12 @@ internal sealed class AppVersions(
         var record = node.Cluster?.Deployer is { } cluster
             ? await cluster.FindAsync(app, ct)
             : null;
+        return Of(app, record);
+    }
+
+    /// <summary>Like <see cref="ListAsync"/>, with the app's record in the cluster, or null.</summary>
+    public IReadOnlyList<StoredVersion> Of(string app, AppRecord? record)
+    {
         if (record is { Versions.Count: > 0 })
         {
             return

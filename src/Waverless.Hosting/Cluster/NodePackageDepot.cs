@@ -36,4 +36,9 @@ internal sealed class NodePackageDepot(
 
     public Task InstallAsync(AppPackage package, CancellationToken ct) =>
         installer().InstallLocalAsync(package, ct);
+
+    public bool IsBuiltIn(string app) => installer().IsBuiltIn(app);
+
+    public Task RemoveAsync(string app, AppRemoval removal) =>
+        installer().RemoveLocalAsync(app, removal);
 }

@@ -33,22 +33,39 @@ internal sealed class PartitionLayoutFile(string folder, ILogger logger) : IPart
         lock (_lock)
         {
             Apps[app] = StoredLayout.Of(layout);
-            try
+            Write();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Remove(string app)
+    {
+        lock (_lock)
+        {
+            if (Apps.Remove(app))
             {
-                Directory.CreateDirectory(folder);
-                AtomicFile.Write(
-                    _file,
-                    JsonSerializer.SerializeToUtf8Bytes(
-                        Apps,
-                        StoredLayoutJson.Default.DictionaryStringStoredLayout
-                    )
-                );
+                Write();
             }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                // The app works without the file. Its first partition also stores the layout.
-                Log.PackageFileFailed(logger, e, _file);
-            }
+        }
+    }
+
+    private void Write()
+    {
+        try
+        {
+            Directory.CreateDirectory(folder);
+            AtomicFile.Write(
+                _file,
+                JsonSerializer.SerializeToUtf8Bytes(
+                    Apps,
+                    StoredLayoutJson.Default.DictionaryStringStoredLayout
+                )
+            );
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The app works without the file. Its first partition also stores the layout.
+            Log.PackageFileFailed(logger, e, _file);
         }
     }
 

@@ -85,6 +85,31 @@ public sealed class VersionRoutesTests
         Assert.Contains("ghost", problem.Detail(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_removal_applies_to_all_nodes_and_rejects_a_misspelled_option()
+    {
+        await using var cluster = await WebCluster.StartAsync(2);
+        var (one, two) = (cluster.Clients[0], cluster.Clients[1]);
+        await UploadAsync(one, "v1");
+        using var misspelled = await two.PostAsync(Apps + "app/remove?delete=true", null);
+        Assert.Equal(400, (int)misspelled.StatusCode);
+        Assert.Equal("v1", await one.GetStringAsync("/app/version"));
+
+        using var removed = await two.PostAsync(Apps + "app/remove?deleteData=true", null);
+        Assert.True((await removed.JsonAsync()).GetProperty("dataDeleted").GetBoolean());
+        using var call = await one.GetAsync("/app/version");
+        using var again = await one.PostAsync(Apps + "app/remove", null);
+        Assert.Equal((404, 404), ((int)call.StatusCode, (int)again.StatusCode));
+        Assert.Contains(
+            "app/remove?deleteData=true",
+            await two.GetStringAsync("/_waverless/api/v1/audit"),
+            StringComparison.Ordinal
+        );
+
+        await UploadAsync(one, "v1");
+        Assert.Equal("v1", await two.GetStringAsync("/app/version"));
+    }
+
     private static async Task<string> UploadAsync(HttpClient client, string code)
     {
         using var form = Zip.Form(("app", Zip.App(code)));

@@ -12,7 +12,7 @@ public sealed class DeployTests(Site site)
 
     [FullRunFact]
     [ExpectsLog(LogId.UploadRejected)]
-    public async Task An_app_is_deployed_and_rolled_back()
+    public async Task An_app_is_deployed_rolled_back_and_removed()
     {
         await using var tab = await site.OpenAsync("apps");
         var files = tab.Page.Locator("input[type=file]");
@@ -31,6 +31,13 @@ public sealed class DeployTests(Site site)
         await tab.SeeAsync("tried now runs version");
 
         tab.AssertCalm(provoked: "422");
+
+        await tab.Button("Remove app").ClickAsync();
+        await tab.Button("Remove and keep data").ClickAsync();
+        await tab.SeeAsync("Removed tried and kept its data");
+        await tab.Button("Delete data").ClickAsync();
+        await tab.Button("Delete permanently").ClickAsync();
+        await tab.SeeAsync("Removed tried and deleted its data");
     }
 
     private const StringComparison Ordinal = StringComparison.Ordinal;

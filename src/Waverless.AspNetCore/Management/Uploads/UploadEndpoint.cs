@@ -68,6 +68,10 @@ internal sealed class UploadEndpoint(WaverlessHttpOptions options, NodeAccess no
         {
             await RejectAsync(context, Problem.From(rejection), deployed);
         }
+        catch (AppOperationException refused)
+        {
+            await RejectAsync(context, VersionRoutes.ProblemOf(refused), deployed);
+        }
         catch (StorageException failure)
         {
             var problem = new Problem(StoreFailures.KindOf(failure), failure.Message);
@@ -85,7 +89,7 @@ internal sealed class UploadEndpoint(WaverlessHttpOptions options, NodeAccess no
         try
         {
             // Complete the installation even if the caller disconnects.
-            await node.Installer.InstallAsync(package, CancellationToken.None);
+            await node.Apps.DeployAsync(package, CancellationToken.None);
             Log.Uploaded(logger, app, package.ContentHash);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

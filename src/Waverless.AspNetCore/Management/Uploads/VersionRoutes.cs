@@ -9,7 +9,7 @@ using Waverless.Hosting.Api;
 
 namespace Waverless.AspNetCore.Management;
 
-/// <summary>Routes to list the stored versions of an app and to roll back to one of them.</summary>
+/// <summary>Routes to list the versions of an app, to roll it back and to remove it.</summary>
 internal sealed class VersionRoutes(NodeAccess node, ILogger logger)
 {
     private const string Path = "/_waverless/api/v1/apps/{app}/";
@@ -26,9 +26,49 @@ internal sealed class VersionRoutes(NodeAccess node, ILogger logger)
         routes.MapMethods(
             Path + "rollback",
             Post,
-            guard.Protect(StoreFailures.HandleErrors(RollBackAsync), ManagementRole.Deploy)
+            guard.Protect(HandleErrors(RollBackAsync), ManagementRole.Deploy)
+        );
+        routes.MapMethods(
+            Path + "remove",
+            Post,
+            guard.Protect(HandleErrors(RemoveAsync), ManagementRole.Deploy)
+        );
+        routes.MapMethods(
+            ApiPath.Root + "removed-apps",
+            Get,
+            guard.Protect(HandleErrors(ListRemovedAsync))
         );
     }
+
+    public static Problem ProblemOf(AppOperationException refused) =>
+        new(
+            refused.Error switch
+            {
+                AppOperationError.NotFound => StatusTable.NotFound,
+                AppOperationError.VersionNotKept => StatusTable.VersionNotKept,
+                AppOperationError.NotSwitched => StatusTable.NotSwitched,
+                AppOperationError.RemovalPending => StatusTable.RemovalPending,
+                _ => StatusTable.NotRemovable,
+            },
+            refused.Message
+        );
+
+    private static RequestDelegate HandleErrors(RequestDelegate endpoint) =>
+        StoreFailures.HandleErrors(async context =>
+        {
+            try
+            {
+                await endpoint(context);
+            }
+            catch (AppOperationException refused)
+            {
+                await ProblemWriter.WriteAsync(context, ProblemOf(refused));
+            }
+            catch (AppRejectedException rejection)
+            {
+                await ProblemWriter.WriteAsync(context, Problem.From(rejection));
+            }
+        });
 
     private async Task ListVersionsAsync(HttpContext context)
     {
@@ -53,49 +93,53 @@ internal sealed class VersionRoutes(NodeAccess node, ILogger logger)
     {
         var app = AppOf(context);
         var wanted = context.Request.Query["version"].ToString();
-        var versions = await node.Versions.ListAsync(app, context.RequestAborted);
-        if (versions.Count == 0)
-        {
-            await RejectUnknownAsync(context, app);
-            return;
-        }
-
-        var target =
-            wanted.Length > 0
-                ? versions.FirstOrDefault(version => version.Hash == wanted)
-                : versions.FirstOrDefault(version => !version.IsActive);
-        if (target is null)
-        {
-            var kept = string.Join(", ", versions.Select(version => version.Hash));
-            var what = wanted.Length > 0 ? $"The version '{wanted}'" : "An earlier version";
-            var detail = $"{what} of '{app}' is not available; expected one of: {kept}.";
-            await ProblemWriter.WriteAsync(context, StatusTable.VersionNotKept, detail);
-            return;
-        }
-
-        await SwitchAsync(context, app, target);
+        // The audit log needs the outcome even if the caller disconnects.
+        var hash = await node.Apps.RollBackAsync(
+            app,
+            wanted.Length > 0 ? wanted : null,
+            CancellationToken.None
+        );
+        Log.RolledBack(logger, app, hash);
+        await ManagementResponse.WriteAsync(context, new DeploymentInfo(app, hash));
     }
 
-    private async Task SwitchAsync(HttpContext context, string app, StoredVersion target)
+    private async Task RemoveAsync(HttpContext context)
     {
-        try
+        var (app, query) = (AppOf(context), context.Request.Query);
+        var deletes = false;
+        if (
+            query.Count > 1
+            || (query.Count == 1 && !bool.TryParse(query["deleteData"], out deletes))
+        )
         {
-            // Complete the switch even if the caller disconnects.
-            await node.Versions.SwitchAsync(app, target, CancellationToken.None);
+            await ProblemWriter.WriteAsync(
+                context,
+                StatusTable.BadRequest,
+                $"App '{app}' was not removed: expected no query, 'deleteData=true' or 'deleteData=false'."
+            );
         }
-        catch (Cluster.Deployment.DeployException refused)
+        else if (
+            await node.Apps.RemoveAsync(
+                app,
+                deletes ? AppDataPolicy.Delete : AppDataPolicy.Keep,
+                CancellationToken.None
+            )
+        )
         {
-            await ProblemWriter.WriteAsync(context, StatusTable.NotSwitched, refused.Message);
-            return;
+            await ManagementResponse.WriteAsync(context, new RemovalResult(app, deletes));
         }
-        catch (AppRejectedException rejection)
+        else
         {
-            await ProblemWriter.WriteAsync(context, Problem.From(rejection));
-            return;
+            await RejectUnknownAsync(context, app);
         }
+    }
 
-        Log.RolledBack(logger, app, target.Hash);
-        await ManagementResponse.WriteAsync(context, new DeploymentInfo(app, target.Hash));
+    private async Task ListRemovedAsync(HttpContext context)
+    {
+        var apps = (await node.Apps.ListAsync(context.RequestAborted))
+            .Where(app => app.State is AppState.Removing or AppState.Removed)
+            .Select(app => new RemovedApp(app.Name, app.State == AppState.Removing));
+        await ManagementResponse.WriteAsync(context, new RemovedAppList([.. apps]));
     }
 
     private static string AppOf(HttpContext context) => (string)context.Request.RouteValues["app"]!;

@@ -10,7 +10,11 @@ internal sealed class AppCatalog
 {
     private readonly Lock _writer = new();
     private readonly ConcurrentDictionary<string, LayoutGate> _gates = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, AppRemoval> _removals = new(
+        StringComparer.Ordinal
+    );
     private CatalogSnapshot _current = CatalogSnapshot.Empty;
+    private volatile bool _hasRemovals;
 
     /// <summary>Raised after an app was deployed or removed.</summary>
     public event Action? Changed;
@@ -22,6 +26,21 @@ internal sealed class AppCatalog
 
     /// <summary>Returns the gate of an app, which all its versions share.</summary>
     public LayoutGate GateOf(string app) => _gates.GetOrAdd(app, static _ => new());
+
+    /// <summary>The last removal of each app that was ever removed.</summary>
+    public IReadOnlyDictionary<string, AppRemoval> Removals => _removals;
+
+    /// <summary>Returns whether an app is removed and still has data, which must not be used.</summary>
+    public bool IsRemoved(string app) =>
+        _hasRemovals
+        && !Current.Apps.ContainsKey(app)
+        && _gates.GetValueOrDefault(app) is { IsRemoved: true };
+
+    public void SetRemoval(string app, AppRemoval removal)
+    {
+        (_hasRemovals, _removals[app]) = (true, removal);
+        GateOf(app).IsRemoved = removal.Phase is RemovalPhase.Kept or RemovalPhase.Deleting;
+    }
 
     public void SetChanging(LayoutGate gate, bool isChanging)
     {

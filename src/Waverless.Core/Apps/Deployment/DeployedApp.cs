@@ -94,6 +94,13 @@ internal sealed class DeployedApp
 
     public LayoutGate LayoutGate { get; init; } = new();
 
+    /// <summary>Whether the app was removed. Invocations that still run cannot commit.</summary>
+    public bool IsRemoved
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Finds a function by its name or by one of its former names.</summary>
     public bool TryFind(string name, [NotNullWhen(true)] out DeployedFunction? function) =>
         Functions.TryGetValue(name, out function) || _byFormerName.TryGetValue(name, out function);
@@ -185,6 +192,24 @@ internal sealed class DeployedApp
         {
             _drained.TrySetResult();
         }
+    }
+
+    /// <summary>Like <see cref="TryEnter"/>, but also returns false during and after a removal.</summary>
+    public bool TryAdmit()
+    {
+        if (!TryEnter())
+        {
+            return false;
+        }
+
+        // The reference comes first, so that a removal either counts this invocation or rejects it.
+        if (LayoutGate.IsDraining || IsRemoved)
+        {
+            Leave();
+            return false;
+        }
+
+        return true;
     }
 
     private DeployedFunction Deploy(FunctionManifest function, int index)

@@ -10,6 +10,9 @@ internal interface IPartitionLayouts
 
     /// <summary>Stores the layout of an app's data.</summary>
     void Save(string app, PartitionLayout layout);
+
+    /// <summary>Deletes the layout of an app whose data is deleted.</summary>
+    void Remove(string app);
 }
 
 /// <summary>Keeps the layouts in memory. Used with in-memory storage.</summary>
@@ -22,4 +25,6 @@ internal sealed class MemoryPartitionLayouts : IPartitionLayouts
     public PartitionLayout? Find(string app) => _apps.GetValueOrDefault(app);
 
     public void Save(string app, PartitionLayout layout) => _apps[app] = layout;
+
+    public void Remove(string app) => _apps.TryRemove(app, out _);
 }

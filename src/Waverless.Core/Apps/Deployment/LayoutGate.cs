@@ -2,7 +2,9 @@ using Waverless.Concurrency;
 
 namespace Waverless.Apps;
 
-/// <summary>Pauses the work of an app on this node while its layout changes. Thread-safe.</summary>
+/// <summary>
+/// Pauses the work of an app on this node while its layout changes or the app is removed. Thread-safe.
+/// </summary>
 internal sealed class LayoutGate
 {
     /// <summary>Maximum time for which a caller waits for the new layout.</summary>
@@ -30,6 +32,23 @@ internal sealed class LayoutGate
     public int Involved { get; set; }
 
     public bool IsOpen => _pause is null;
+
+    /// <summary>Whether new calls are rejected, because the app is about to be removed.</summary>
+    public bool IsDraining
+    {
+        get => Volatile.Read(ref field);
+        set => Interlocked.Exchange(ref field, value);
+    }
+
+    /// <summary>Whether the app is removed and still has data.</summary>
+    public bool IsRemoved
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>Whether events and timers must wait.</summary>
+    public bool HoldsWork => !IsOpen || IsDraining || IsRemoved;
 
     public void Close(string reason) =>
         _pause = new Pause(

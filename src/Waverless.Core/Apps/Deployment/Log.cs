@@ -50,4 +50,21 @@ internal static partial class Log
             + "have no network, and the connections of other apps are not restricted."
     )]
     public static partial void HttpOutIgnored(ILogger logger, string app, string functions);
+
+    [LoggerMessage(1006, LogLevel.Information, "Removed app '{App}'.")]
+    public static partial void Removed(ILogger logger, string app);
+
+    [LoggerMessage(
+        1007,
+        LogLevel.Warning,
+        "App '{App}' is removed although invocations are still running after {Timeout}. Their writes fail."
+    )]
+    public static partial void RemovalNotDrained(ILogger logger, string app, TimeSpan timeout);
+
+    [LoggerMessage(
+        1008,
+        LogLevel.Warning,
+        "{Count} unprocessed events from other apps were deleted with the data of app '{App}'."
+    )]
+    public static partial void ForeignEventsDeleted(ILogger logger, int count, string app);
 }

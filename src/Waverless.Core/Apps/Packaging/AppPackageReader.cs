@@ -118,7 +118,7 @@ public static class AppPackageReader
         return content.ToPackage();
     }
 
-    private static void ValidateName(string appName)
+    internal static void ValidateName(string appName)
     {
         if (NameRules.RefuseApp(appName) is { } reason)
         {

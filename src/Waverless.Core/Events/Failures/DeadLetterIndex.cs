@@ -40,7 +40,12 @@ internal sealed class DeadLetterIndex
     {
         lock (_lock)
         {
-            _apps.GetValueOrDefault(partition.App)?.RemoveAll(partition);
+            var letters = _apps.GetValueOrDefault(partition.App);
+            letters?.RemoveAll(partition);
+            if (letters?.Count == 0)
+            {
+                _apps.Remove(partition.App);
+            }
         }
     }
 

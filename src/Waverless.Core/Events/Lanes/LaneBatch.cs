@@ -10,7 +10,8 @@ namespace Waverless.Events;
 /// </summary>
 internal sealed class LaneBatch(FunctionLane lane, EventParts parts, LaneQueue queue) : IDisposable
 {
-    private CatalogSnapshot? _snapshot;
+    // A reference to the snapshot would keep removed apps in memory while the lane is idle.
+    private ulong _catalogVersion;
     private FunctionBatch? _batch;
     private DeployedFunction? _keyed;
     private bool _hasElapsed;
@@ -53,9 +54,9 @@ internal sealed class LaneBatch(FunctionLane lane, EventParts parts, LaneQueue q
         get
         {
             var current = parts.Catalog.Current;
-            if (_snapshot != current)
+            if (_catalogVersion != current.Version)
             {
-                _snapshot = current;
+                _catalogVersion = current.Version;
                 _batch = current.TryFind(lane.Inbox.Id.App, lane.Function, out var function)
                     ? function.Manifest.Batch
                     : null;

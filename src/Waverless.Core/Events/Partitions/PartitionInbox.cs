@@ -47,7 +47,7 @@ internal sealed class PartitionInbox : IDisposable
     /// <summary>
     /// Whether new events may not start, because another node is taking over the partition.
     /// </summary>
-    public bool IsHeld => _isHeld || Ownership.HasEnded || !_layout.IsOpen;
+    public bool IsHeld => _isHeld || Ownership.HasEnded || _layout.HoldsWork;
 
     /// <summary>Whether no event of the partition is running.</summary>
     public bool IsIdle => _lanes.Values.All(lane => lane.IsIdle);

@@ -62,6 +62,15 @@ internal sealed class Backlog(long softMax, long hardMax)
         return isRoot && count >= max ? KvRejection.Backlog(app, count, max) : null;
     }
 
+    /// <summary>Deletes the counter of a removed app, unless events are waiting.</summary>
+    public void Remove(string app)
+    {
+        if (Of(app) == 0)
+        {
+            _counters.TryRemove(app, out _);
+        }
+    }
+
     private long SoftMaxOf(string app) =>
         _counters.TryGetValue(app, out var counter) && Volatile.Read(ref counter.IsSuspended)
             ? hardMax

@@ -38,6 +38,7 @@ internal sealed class AppDeployer(
     private readonly ValidatedVersions _validated = new();
     private readonly Lock _lock = new();
     private readonly HashSet<Task> _retiring = [];
+    private readonly HashSet<DeployedApp> _replaced = [];
     private bool _isStopping;
 
     /// <summary>Metrics that count deployments and rejections.</summary>
@@ -162,17 +163,44 @@ internal sealed class AppDeployer(
     /// </summary>
     public string? RuntimeOf(AppPackage package) => loader.RuntimeFor(package)?.Name;
 
-    /// <summary>Removes an app. Returns false if the app was not deployed.</summary>
-    public bool Remove(string app)
+    /// <summary>Returns whether any version of an app has running or waiting invocations.</summary>
+    public bool IsBusy(string app) =>
+        catalog.Current.Apps.GetValueOrDefault(app)?.Active > 0 || ReplacedOf(app).Count > 0;
+
+    /// <summary>
+    /// Removes an app from the catalog and unloads it. A version with running invocations is unloaded later.
+    /// </summary>
+    /// <exception cref="OperationCanceledException">The node is stopping.</exception>
+    public async Task RemoveAsync(string app)
     {
-        var removed = catalog.Remove(app);
-        if (removed is null)
+        var unloading = Task.CompletedTask;
+        await _deployGate.EnterAsync(CancellationToken.None);
+        try
         {
-            return false;
+            if (_isStopping)
+            {
+                throw new OperationCanceledException(
+                    $"The node stopped while '{app}' was being removed."
+                );
+            }
+
+            DiscardValidated(app);
+            ReplacedOf(app).ForEach(version => version.IsRemoved = true);
+            if (catalog.Remove(app) is { } removed)
+            {
+                removed.IsRemoved = true;
+                var retiring = RetireAsync(removed);
+                TrackRetirement(retiring);
+                unloading = removed.Drained.IsCompleted ? retiring : unloading;
+                Log.Removed(logger, app);
+            }
+        }
+        finally
+        {
+            _deployGate.Exit();
         }
 
-        Retire(removed);
-        return true;
+        await unloading;
     }
 
     /// <summary>
@@ -318,8 +346,24 @@ internal sealed class AppDeployer(
         }
     }
 
+    private List<DeployedApp> ReplacedOf(string app)
+    {
+        lock (_lock)
+        {
+            return
+            [
+                .. _replaced.Where(version => version.Manifest.Name == app && !version.IsRemoved),
+            ];
+        }
+    }
+
     private async Task RetireAsync(DeployedApp app)
     {
+        lock (_lock)
+        {
+            _replaced.Add(app);
+        }
+
         app.Retire();
         try
         {
@@ -329,6 +373,11 @@ internal sealed class AppDeployer(
         {
             Log.DrainTimedOut(logger, app.Manifest.Name, app.Version.Hash, drainTimeout);
             await app.Drained;
+        }
+
+        lock (_lock)
+        {
+            _replaced.Remove(app);
         }
 
         await app.Loaded.DisposeAsync();

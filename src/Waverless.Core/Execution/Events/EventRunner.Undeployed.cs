@@ -20,7 +20,7 @@ internal sealed partial class EventRunner
             return default;
         }
 
-        if (mayArrive(lane.Inbox.Id.App))
+        if (lane.Inbox.IsHeld || mayArrive(lane.Inbox.Id.App))
         {
             settlement.PostponeOverloaded(lane, pending);
             return default;

@@ -282,12 +282,12 @@ internal sealed partial class EventRunner(
     {
         while (parts.Catalog.Current.TryFind(lane.Inbox.Id.App, lane.Function, out var function))
         {
-            if (function.App.TryEnter())
+            if (function.App.TryAdmit())
             {
                 return function;
             }
 
-            if (parts.Tasks.IsStopping)
+            if (parts.Tasks.IsStopping || function.App.LayoutGate.IsDraining)
             {
                 break;
             }

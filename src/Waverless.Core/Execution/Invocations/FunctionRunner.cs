@@ -156,6 +156,16 @@ internal sealed class FunctionRunner
         return outcome;
     }
 
+    /// <summary>Releases the loggers and statistics of a removed app.</summary>
+    public void Remove(string app)
+    {
+        Listeners.Runs.Remove(app);
+        foreach (var function in _loggers.Keys.Where(function => function.App == app))
+        {
+            _loggers.TryRemove(function, out _);
+        }
+    }
+
     private async ValueTask<FunctionOutcome> RerunLaterAsync(
         ValueTask<FunctionOutcome> running,
         DeployedFunction function,

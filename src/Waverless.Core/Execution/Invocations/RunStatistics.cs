@@ -133,6 +133,18 @@ internal sealed class RunStatistics
         }
     }
 
+    /// <summary>Deletes the statistics of a removed app.</summary>
+    public void Remove(string app)
+    {
+        lock (_lock)
+        {
+            foreach (var runs in _functions.Values.Where(runs => runs.Function.App == app))
+            {
+                Evict(runs);
+            }
+        }
+    }
+
     private FunctionRuns Of(FunctionAddress function) =>
         _functions.TryGetValue(function, out var known) ? known
         : _functions.Count >= RunLimits.FunctionsMax ? _others

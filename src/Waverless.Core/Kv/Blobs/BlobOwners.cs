@@ -77,6 +77,19 @@ internal sealed class BlobOwners
         return false;
     }
 
+    /// <summary>Stops tracking the blobs of a partition whose data was deleted.</summary>
+    public void RemoveAll(PartitionId partition)
+    {
+        lock (_lock)
+        {
+            foreach (var (key, blobs) in _blobs.Where(item => item.Key.Item1 == partition).ToList())
+            {
+                _count -= blobs.Count;
+                _blobs.Remove(key);
+            }
+        }
+    }
+
     private bool IsTracked(PartitionId partition, ReadOnlySpan<byte> key)
     {
         lock (_lock)

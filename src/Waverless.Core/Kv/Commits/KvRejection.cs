@@ -76,4 +76,21 @@ internal static class KvRejection
     public static string OtherApp(ReadOnlySpan<byte> key, DeployedFunction function) =>
         $"The key '{FormatKey(key)}' belongs to another app. Function '{function.Address}' can write only "
         + "keys of its own app.";
+
+    public static string Removed(string app) =>
+        $"The app '{app}' was removed. Deploy the app to use its keys.";
+
+    /// <summary>Rejects commits by removed functions, and commits to the keys of a removed app.</summary>
+    public static CommitResult? IfRemoved(
+        AppCatalog catalog,
+        string app,
+        DeployedFunction? writer,
+        Commit commit
+    ) =>
+        writer is { App.IsRemoved: true }
+            ? CommitResult.Rejected(CommitRejection.Unavailable, Removed(writer.Address.App))
+        : catalog.IsRemoved(app)
+        && commit.ConditionCount + commit.MutationCount > commit.SystemCount
+            ? CommitResult.Rejected(CommitRejection.Unavailable, Removed(app))
+        : null;
 }

@@ -29,6 +29,7 @@ internal sealed class AppKvStore(
     private bool IsOpen =>
         ready.IsReady
         && EarlyRead.Pending is null
+        && !commits.IsRemoved(app)
         && commits.ChangingGateOf(app) is not { IsOpen: false };
 
     public async ValueTask<AppLayouts> GetLayoutsAsync(CancellationToken ct)

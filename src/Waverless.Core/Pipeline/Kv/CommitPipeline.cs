@@ -54,6 +54,8 @@ internal sealed class CommitPipeline(
 
     public bool HasChangingLayouts => catalog.HasChangingLayouts;
 
+    public bool IsRemoved(string app) => catalog.IsRemoved(app);
+
     /// <summary>Returns the partition of a key. Partition 0 if the app is not deployed.</summary>
     public PartitionId PartitionOf(string app, ReadOnlySpan<byte> key) =>
         catalog.Current.Apps.TryGetValue(app, out var deployed)
@@ -140,7 +142,8 @@ internal sealed class CommitPipeline(
         var snapshot = catalog.Current;
         var invalid = Check(app, home, commit, origin, out var partition);
         var mixed = home is null ? BatchKeys.RejectMixed(snapshot, app, commit) : null;
-        if ((mixed ?? invalid) is { } refused)
+        var removed = KvRejection.IfRemoved(catalog, app, origin.Function, commit);
+        if ((removed ?? mixed ?? invalid) is { } refused)
         {
             return new ValueTask<CommitResult>(refused);
         }

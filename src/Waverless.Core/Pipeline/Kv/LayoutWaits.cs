@@ -36,6 +36,11 @@ internal static class LayoutWaits
                 await deployed.LayoutGate.WaitAsync(ListTimeout, ct);
             }
         }
+        else if (commits.IsRemoved(app))
+        {
+            // Without the app's layout, a key would be looked up in the wrong partition.
+            throw new StorageException(StorageError.Unavailable, KvRejection.Removed(app));
+        }
         else if (
             commits.ChangingGateOf(app) is { } gate
             && await gate.WaitAsync(null, ct) is { } reason

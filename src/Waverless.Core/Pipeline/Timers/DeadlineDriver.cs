@@ -32,7 +32,7 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
 
     /// <summary>Like <see cref="IsRunning"/>, but false while the app of a partition is paused.</summary>
     public bool IsRunningIn(PartitionId partition) =>
-        IsRunning && _parts.Catalog.GateOf(partition.App).IsOpen;
+        IsRunning && !_parts.Catalog.GateOf(partition.App).HoldsWork;
 
     public void OnCommitted(
         PartitionId p,

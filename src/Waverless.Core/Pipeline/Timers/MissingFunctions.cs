@@ -85,5 +85,6 @@ internal sealed class MissingFunctions(DeadlineParts parts)
 
     private bool IsMissing(FunctionAddress function) =>
         !parts.Catalog.Current.TryFind(function.App, function.Function, out _)
+        && !parts.Catalog.IsRemoved(function.App)
         && parts.Remote?.Exists(function) != true;
 }

@@ -89,6 +89,17 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
     public void RecordColdStart(string app, double micros) =>
         OfApp(app)?.Record(Measure.ColdStart, (long)(micros * Speed));
 
+    /// <summary>Deletes the statistics of a removed app.</summary>
+    public void Remove(string app)
+    {
+        var hash = FrozenHash.Of(app);
+        foreach (var profile in _profiles.Values.Where(profile => profile.App == hash))
+        {
+            profile.IsRemoved = true;
+            _profiles.TryRemove(profile.Hash, out _);
+        }
+    }
+
     public bool TryFind(ulong hash, [NotNullWhen(true)] out FunctionProfile? profile) =>
         _profiles.TryGetValue(hash, out profile);
 

@@ -50,6 +50,8 @@ public sealed class ResponseTests
             }
 
             await GetAsync(cluster.Clients[1], "apps/app");
+            await CallAsync(cluster.Clients[1], "POST", Root + "apps/app/remove");
+            await GetAsync(cluster.Clients[0], "removed-apps");
             await CallAsync(cluster.Clients[0], "POST", Root + "cluster/tokens");
         }
 

@@ -69,4 +69,10 @@ internal sealed class SimDepot(ClusterSim sim, ClusterSimNode node) : IPackageDe
                 node.Runtime.Version(sim.Deployable[package.ContentHash]),
                 ct
             );
+
+    public bool IsBuiltIn(string app) =>
+        (sim.OwnApps.GetValueOrDefault(node.Id) ?? [.. sim.Apps]).Any(own => own.Name == app);
+
+    public Task RemoveAsync(string app, AppRemoval removal) =>
+        node.Node.Remover.UnloadAsync(app, removal);
 }

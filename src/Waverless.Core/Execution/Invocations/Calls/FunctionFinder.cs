@@ -12,7 +12,7 @@ internal sealed class FunctionFinder(AppCatalog catalog)
 
     /// <summary>Keeps the version of a known function loaded. Returns false if it accepts no calls.</summary>
     public bool TryEnter(DeployedFunction? function) =>
-        !_isStopping && function?.App.TryEnter() == true;
+        !_isStopping && function?.App.TryAdmit() == true;
 
     /// <summary>
     /// Finds a function and prevents its app version from being unloaded. Returns null on success,
@@ -47,9 +47,17 @@ internal sealed class FunctionFinder(AppCatalog catalog)
                 return CallRejection.NotFound(snapshot, address);
             }
 
-            if (function.App.TryEnter())
+            if (function.App.TryAdmit())
             {
                 return null;
+            }
+
+            if (function.App.LayoutGate.IsDraining)
+            {
+                return InvocationResult.Fail(
+                    InvocationStatus.NotFound,
+                    $"The app '{address.App}' is being removed."
+                );
             }
 
             if (!_isStopping)

@@ -14,6 +14,7 @@ import { usePointed } from '../ui/pointed';
 import { Table, type Column } from '../ui/table';
 import { Activity } from './activity';
 import { LogLines } from './loglines';
+import { RemoveButton } from './removal';
 import { Starts } from './starts';
 import { DeployButton, Upload } from './upload';
 
@@ -197,7 +198,20 @@ function Versions(props: { app: string; versions: Version[]; onSwitch: () => voi
     },
   ];
   return (
-    <Panel title="Versions" actions={<DeployButton />}>
+    <Panel
+      title="Versions"
+      actions={
+        <>
+          <DeployButton />
+          {props.versions.every(({ deployed }) => deployed !== undefined) && (
+            <>
+              <RemoveButton app={app} deleteData={false} label="Remove app" />
+              <RemoveButton app={app} deleteData label="Delete app and data" />
+            </>
+          )}
+        </>
+      }
+    >
       <Table
         caption={`Versions of ${app}`}
         columns={columns}

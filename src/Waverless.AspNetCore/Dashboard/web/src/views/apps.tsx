@@ -13,6 +13,7 @@ import { usePointed } from '../ui/pointed';
 import { Table, type Column } from '../ui/table';
 import { AppPage, Deployed } from './app';
 import { FunctionPage } from './function';
+import { RemovedApps } from './removal';
 import { DeployButton, Upload } from './upload';
 
 export default function AppsView() {
@@ -161,6 +162,7 @@ function AppList() {
           )
         )}
       </Panel>
+      <RemovedApps />
     </Upload>
   );
 }

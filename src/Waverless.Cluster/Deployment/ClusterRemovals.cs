@@ -1,0 +1,306 @@
+using System.Collections.Concurrent;
+using Waverless.Apps;
+using Waverless.Cluster.Messages.Wire;
+using Waverless.Concurrency;
+using Waverless.Kv;
+using Waverless.Nodes;
+
+namespace Waverless.Cluster.Deployment;
+
+/// <summary>
+/// Removes apps from all nodes. The app's record contains the current step, and the node that finishes a step
+/// last begins the next one. A removal therefore does not depend on the node that has started it.
+/// </summary>
+internal sealed class ClusterRemovals(
+    CatalogStore store,
+    IPackageDepot depot,
+    NodeServices node,
+    Func<IReadOnlyCollection<NodeId>> members
+)
+{
+    /// <summary>Maximum number of nodes or partitions that a health entry names.</summary>
+    private const int NamedMax = 8;
+
+    // The unfinished removals, as this node has applied them.
+    private readonly ConcurrentDictionary<string, RemovalRecord> _pending = new(
+        StringComparer.Ordinal
+    );
+
+    // Apps whose files could not be deleted. Only the catalog's loop uses the set.
+    private readonly HashSet<string> _failed = new(StringComparer.Ordinal);
+
+    private AppRemover Remover => node.Remover;
+
+    private uint Self => node.Parts.Settings.NodeId;
+
+    /// <inheritdoc cref="IApps.RemoveAsync"/>
+    public async Task<bool> RemoveAsync(string app, AppDataPolicy data, CancellationToken ct)
+    {
+        while (true)
+        {
+            var found = await WaitAsync(app, ct);
+            var record = found?.Record ?? new AppRecord { App = app };
+            // Without a record, this node may have removed the app before it was part of a cluster.
+            var isKept = found is null
+                ? node.Catalog.IsRemoved(app)
+                : record.DataPhase == RemovalPhase.Kept;
+            if (
+                isKept
+                    ? data == AppDataPolicy.Keep
+                    : record.Active.Length == 0 && depot.ActiveHash(app).Length == 0
+            )
+            {
+                return isKept;
+            }
+
+            await ThrowIfOutdatedAsync(app, ct);
+            // The new number also cancels a deployment that is being prepared.
+            var number = ++record.Deployment;
+            record.Preparing = "";
+            record.Removal = new RemovalRecord
+            {
+                Number = number,
+                Step = RemovalStep.Drain,
+                DeletesData = data == AppDataPolicy.Delete,
+                WasKept = isKept,
+            };
+            if (await store.ReplaceAsync(record, found?.Number, ct))
+            {
+                return
+                    (await WaitAsync(app, ct))?.Record is { } ended
+                    && ended.RefusedRemoval >= number
+                    ? throw AppOperationException.BuiltIn(app, $"node {ended.RefusedBy}")
+                    : true;
+            }
+        }
+    }
+
+    /// <summary>Waits while an app is being removed, and returns its record.</summary>
+    /// <exception cref="AppOperationException">The wait has timed out.</exception>
+    public async Task<(AppRecord Record, ulong Number)?> WaitAsync(string app, CancellationToken ct)
+    {
+        var since = Remover.Delays.GetTimestamp();
+        while (true)
+        {
+            if (
+                !_pending.ContainsKey(app)
+                && await store.FindAsync(app, ct) is var found
+                && found?.Record.IsRemoving != true
+            )
+            {
+                return found;
+            }
+
+            if (node.Tasks.IsStopping || Remover.Delays.GetElapsedTime(since) > Remover.WaitTimeout)
+            {
+                throw AppOperationException.Pending(app);
+            }
+
+            await Task.Delay(AppRemover.PollInterval, Remover.Delays, ct);
+        }
+    }
+
+    /// <summary>Unloads an app if its record requires that. Returns false if the disk has failed.</summary>
+    public async Task<bool> TryUnloadAsync(AppRecord record)
+    {
+        var (known, wanted) = (
+            Remover.Find(record.App),
+            new AppRemoval(record.DataPhase, record.DeletedMicros)
+        );
+        if (wanted.Phase == RemovalPhase.None)
+        {
+            if (wanted.DeletedMicros <= known.DeletedMicros && known.Phase != RemovalPhase.Deleting)
+            {
+                return true;
+            }
+
+            // This node has missed a deletion. The stored data belongs to the next deployment.
+            wanted = wanted with
+            {
+                Phase = RemovalPhase.Kept,
+            };
+        }
+        else if (wanted == known && !_failed.Contains(record.App))
+        {
+            return true;
+        }
+
+        try
+        {
+            await depot.RemoveAsync(record.App, wanted);
+            _failed.Remove(record.App);
+            node.Tasks.Health.Clear(WorkKind.Removal, record.App);
+            return true;
+        }
+        catch (Exception failure)
+            when (!node.Tasks.IsStopping && failure is not OutOfMemoryException)
+        {
+            _failed.Add(record.App);
+            node.Tasks.Health.Fail(WorkKind.Removal, record.App, failure.Message);
+            return false;
+        }
+    }
+
+    /// <summary>Starts this node's part of the current step, after the record has been applied.</summary>
+    public void Follow(AppRecord record)
+    {
+        var app = record.App;
+        Remover.SetDraining(
+            app,
+            record.CurrentRemoval?.Step == RemovalStep.Drain && !depot.IsBuiltIn(app)
+        );
+        if (!record.IsRemoving)
+        {
+            _pending.TryRemove(app, out _);
+        }
+        else if (!IsSameStep(_pending.GetValueOrDefault(app), record.Removal))
+        {
+            var step = _pending[app] = record.Removal;
+            node.Tasks.Start(() => RunAsync(app, step));
+        }
+    }
+
+    /// <summary>Ends the removals whose records the cluster's metadata has lost.</summary>
+    public void EndLost(IEnumerable<AppRecord> records)
+    {
+        foreach (var app in _pending.Keys.Except(records.Select(record => record.App)))
+        {
+            Follow(new AppRecord { App = app });
+        }
+    }
+
+    private static bool IsSameStep(RemovalRecord? one, RemovalRecord other) =>
+        one?.Number == other.Number && one.Step == other.Step;
+
+    private async Task ThrowIfOutdatedAsync(string app, CancellationToken ct)
+    {
+        foreach (var member in members())
+        {
+            if (await store.FindNodeAsync(member, ct) is { CanRemoveApps: false })
+            {
+                throw new AppOperationException(
+                    AppOperationError.NodeOutdated,
+                    $"App '{app}' was not removed: node {member} runs a release of Waverless that cannot "
+                        + "remove apps. Update all nodes first."
+                );
+            }
+        }
+    }
+
+    private async Task RunAsync(string app, RemovalRecord step)
+    {
+        await node.Ready;
+        if (step.Step == RemovalStep.Drain)
+        {
+            await Remover.DrainAsync(app);
+        }
+
+        while (!node.Tasks.IsStopping && ReferenceEquals(_pending.GetValueOrDefault(app), step))
+        {
+            try
+            {
+                node.Tasks.Health.Report(WorkKind.Removal, app, await ContinueAsync(app, step));
+            }
+            catch (StorageException failure)
+            {
+                node.Tasks.Health.Fail(WorkKind.Removal, app, failure.Message);
+            }
+
+            await node.Tasks.DelayAsync(AppRemover.RetryDelay);
+        }
+
+        node.Tasks.Health.Clear(WorkKind.Removal, app);
+    }
+
+    /// <summary>Does and records this node's part of a step. Returns the obstacle, or null.</summary>
+    private async Task<string?> ContinueAsync(string app, RemovalRecord step)
+    {
+        var isErasing = step.Step >= RemovalStep.Erase;
+        List<uint>? own = isErasing ? null : [Self];
+        while (await FindAsync(app, step) is var (record, number))
+        {
+            var finished = record.Removal.Finished;
+            var all = isErasing
+                ? Enumerable.Range(0, PartitionId.CountMax).Select(partition => (uint)partition)
+                : members().Select(member => member.Value);
+            var open = all.Except(finished).ToList();
+            own ??= (
+                await Remover.EraseAsync(
+                    app,
+                    open.Select(partition => (int)partition),
+                    ConfirmAsync
+                )
+            ).ConvertAll(partition => (uint)partition);
+            if (step.Step == RemovalStep.Drain && depot.IsBuiltIn(app))
+            {
+                (record.RefusedRemoval, record.RefusedBy) = (step.Number, Self);
+                record.Removal = step.WasKept ? new RemovalRecord { Number = step.Number } : null;
+            }
+            else if (open.TrueForAll(own.Contains))
+            {
+                await AdvanceAsync(record, number);
+            }
+            else if (open.Exists(own.Contains))
+            {
+                finished.Add(open.Intersect(own));
+            }
+            else
+            {
+                return step.Step == RemovalStep.Drain
+                    ? null
+                    : $"Waiting for {(isErasing ? "the owners or outboxes of partitions" : "nodes")} "
+                        + string.Join(", ", open.Take(NamedMax));
+            }
+
+            if (await store.ReplaceAsync(record, number, default))
+            {
+                break;
+            }
+        }
+
+        return null;
+
+        async Task ConfirmAsync() =>
+            _ =
+                await FindAsync(app, step)
+                ?? throw new StorageException(
+                    StorageError.Unavailable,
+                    "Another node has continued the removal."
+                );
+    }
+
+    /// <summary>Reads the record of an app. Returns null if the step has ended.</summary>
+    private async Task<(AppRecord Record, ulong Number)?> FindAsync(
+        string app,
+        RemovalRecord step
+    ) =>
+        await store.FindAsync(app, default) is { } found
+        && IsSameStep(found.Record.CurrentRemoval, step)
+            ? found
+            : null;
+
+    private async Task AdvanceAsync(AppRecord record, ulong number)
+    {
+        var removal = record.Removal;
+        if (removal.Step == RemovalStep.Drain)
+        {
+            record.Active = "";
+            if (removal.DeletesData)
+            {
+                record.DeletedMicros = Remover.NextDeletion(record.DeletedMicros);
+            }
+        }
+        else if (removal.Step == RemovalStep.Unload)
+        {
+            await store.DeleteVersionsAsync(record, number, default);
+            record.Versions.Clear();
+        }
+
+        removal.Finished.Clear();
+        removal.Step = removal
+            is { Step: RemovalStep.Sweep }
+                or { Step: RemovalStep.Unload, DeletesData: false }
+            ? RemovalStep.Done
+            : removal.Step + 1;
+    }
+}

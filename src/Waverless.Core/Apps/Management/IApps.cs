@@ -1,0 +1,65 @@
+namespace Waverless.Apps;
+
+/// <summary>Deploys, lists, rolls back and removes the apps of a node or its cluster. Thread-safe.</summary>
+/// <remarks>
+/// The methods can be called on any node, before the host has started, and in functions. A change is not part
+/// of a function's transaction. A cancellation token ends the wait, but not a change that has begun. All
+/// methods throw a <c>StorageException</c> while the cluster's metadata is unavailable.
+/// </remarks>
+public interface IApps
+{
+    /// <summary>Deploys an app to all nodes, or replaces its version. The app survives restarts.</summary>
+    /// <param name="app">Name of the app.</param>
+    /// <param name="source">The app's files.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <returns>The content hash, which identifies the version.</returns>
+    /// <exception cref="AppRejectedException">The app is invalid or cannot run. Nothing changed.</exception>
+    /// <exception cref="AppOperationException">An app with this name is still being removed.</exception>
+    /// <exception cref="IOException">The disk is full or has failed.</exception>
+    Task<string> DeployAsync(string app, AppSource source, CancellationToken ct = default);
+
+    /// <summary>Returns all apps sorted by name, including removed apps that still have data.</summary>
+    /// <param name="ct">Cancels the wait.</param>
+    Task<IReadOnlyList<AppDescription>> ListAsync(CancellationToken ct = default);
+
+    /// <summary>Returns one entry of <see cref="ListAsync"/>. Null if the app does not exist.</summary>
+    /// <param name="app">Name of the app.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    Task<AppDescription?> FindAsync(string app, CancellationToken ct = default);
+
+    /// <summary>Activates a stored version of an app on all nodes.</summary>
+    /// <param name="app">Name of the app.</param>
+    /// <param name="version">Content hash of the version. Null for the previous version.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <returns>The content hash of the activated version.</returns>
+    /// <exception cref="AppRejectedException">This node cannot run the version.</exception>
+    /// <exception cref="AppOperationException">The version is missing or was not activated.</exception>
+    Task<string> RollBackAsync(string app, string? version = null, CancellationToken ct = default);
+
+    /// <summary>Removes an app and its stored versions from all nodes.</summary>
+    /// <remarks>
+    /// New calls are rejected. Running calls get the node's <c>DrainTimeout</c> to end, and cannot write
+    /// afterwards. To delete data that was kept, call the method again.
+    /// </remarks>
+    /// <param name="app">Name of the app.</param>
+    /// <param name="data">Whether to keep or delete the app's data.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <returns>False if neither the app nor its kept data existed.</returns>
+    /// <exception cref="AppOperationException">The removal was rejected or is unfinished.</exception>
+    /// <exception cref="IOException">The disk is full or has failed.</exception>
+    Task<bool> RemoveAsync(
+        string app,
+        AppDataPolicy data = AppDataPolicy.Keep,
+        CancellationToken ct = default
+    );
+}
+
+/// <summary>Specifies what happens to the data of an app that is removed.</summary>
+public enum AppDataPolicy
+{
+    /// <summary>The data stays. Events and timers wait until the app is deployed again.</summary>
+    Keep,
+
+    /// <summary>Keys, blobs, events, timers, jobs, dead letters and files are deleted permanently.</summary>
+    Delete,
+}

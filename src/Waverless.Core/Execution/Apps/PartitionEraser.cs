@@ -1,0 +1,176 @@
+using System.Text;
+using Waverless.Events;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Transfer;
+using Waverless.Repartitioning;
+
+namespace Waverless.Apps;
+
+/// <summary>Deletes the records of one partition of a removed app.</summary>
+/// <remarks>
+/// The deletion consists of commits, so it reaches logs, checkpoints and copies, and revisions continue. Each
+/// commit names only revisions and events that were read before <paramref name="confirm"/> succeeded. A node
+/// that is delayed for any time therefore cannot delete the data of a later deployment.
+/// </remarks>
+/// <param name="store">The app's partitions.</param>
+/// <param name="at">Number of the partition.</param>
+/// <param name="hasFences">Whether the engine is <see cref="IRepartitionable"/>.</param>
+/// <param name="confirm">Throws a <see cref="StorageException"/> if the deletion has ended.</param>
+/// <param name="jobs">Addresses the replies to workflows.</param>
+internal sealed class PartitionEraser(
+    LayoutStore store,
+    int at,
+    bool hasFences,
+    Func<Task> confirm,
+    JobRecords jobs
+)
+{
+    /// <summary>Maximum number of records that one commit deletes.</summary>
+    private const int PageMax = 500;
+
+    private static readonly EventState[] States =
+    [
+        EventState.Ready,
+        EventState.Due,
+        EventState.Delayed,
+        EventState.Dead,
+    ];
+
+    /// <summary>Number of deleted events that came from other apps and had not been processed.</summary>
+    public int ForeignEvents { get; private set; }
+
+    private PartitionId Id => store.IdOf(at);
+
+    /// <summary>Deletes everything except the outbox. Can be repeated.</summary>
+    /// <exception cref="StorageException">The partition is unavailable.</exception>
+    public async Task EraseAsync()
+    {
+        if (hasFences)
+        {
+            // Cleaning empties the change log. Stable shows the records that a repartitioning has hidden.
+            await SetFenceAsync(FencePhase.Cleaning);
+            await SetFenceAsync(FencePhase.Stable);
+        }
+
+        foreach (var state in States)
+        {
+            foreach (var function in await store.Engine.ReadEventFunctionsAsync(Id, state, default))
+            {
+                await EraseEventsAsync(new EventQuery(function, state));
+            }
+        }
+
+        await EraseAsync(KeyArea.Data);
+        await EraseAsync(KeyArea.System);
+        await EraseExpiredAsync();
+    }
+
+    private async Task SetFenceAsync(FencePhase phase)
+    {
+        var fence = await store.GetRecordAsync(at, PartitionFence.Key.ToArray());
+        await confirm();
+        // Epoch 0 accepts the first layout of a later deployment.
+        await store.SetFenceAsync(at, fence?.Number ?? 0, new PartitionFence(0, phase));
+    }
+
+    private async Task EraseEventsAsync(EventQuery query)
+    {
+        var (name, after) = (Encoding.UTF8.GetBytes(query.Function), default(EventPosition));
+        while (
+            await store.Engine.ReadEventsAsync(Id, query, after, PageMax, default)
+                is [.., var last] page
+        )
+        {
+            var (commit, foreign) = (NewCommit(), 0);
+            foreach (var stored in page)
+            {
+                if (
+                    query.State != EventState.Dead
+                    && EventRecord.Decode(stored.Record.Span) is { Source: { } source } record
+                    && source.Source.App != store.App
+                )
+                {
+                    foreign++;
+                    if (JobTag.Of(record) is { Caller: { } caller })
+                    {
+                        // The calling workflow would otherwise wait forever.
+                        var error = Encoding.UTF8.GetBytes(
+                            $"The app '{store.App}' was removed with its data."
+                        );
+                        commit.RequireEvent(name, query.State, stored.Position);
+                        jobs.Reachable(caller)
+                            .Reply(
+                                commit,
+                                Id,
+                                hasSucceeded: false,
+                                type: null,
+                                error,
+                                record,
+                                jobs.NowMs
+                            );
+                    }
+                }
+
+                commit.Complete(name, query.State, stored.Position);
+            }
+
+            await CommitAsync(commit);
+            ForeignEvents += foreign;
+            after = last.Position;
+        }
+    }
+
+    private async Task EraseAsync(KeyArea area)
+    {
+        var range = KvRange.Prefix(default, PageMax);
+        for (KvKey? next = range.From; next is { } from; )
+        {
+            var page = await store.ScanAsync(at, area, range.ContinueAt(from));
+            var commit = NewCommit();
+            foreach (var entry in page.Entries)
+            {
+                if (area == KeyArea.Data || !entry.Key.Span.SequenceEqual(PartitionFence.Key))
+                {
+                    commit.DeleteIfRevision(entry.Key.Span, entry.Number, area);
+                }
+            }
+
+            await CommitAsync(commit);
+            next = page.Next;
+        }
+    }
+
+    /// <summary>Deletes the list of deadlines, and the expired values, which scans skip.</summary>
+    private async Task EraseExpiredAsync()
+    {
+        var fromMs = 0L;
+        while (
+            await store.Engine.ReadExpiringAsync(Id, fromMs, long.MaxValue, PageMax, default)
+                is [.., var last] page
+        )
+        {
+            var commit = NewCommit();
+            foreach (var key in page)
+            {
+                commit.Expire(key.Key.Span, key.Number, key.DeadlineMs, key.Area);
+            }
+
+            await CommitAsync(commit);
+            fromMs = last.DeadlineMs;
+        }
+    }
+
+    // The keys of a relocation do not appear in the change log.
+    private Commit NewCommit() => hasFences ? LayoutStore.NewCommit() : new Commit();
+
+    private async Task CommitAsync(Commit commit)
+    {
+        if (commit.MutationCount + commit.CompletionCount > 0)
+        {
+            await confirm();
+            await store.CommitAsync(at, commit);
+            await Task.Yield();
+        }
+    }
+}

@@ -1,0 +1,259 @@
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Kv.Transfer;
+using Waverless.Repartitioning;
+
+namespace Waverless.Nodes;
+
+/// <summary>Does the steps of an app's removal on this node. Each step can be repeated.</summary>
+internal sealed class AppRemover(
+    NodeFoundation node,
+    NodeEvents events,
+    NodeWrites writes,
+    NodeTimers timers
+)
+{
+    public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+    public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Time for which callers wait for a removal, in addition to the drain timeout.</summary>
+    private static readonly TimeSpan FinishTimeout = TimeSpan.FromSeconds(60);
+
+    public required AppDeployer Deployer { get; init; }
+
+    public required Repartitioner Layouts { get; init; }
+
+    public required FunctionRunner Runner { get; init; }
+
+    public BackgroundTasks Tasks => node.Tasks;
+
+    /// <summary>Clock for waits. It also runs while a test has frozen the node's clock.</summary>
+    public TimeProvider Delays => node.Parts.DelayClock ?? node.Parts.Time;
+
+    /// <summary>Maximum time for which a caller waits for a removal.</summary>
+    public TimeSpan WaitTimeout => node.Parts.Settings.DrainTimeout + FinishTimeout;
+
+    private IStorageEngine Engine => node.Parts.Engine;
+
+    private ILogger Logger => field ??= node.Parts.Loggers.CreateLogger<AppDeployer>();
+
+    public AppRemoval Find(string app) => node.Catalog.Removals.GetValueOrDefault(app);
+
+    /// <summary>Returns <see cref="AppRemoval.DeletedMicros"/> for a deletion that begins.</summary>
+    public long NextDeletion(long previous) =>
+        Math.Max(
+            previous + 1,
+            (node.Parts.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks
+                / TimeSpan.TicksPerMicrosecond
+        );
+
+    /// <summary>Rejects the new calls of an app and holds its events, or undoes this.</summary>
+    public void SetDraining(string app, bool isDraining)
+    {
+        var gate = node.Catalog.GateOf(app);
+        if (gate.IsDraining != isDraining)
+        {
+            gate.IsDraining = isDraining;
+            Wake(app);
+        }
+    }
+
+    /// <summary>Waits for the invocations of a draining app, at most for the drain timeout.</summary>
+    public async Task DrainAsync(string app)
+    {
+        var (since, timeout) = (Delays.GetTimestamp(), node.Parts.Settings.DrainTimeout);
+        while (
+            node.Catalog.GateOf(app).IsDraining
+            && !Tasks.IsStopping
+            && (Deployer.IsBusy(app) || InboxesOf(app).Any(inbox => !inbox.IsIdle))
+        )
+        {
+            if (Delays.GetElapsedTime(since) >= timeout)
+            {
+                Apps.Log.RemovalNotDrained(Logger, app, timeout);
+                break;
+            }
+
+            await Tasks.DelayAsync(PollInterval);
+        }
+
+        foreach (var inbox in InboxesOf(app))
+        {
+            await inbox.FlushAllAsync();
+        }
+    }
+
+    /// <summary>Unloads an app, frees its state in memory, and records the state of its data.</summary>
+    public async Task UnloadAsync(string app, AppRemoval removal)
+    {
+        node.Catalog.SetRemoval(app, Find(app) with { Phase = RemovalPhase.Kept });
+        await Deployer.RemoveAsync(app);
+        await Layouts.RemoveAsync(app);
+        if (
+            removal.Phase == RemovalPhase.Deleting
+            || removal.DeletedMicros > Find(app).DeletedMicros
+        )
+        {
+            node.Parts.Layouts.Remove(app);
+        }
+
+        foreach (var partition in PartitionsOf(app))
+        {
+            timers.Deadlines.Drop(partition);
+        }
+
+        foreach (var inbox in InboxesOf(app))
+        {
+            await ReleaseIfEmptyAsync(inbox.Id);
+        }
+
+        Runner.Remove(app);
+        node.Warming.Statistics.Remove(app);
+        node.Backlog.Remove(app);
+        node.Health.Clear(WorkKind.Repartition, app);
+        node.Health.Clear(WorkKind.DeadLetterPurge, app);
+        node.Catalog.SetRemoval(app, removal);
+        node.Catalog.GateOf(app).IsDraining = false;
+        // Messages that have arrived after a deletion become dead letters.
+        WakeLanes(app);
+    }
+
+    /// <summary>Resumes the kept work of an app that is deployed again.</summary>
+    public void OnDeployed(string app)
+    {
+        if (Find(app) is { Phase: not RemovalPhase.None } removal)
+        {
+            node.Catalog.SetRemoval(app, removal with { Phase = RemovalPhase.None });
+            Wake(app);
+        }
+    }
+
+    /// <summary>Deletes an app's data in those of the given partitions that this node serves.</summary>
+    /// <remarks>
+    /// An outbox can deliver to a partition that is already empty. A deletion therefore needs a second pass,
+    /// after all partitions have finished the first.
+    /// </remarks>
+    /// <param name="app">Name of the app.</param>
+    /// <param name="numbers">Numbers of the partitions.</param>
+    /// <param name="confirm">See <see cref="PartitionEraser"/>.</param>
+    /// <returns>The numbers of the partitions that are empty, including their outboxes.</returns>
+    /// <exception cref="StorageException">A partition is unavailable.</exception>
+    public async Task<List<int>> EraseAsync(
+        string app,
+        IEnumerable<int> numbers,
+        Func<Task> confirm
+    )
+    {
+        var store = new LayoutStore(app, Engine, Tasks, node.Stopping);
+        var served = numbers.Where(IsServed).ToList();
+        var stored = node
+            .LocalEngine.Partitions.Where(partition => partition.App == app)
+            .ToHashSet();
+        // A partition that has moved away in the meantime is missing without being empty.
+        served.RemoveAll(number => !IsServed(number));
+        foreach (var partition in served.Select(store.IdOf).Where(stored.Contains).ToList())
+        {
+            var eraser = new PartitionEraser(
+                store,
+                partition.Number,
+                node.LocalEngine is IRepartitionable,
+                confirm,
+                events.Jobs
+            );
+            await eraser.EraseAsync();
+            if (eraser.ForeignEvents > 0)
+            {
+                Apps.Log.ForeignEventsDeleted(Logger, eraser.ForeignEvents, app);
+            }
+
+            if (await IsSendingAsync(partition) || !IsServed(partition.Number))
+            {
+                served.Remove(partition.Number);
+                continue;
+            }
+
+            await confirm();
+            writes.Collector.Owners.RemoveAll(partition);
+            events.Handover.Drop(partition);
+            await ReloadAsync(partition);
+            await writes.Locks.RevokeAsync(partition);
+        }
+
+        return served;
+
+        bool IsServed(int number) => node.Connection?.IsServed(store.IdOf(number)) ?? true;
+    }
+
+    private static IEnumerable<PartitionId> PartitionsOf(string app) =>
+        Enumerable.Range(0, PartitionId.CountMax).Select(number => new PartitionId(app, number));
+
+    private IEnumerable<PartitionInbox> InboxesOf(string app) =>
+        PartitionsOf(app).Select(events.Queues.Find).OfType<PartitionInbox>();
+
+    private void WakeLanes(string app)
+    {
+        foreach (var lane in InboxesOf(app).SelectMany(inbox => inbox.Lanes))
+        {
+            lane.Wake();
+        }
+    }
+
+    private void Wake(string app)
+    {
+        WakeLanes(app);
+        foreach (var partition in PartitionsOf(app).Intersect(Engine.Partitions))
+        {
+            timers.Deadlines.Open(partition);
+        }
+    }
+
+    /// <summary>Frees the lanes of a partition. Lanes with events stay, which preserves the order.</summary>
+    private async Task ReleaseIfEmptyAsync(PartitionId partition)
+    {
+        try
+        {
+            if (!await HasWorkAsync(partition))
+            {
+                events.Queues.Remove(partition);
+                await ReloadAsync(partition);
+            }
+        }
+        catch (StorageException)
+        {
+            // The partition has moved, and its next owner loads the events.
+        }
+    }
+
+    /// <summary>Loads the events that have arrived while the lanes of a partition were freed.</summary>
+    private async Task ReloadAsync(PartitionId partition)
+    {
+        if (await HasWorkAsync(partition))
+        {
+            await events.Handover.RunAsync(
+                partition,
+                await events.Handover.BeginAsync(Engine, partition, default)
+            );
+        }
+    }
+
+    private async Task<bool> HasWorkAsync(PartitionId partition)
+    {
+        foreach (var state in new[] { EventState.Ready, EventState.Due, EventState.Delayed })
+        {
+            if ((await Engine.ReadEventFunctionsAsync(partition, state, default)).Count > 0)
+            {
+                return true;
+            }
+        }
+
+        return await IsSendingAsync(partition);
+    }
+
+    private async Task<bool> IsSendingAsync(PartitionId partition) =>
+        await Engine.ReadEventsAsync(partition, new("", EventState.Outbox), default, 1, default)
+            is not [];
+}

@@ -1,0 +1,190 @@
+using Microsoft.Extensions.Options;
+using Waverless.Apps;
+using Waverless.Cluster;
+using Waverless.Cluster.Deployment;
+using Waverless.Cluster.Messages.Wire;
+using Waverless.Concurrency;
+using Waverless.Hosting.Packages;
+using Waverless.Nodes;
+
+namespace Waverless.Hosting;
+
+/// <summary>Changes the apps of a node or its cluster, for host code and for the management API.</summary>
+internal sealed class NodeApps(
+    Node node,
+    AppInstaller installer,
+    AppVersions versions,
+    AppProblems problems,
+    LocalRemovals local,
+    IOptions<WaverlessOptions> options
+) : IApps
+{
+    private ClusterCatalog? Shared => node.Cluster?.Catalog;
+
+    public async Task<string> DeployAsync(
+        string app,
+        AppSource source,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(app);
+        ArgumentNullException.ThrowIfNull(source);
+        CallerContext.Leave();
+        var package = await source.ReadAsync(app, options.Value.Packages, ct);
+        // Other nodes, and this node after a restart, get the package from its files alone.
+        return PackageZip.Unpack(PackageZip.Pack(package), app).ContentHash == package.ContentHash
+            ? await DeployAsync(package, ct)
+            : throw new AppRejectedException(
+                app,
+                AppRejectionCode.PackageInvalid,
+                ["The package's name or manifest differs from its files. Use AppSource.FromFiles."]
+            );
+    }
+
+    /// <summary>Deploys a package that was read from its files.</summary>
+    public Task<string> DeployAsync(AppPackage package, CancellationToken ct) =>
+        ChangeAsync(
+            package.Manifest.Name,
+            async () =>
+            {
+                await installer.InstallAsync(package, CancellationToken.None);
+                return package.ContentHash;
+            },
+            ct
+        );
+
+    public Task<IReadOnlyList<AppDescription>> ListAsync(CancellationToken ct = default) =>
+        RunAsync<IReadOnlyList<AppDescription>>(
+            async () =>
+            {
+                var records = (Shared is null ? [] : await Shared.Store.AllAsync(ct)).ToDictionary(
+                    record => record.App
+                );
+                return
+                [
+                    .. records
+                        .Keys.Union(node.Catalog.Current.Apps.Keys)
+                        .Union(node.Catalog.Removals.Keys)
+                        .Union(problems.All.Select(problem => problem.Key))
+                        .Order(StringComparer.Ordinal)
+                        .Select(app => Describe(app, records.GetValueOrDefault(app)))
+                        .OfType<AppDescription>(),
+                ];
+            },
+            ct
+        );
+
+    public Task<AppDescription?> FindAsync(string app, CancellationToken ct = default) =>
+        NameRules.RefuseApp(app) is not null
+            ? Task.FromResult<AppDescription?>(null)
+            : RunAsync(
+                async () =>
+                    Describe(
+                        app,
+                        Shared is null ? null : (await Shared.Store.FindAsync(app, ct))?.Record
+                    ),
+                ct
+            );
+
+    public Task<string> RollBackAsync(
+        string app,
+        string? version = null,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(app);
+        return ChangeAsync(app, () => SwitchAsync(app, version), ct);
+    }
+
+    public Task<bool> RemoveAsync(
+        string app,
+        AppDataPolicy data = AppDataPolicy.Keep,
+        CancellationToken ct = default
+    ) =>
+        !Enum.IsDefined(data) ? throw new ArgumentOutOfRangeException(nameof(data))
+        : NameRules.RefuseApp(app) is not null ? Task.FromResult(false)
+        : RunAsync(
+            () =>
+                installer.IsBuiltIn(app)
+                    ? throw AppOperationException.BuiltIn(app, "this host")
+                    : Shared?.Removals.RemoveAsync(app, data, CancellationToken.None)
+                        ?? local.RemoveAsync(app, data),
+            ct
+        );
+
+    private async Task<string> SwitchAsync(string app, string? hash)
+    {
+        if (await FindAsync(app) is not { Versions: { Count: > 0 } stored })
+        {
+            throw new AppOperationException(
+                AppOperationError.NotFound,
+                $"There is no app '{app}'."
+            );
+        }
+
+        if (
+            stored.FirstOrDefault(version =>
+                hash is null ? !version.IsActive : version.Hash == hash
+            )
+            is not { } target
+        )
+        {
+            var kept = string.Join(", ", stored.Select(version => version.Hash));
+            var wanted = hash is null ? "An earlier version" : $"The version '{hash}'";
+            throw new AppOperationException(
+                AppOperationError.VersionNotKept,
+                $"{wanted} of '{app}' is not available; expected one of: {kept}."
+            );
+        }
+
+        try
+        {
+            await versions.SwitchAsync(app, target, CancellationToken.None);
+            return target.Hash;
+        }
+        catch (DeployException refused)
+        {
+            throw new AppOperationException(AppOperationError.NotSwitched, refused.Message);
+        }
+    }
+
+    private AppDescription? Describe(string app, AppRecord? record)
+    {
+        AppState? state =
+            (record?.IsRemoving ?? local.IsRemoving(app)) ? AppState.Removing
+            : node.Catalog.Current.Apps.ContainsKey(app) ? AppState.Deployed
+            : problems.Contains(app) ? AppState.Failed
+            : record?.Active.Length > 0 ? AppState.Deployed
+            : (record?.DataPhase ?? node.Remover.Find(app).Phase) == RemovalPhase.Kept
+                ? AppState.Removed
+            : null;
+        return state is { } found
+            ? new(
+                app,
+                found,
+                found is AppState.Removing or AppState.Removed ? [] : versions.Of(app, record)
+            )
+            {
+                IsBuiltIn = installer.IsBuiltIn(app),
+            }
+            : null;
+    }
+
+    // In a cluster, the app's record orders the changes.
+    private Task<T> ChangeAsync<T>(string app, Func<Task<T>> change, CancellationToken ct) =>
+        RunAsync(() => Shared is null ? local.InTurnAsync(app, change) : change(), ct);
+
+    /// <summary>Opens the node, and runs work without the trace and state of a calling function.</summary>
+    private async Task<T> RunAsync<T>(Func<Task<T>> work, CancellationToken ct)
+    {
+        CallerContext.Leave();
+        await node.Readiness.EnsureOpen().WaitAsync(ct);
+        Task<T> running;
+        using (ExecutionContext.SuppressFlow())
+        {
+            running = Task.Run(work, ct);
+        }
+
+        return await running.WaitAsync(ct);
+    }
+}
