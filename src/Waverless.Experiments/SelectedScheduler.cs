@@ -16,5 +16,5 @@ internal sealed class SelectedScheduler : IScheduler
     public void Select(IScheduler scheduler) => _current = scheduler;
 
     public NodeId? Pick(in SchedulingRequest request, ClusterSnapshot cluster) =>
-        _current.Pick(request, cluster);
+        _current.Pick(request, cluster) is { } node && cluster.IndexOf(node) >= 0 ? node : null;
 }

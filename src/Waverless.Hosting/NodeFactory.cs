@@ -11,6 +11,7 @@ using Waverless.Diagnostics;
 using Waverless.Entities.Maintenance;
 using Waverless.History;
 using Waverless.Hosting.Cluster;
+using Waverless.Hosting.Extending;
 using Waverless.Hosting.Logs;
 using Waverless.Hosting.Packages;
 using Waverless.Hosting.Threads;
@@ -18,13 +19,9 @@ using Waverless.Hosting.Views;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Nodes;
-using Waverless.Processes;
-using Waverless.Runtime;
-using Waverless.Runtime.Managed;
 using Waverless.Scheduling;
 using Waverless.Storage;
 using Waverless.Storage.History;
-using Waverless.Wasm;
 
 namespace Waverless.Hosting;
 
@@ -57,7 +54,7 @@ internal static class NodeFactory
             {
                 Engine = engine,
                 Entities = services.GetRequiredService<EntityCatalog>(),
-                Runtimes = [.. services.GetServices<IFunctionRuntime>().OrderBy(IsBuiltIn)],
+                Runtimes = HostExtensions.RuntimesOf(services, options.GuestThreadsMax),
                 Threads = services.GetRequiredService<GuestThreads>(),
                 Time = time,
                 AlarmTime = PreciseTimeOf(services),
@@ -131,13 +128,6 @@ internal static class NodeFactory
                 ViewHandler = (request, ct) =>
                     services.GetRequiredService<NodeViews>().HandleAsync(request, ct),
             };
-
-    /// <summary>
-    /// Returns whether a runtime is built in. Built-in runtimes are tried last, so that custom
-    /// runtimes take precedence.
-    /// </summary>
-    private static bool IsBuiltIn(IFunctionRuntime runtime) =>
-        runtime is ManagedRuntime or WasmFunctionRuntime or ProcessFunctionRuntime;
 
     /// <summary>
     /// Returns the time provider with the node's precise timers. Null if the host has registered

@@ -13,6 +13,7 @@ using Waverless.Hosting.Audit;
 using Waverless.Hosting.Checks;
 using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Entities;
+using Waverless.Hosting.Extending;
 using Waverless.Hosting.Health;
 using Waverless.Hosting.Joining;
 using Waverless.Hosting.Logs;
@@ -119,7 +120,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<PreciseTimeProvider>();
         services.AddSingleton<DrainClock>();
         services.AddSingleton(provider => new SchedulerCatalog(
-            provider.GetServices<IScheduler>(),
+            HostExtensions.SchedulersOf(provider),
             new Random(),
             provider.GetRequiredService<TimeProvider>()
         ));

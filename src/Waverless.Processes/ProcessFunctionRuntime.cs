@@ -84,6 +84,9 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
 
     public OverdueRuns Overdue { get; }
 
+    public IReadOnlyCollection<string> ArtifactFiles =>
+        ["app.jar", "app", "app.mjs", "app.py", "app.dll"];
+
     public bool Recognizes(AppPackage package) => ArtifactCommand.Of(package) is not null;
 
     public async ValueTask<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct)

@@ -50,6 +50,8 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
 
     public string Name => "wasm";
 
+    public IReadOnlyCollection<string> ArtifactFiles => [Artifact];
+
     public bool Recognizes(AppPackage package) => package.Files.ContainsKey(Artifact);
 
     public async ValueTask<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct) =>

@@ -34,6 +34,7 @@ internal sealed class DirectCalls(NodeAccess node, TimeSpan silenceMax)
             Trace = TraceHeaders.Incoming(context),
             HttpMethod = context.Request.Method,
             HttpPath = context.Request.Path.Value,
+            StreamBytes = RequestBody.HasBody(context) ? context.Request.ContentLength : 0,
             Exchange = new ForwardedExchange(context, _forwarder.Value, config),
         };
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(

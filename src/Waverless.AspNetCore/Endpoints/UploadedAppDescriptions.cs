@@ -7,7 +7,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Primitives;
 using Waverless.AspNetCore.Functions;
 using Waverless.Nodes;
-using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Endpoints;
 
@@ -49,7 +48,7 @@ internal sealed class UploadedAppDescriptions(IServiceProvider services)
         var descriptions =
             from prefix in prefixes
             from app in catalog.Current.Apps.Values
-            where app.Loaded.Traits.Kind != InstanceKind.Managed
+            where app.Version.Package.Files.Count > 0
             from function in app.Functions.Values
             from trigger in function.Manifest.Http
             select new ApiDescription

@@ -195,6 +195,10 @@ internal sealed class FunctionCalls(
             Trace = TraceHeaders.Incoming(context),
             HttpMethod = context.Request.Method,
             HttpPath = context.Request.Path.Value,
+            StreamBytes =
+                payload.Reader is null || context.Request.Headers.ContentEncoding.Count > 0
+                    ? null
+                    : context.Request.ContentLength,
             QuickCaller = isQuick ? caller : null,
             HttpHead = HeadOf(call, payload),
             Values = RequestParts.Read(context, function, call.Trigger),

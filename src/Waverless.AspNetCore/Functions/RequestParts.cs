@@ -20,7 +20,8 @@ internal static class RequestParts
     {
         var readers = function.App.Loaded.Traits.RequestReaders;
         var needs = readers.GetValueOrDefault(function.Address.Function, RequestNeeds.None);
-        if (trigger.Route is null && needs.IsEmpty)
+        var readsUser = needs.User || function.App.Loaded.Traits.ReadsUser;
+        if (trigger.Route is null && needs.IsEmpty && !readsUser)
         {
             return null;
         }
@@ -29,7 +30,7 @@ internal static class RequestParts
         {
             Route = trigger.Route is null ? null : RouteOf(context.Request),
             Headers = HeadersOf(context.Request, needs),
-            User = needs.User ? context.User : null,
+            User = readsUser ? context.User : null,
         };
     }
 

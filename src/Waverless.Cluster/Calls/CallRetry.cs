@@ -41,7 +41,14 @@ internal sealed class CallRetry(NodePicker picker, DeployedFunction function, Ca
 
         var rest = new ClusterSnapshot(0, others);
         var home = AttemptFactory.HomeOf(function, route.PartitionKey);
-        node = picker.Pick(function, route.Trigger, home, route.PartitionKey, rest);
+        node = picker.Pick(
+            function,
+            route.Trigger,
+            home,
+            route.PartitionKey,
+            rest,
+            route.PayloadBytes
+        );
         return node == picker.Self ? CallPlace.Local : CallPlace.On(node);
     }
 }

@@ -357,7 +357,14 @@ internal sealed class CallRouter(
         }
 
         var home = AttemptFactory.HomeOf(function, route.PartitionKey);
-        var node = picker.Pick(function, route.Trigger, home, route.PartitionKey, allowed);
+        var node = picker.Pick(
+            function,
+            route.Trigger,
+            home,
+            route.PartitionKey,
+            allowed,
+            route.PayloadBytes
+        );
         return node == picker.Self ? CallPlace.Local : CallPlace.On(node);
     }
 

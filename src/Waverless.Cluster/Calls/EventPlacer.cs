@@ -35,7 +35,7 @@ internal sealed class EventPlacer(
     // Run numbers start at the boot id, so that a restarted node does not reuse earlier numbers.
     private ulong _lastRun = bootId;
 
-    public CallPlace PlaceOf(DeployedFunction function, PartitionId home)
+    public CallPlace PlaceOf(DeployedFunction function, PartitionId home, EventRecord record)
     {
         var isBusy = IsBusy(function);
         if (function.Affinity.IsUnrestricted && !isBusy)
@@ -54,7 +54,9 @@ internal sealed class EventPlacer(
         }
 
         var mayRunHere = choice.Cluster.IndexOf(picker.Self) >= 0;
-        return mayRunHere && !isBusy ? CallPlace.Local : Pick(function, home, choice.Cluster);
+        return mayRunHere && !isBusy
+            ? CallPlace.Local
+            : Pick(function, home, record, choice.Cluster);
     }
 
     public bool MustRunRemotely(DeployedFunction function) =>
@@ -93,7 +95,7 @@ internal sealed class EventPlacer(
                 break;
             }
 
-            place = Next(function, home, lost);
+            place = Next(function, home, pending.Record, lost);
         }
 
         return place.IsLocal
@@ -189,7 +191,12 @@ internal sealed class EventPlacer(
     /// Selects a replacement for a node that was lost while it ran an event. Falls back to this node
     /// if no other node is left and the function has no affinity.
     /// </summary>
-    private CallPlace Next(DeployedFunction function, PartitionId home, HashSet<NodeId> lost)
+    private CallPlace Next(
+        DeployedFunction function,
+        PartitionId home,
+        EventRecord record,
+        HashSet<NodeId> lost
+    )
     {
         var choice = picker.Allowed(function);
         var left = choice.HasNodes
@@ -197,7 +204,7 @@ internal sealed class EventPlacer(
             : [];
         if (!left.IsEmpty)
         {
-            return Pick(function, home, new ClusterSnapshot(0, left));
+            return Pick(function, home, record, new ClusterSnapshot(0, left));
         }
 
         return function.Affinity.IsUnrestricted
@@ -205,9 +212,22 @@ internal sealed class EventPlacer(
             : CallPlace.Nowhere(choice.Reason ?? "no other node may run the event.");
     }
 
-    private CallPlace Pick(DeployedFunction function, PartitionId home, ClusterSnapshot allowed)
+    private CallPlace Pick(
+        DeployedFunction function,
+        PartitionId home,
+        EventRecord record,
+        ClusterSnapshot allowed
+    )
     {
-        var node = picker.Pick(function, TriggerKind.KeySet, home, null, allowed);
+        var bytes = record.Body.Length + (record.Kind.IsKeyChange() ? record.Key.Length : 0);
+        var node = picker.Pick(
+            function,
+            EventInvocation.TriggerOf(record.Kind),
+            home,
+            null,
+            allowed,
+            bytes
+        );
         return node == picker.Self ? CallPlace.Local : CallPlace.On(node);
     }
 

@@ -68,12 +68,14 @@ internal sealed class NodePicker(
     /// A key that keeps invocations on the same node. Null if there is none.
     /// </param>
     /// <param name="allowed">The nodes to choose from.</param>
+    /// <param name="payloadBytes">Size of the input. Null if it is unknown.</param>
     public NodeId Pick(
         DeployedFunction function,
         TriggerKind trigger,
         PartitionId home,
         string? key,
-        ClusterSnapshot allowed
+        ClusterSnapshot allowed,
+        long? payloadBytes = null
     )
     {
         var request = new SchedulingRequest(
@@ -86,6 +88,8 @@ internal sealed class NodePicker(
         {
             Key = key is null ? null : FrozenHash.Of(key),
             Character = function.Character,
+            PayloadBytes = payloadBytes ?? 0,
+            IsPayloadSizeUnknown = payloadBytes is null,
             CallerWaitMs = OwnWaitMs(),
         };
         var picked = SchedulerOf(function).Pick(request, allowed);

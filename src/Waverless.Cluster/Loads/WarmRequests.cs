@@ -83,6 +83,7 @@ internal sealed class WarmRequests(
         )
         {
             Character = function.Character,
+            IsPayloadSizeUnknown = true,
         };
         return scheduler.Pick(asked, view) ?? owners.Self;
     }

@@ -16,6 +16,18 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
     public static WorkKind Load { get; } =
         new("load", "Loading", "Requests for these keys get status 503.") { IsUrgent = true };
 
+    public static WorkKind Runtime { get; } =
+        new("runtime", "The runtime", "Its apps can be unavailable, or keep threads and memory.")
+        {
+            IsUrgent = true,
+        };
+
+    public static WorkKind Scheduler { get; } =
+        new("scheduler", "The scheduler", "Invocations are placed by hash instead.")
+        {
+            IsUrgent = true,
+        };
+
     public static WorkKind Outbox { get; } =
         new("outbox", "Sending the messages of", "Messages to other partitions are delayed.");
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Invocations;
@@ -158,6 +159,52 @@ public interface IInvocationHost
         CancellationToken ct
     );
 
+    /// <summary>Calls another function with a partition key, and waits for its response.</summary>
+    /// <param name="function">A function that declares <c>rpc</c>.</param>
+    /// <param name="payload">Payload of the call.</param>
+    /// <param name="idempotencyKey">Idempotency key. Null for none.</param>
+    /// <param name="partitionKey">Partition key of the call. Null for the declared or inherited key.</param>
+    /// <param name="ct">Cancels the call.</param>
+    ValueTask<InvocationResult> CallAsync(
+        FunctionAddress function,
+        Payload payload,
+        string? idempotencyKey,
+        string? partitionKey,
+        CancellationToken ct
+    ) =>
+        partitionKey is null
+            ? CallAsync(function, payload, idempotencyKey, ct)
+            : throw new NotSupportedException("This host does not support partition keys.");
+
+    /// <summary>
+    /// Streams the HTTP request of an invocation with <see cref="Invocation.IsDirect"/> to the app's
+    /// server, and the response to the client. The server can use the other members in the meantime.
+    /// </summary>
+    /// <param name="server">Server of the app.</param>
+    /// <param name="callId">
+    /// Number that the server receives in the header <c>Waverless-Call</c>, to identify the invocation.
+    /// Must not be 0.
+    /// </param>
+    /// <param name="ct">Aborts the request and the response.</param>
+    /// <returns>The result of the invocation. It is completed regardless of the HTTP status.</returns>
+    /// <exception cref="InvalidOperationException">
+    /// The invocation is not direct, or its request has already been forwarded.
+    /// </exception>
+    /// <exception cref="OperationCanceledException">
+    /// The token was cancelled, or the response did not start by <see cref="Invocation.ResponseDeadline"/>.
+    /// </exception>
+    ValueTask<InvocationResult> ForwardHttpAsync(
+        AppServer server,
+        ulong callId,
+        CancellationToken ct
+    ) => throw new NotSupportedException("This host does not support 'call: direct'.");
+
+    /// <summary>
+    /// Lets other synchronous functions use the processor if any are waiting. A synchronous runtime that
+    /// enforces deadlines calls this method every few milliseconds while a function computes.
+    /// </summary>
+    void Yield() { }
+
     /// <summary>
     /// Writes a message to the function's log. The limits are 8 KiB per message and 1 MiB per
     /// invocation. Longer text is truncated.
@@ -165,6 +212,14 @@ public interface IInvocationHost
     /// <param name="level">Severity of the message.</param>
     /// <param name="message">Text of the message.</param>
     void Log(LogLevel level, string message);
+
+    /// <summary>Returns an id for <see cref="KvBatch.EnqueueJob"/>.</summary>
+    /// <param name="function">Address of the job's function, or its name in the same app.</param>
+    /// <param name="options">Options of the job.</param>
+    /// <param name="payload">Payload of the job, which can contain its partition key.</param>
+    /// <exception cref="ArgumentException">The address or a key is invalid.</exception>
+    string NewJobId(string function, JobOptions options, ReadOnlyMemory<byte> payload) =>
+        throw new NotSupportedException("This host does not support jobs.");
 
     /// <summary>
     /// Stores the progress of a job. Has no effect if the invocation is not a job.

@@ -4,18 +4,19 @@ using System.Text;
 using System.Text.Json;
 using Waverless.Events;
 using Waverless.Jobs;
+using Waverless.Runtime;
 
 namespace Waverless.Invocations;
 
 /// <summary>
-/// HTTP request that started a function in a process or a WASI command. If the request is queued as a
-/// message, it is stored as JSON in the message's event.
+/// HTTP request that started a function. A request that was queued as a message lacks the headers
+/// <c>Authorization</c>, <c>Cookie</c> and <c>Proxy-Authorization</c>.
 /// </summary>
 /// <param name="Method">Method, such as <c>GET</c>.</param>
 /// <param name="Path">Path without the query string.</param>
 /// <param name="Query">Query string without the question mark.</param>
 /// <param name="Headers">Headers. Values with the same name are joined.</param>
-internal sealed record IncomingRequest(
+public sealed record IncomingRequest(
     string Method,
     string Path,
     string Query,
@@ -36,8 +37,20 @@ internal sealed record IncomingRequest(
     /// <summary>Media type of the body. Null if the request has none.</summary>
     public string? ContentType => RequestValues.Find(Headers, "Content-Type");
 
+    /// <summary>Returns the value of a header. Null if the request has no such header.</summary>
+    /// <param name="name">Name of the header, in any case.</param>
+    public string? FindHeader(string name) => RequestValues.Find(Headers, name);
+
+    /// <summary>Returns the request that was queued as an event. Null for other events.</summary>
+    /// <param name="item">An event of an invocation.</param>
+    public static IncomingRequest? Of(FunctionEvent item)
+    {
+        ArgumentNullException.ThrowIfNull(item);
+        return Of(item.Record);
+    }
+
     /// <summary>Returns the request that started an invocation. Null if there is none.</summary>
-    public static IncomingRequest? Of(Invocation call) =>
+    internal static IncomingRequest? Of(Invocation call) =>
         call.Request is { HttpMethod: { } method } request
             ? new(
                 method,
@@ -49,7 +62,7 @@ internal sealed record IncomingRequest(
         : null;
 
     /// <summary>Returns the request that a message contains. Null if there is none.</summary>
-    public static IncomingRequest? Of(EventRecord record) =>
+    internal static IncomingRequest? Of(EventRecord record) =>
         record.Kind == EventKind.Message && JobTag.RequestIn(record.Key) is { IsEmpty: false } text
             ? Read(text)
             : null;
@@ -58,7 +71,7 @@ internal sealed record IncomingRequest(
     /// Serializes an HTTP request so that it can be stored with a queued message. Returns an empty
     /// array if the function does not read requests.
     /// </summary>
-    public static byte[] ToMessage(InvocationRequest request) =>
+    internal static byte[] ToMessage(InvocationRequest request) =>
         request is { HttpMethod: { } method, HttpHead: { IsQueryOnly: false } head }
             ? Write(new(method, request.HttpPath ?? "", head.Query, head.Headers))
             : [];

@@ -1,9 +1,11 @@
+using System.Security.Claims;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Runtime;
 
 namespace Waverless.Invocations;
 
@@ -12,6 +14,8 @@ namespace Waverless.Invocations;
 /// </summary>
 public sealed class Invocation
 {
+    private Payload _payload;
+
     /// <summary>Id of the attempt, unique on this node. Used in logs.</summary>
     public required ulong Id { get; init; }
 
@@ -31,8 +35,8 @@ public sealed class Invocation
     /// </summary>
     public required PartitionId Home { get; init; }
 
-    /// <summary>Partition key of the invocation, in normal form. Null if it has none.</summary>
-    internal string? PartitionKey { get; set; }
+    /// <summary>Partition key of the invocation, as it appears in keys. Null if it has none.</summary>
+    public string? PartitionKey { get; internal set; }
 
     /// <summary>Trigger that started the function.</summary>
     public required TriggerKind Trigger { get; init; }
@@ -42,7 +46,44 @@ public sealed class Invocation
     /// the key that triggered the function. For synchronous runtimes, the payload is always bytes
     /// and never a stream.
     /// </summary>
-    public required Payload Payload { get; init; }
+    public required Payload Payload
+    {
+        get => _payload;
+        init => _payload = value;
+    }
+
+    /// <summary>
+    /// HTTP request that started the function. Null if there is none. Complete only if the app has
+    /// <see cref="AppTraits.ReadsRequests"/> and the request is not <see cref="IsDirect">direct</see>.
+    /// </summary>
+    public IncomingRequest? HttpRequest => IncomingRequest.Of(this);
+
+    /// <summary>
+    /// User for whom the function was called. Null if there is none. An HTTP request has a user only if
+    /// the app has <see cref="AppTraits.ReadsUser"/> and the request is not direct.
+    /// </summary>
+    public ClaimsPrincipal? User =>
+        RequestInput
+            .ValuesOf(Event is { } queued ? WithInput(Payload.From(queued.Payload)) : this)
+            ?.User;
+
+    /// <summary>
+    /// Whether the runtime must pass the request to <see cref="IInvocationHost.ForwardHttpAsync"/>.
+    /// </summary>
+    public bool IsDirect => Exchange is not null;
+
+    /// <summary>
+    /// Whether the node discards the function's commit. The invocation must leave no other effects, for
+    /// example in an instance that is reused.
+    /// </summary>
+    public bool IsDryRun => Replay?.Preview is not null;
+
+    /// <summary>Whether the invocation processes a batch, in which each event can fail separately.</summary>
+    public bool IsBatch => Batch is not null;
+
+    /// <summary>Events that started the function. Several only in a batch, and none for a call.</summary>
+    public IReadOnlyList<FunctionEvent> Events =>
+        Batch?.Events ?? (Event is { } single ? [new FunctionEvent(single, EventId)] : []);
 
     /// <summary>Time by which the attempt must end.</summary>
     public required Deadline Deadline { get; init; }
@@ -123,9 +164,9 @@ public sealed class Invocation
     internal IHttpExchange? Exchange => Request?.Exchange;
 
     /// <summary>
-    /// Time by which the app must begin its response to the HTTP request in <see cref="Exchange"/>.
+    /// Time by which the app must begin its response. Set only if <see cref="IsDirect"/> is true.
     /// </summary>
-    internal Deadline ResponseDeadline { get; init; }
+    public Deadline ResponseDeadline { get; init; }
 
     /// <summary>
     /// Address of the calling function. <c>default</c> if no function made the call.
@@ -180,6 +221,30 @@ public sealed class Invocation
     /// Number of nested synchronous calls that led to the invocation. 0 if no function called it.
     /// </summary>
     public int CallDepth { get; init; }
+
+    /// <summary>
+    /// Enumerates the events to process. In a batch, writes belong to the current event and are discarded
+    /// by its <see cref="FunctionEvent.Fail"/>. Later events with the key of a failed event are skipped.
+    /// </summary>
+    public IEnumerable<FunctionEvent> BeginEvents()
+    {
+        foreach (var item in Events)
+        {
+            if (Batch?.Succeeded(item.Index) != false)
+            {
+                Batch?.Begin(item);
+                yield return item;
+            }
+        }
+    }
+
+    /// <summary>Returns a copy with another payload.</summary>
+    internal Invocation WithInput(in Payload input)
+    {
+        var copy = (Invocation)MemberwiseClone();
+        copy._payload = input;
+        return copy;
+    }
 
     /// <summary>
     /// Returns whether <paramref name="other"/> is this invocation, or a direct or indirect caller of

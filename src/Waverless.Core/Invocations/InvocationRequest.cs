@@ -149,6 +149,13 @@ public sealed class InvocationRequest
         init => _rare = value is null ? _rare : (_rare ?? new()) with { Carried = value };
     }
 
+    /// <summary>Declared length of an HTTP body that is still a stream. Null if it is unknown.</summary>
+    internal long? StreamBytes
+    {
+        get => _rare?.StreamBytes;
+        init => _rare = value is null ? _rare : (_rare ?? new()) with { StreamBytes = value };
+    }
+
     /// <summary>Number of times the call was forwarded between nodes.</summary>
     internal int Hops { get; init; }
 
@@ -183,6 +190,7 @@ public sealed class InvocationRequest
         string? JobUser = null,
         string? FormerPrincipal = null,
         string? Carried = null,
-        IResponseSink? Sink = null
+        IResponseSink? Sink = null,
+        long? StreamBytes = null
     );
 }

@@ -96,9 +96,7 @@ public sealed class FunctionContext
     /// events only for functions with <c>batch</c>. Empty if the invocation was not started by an
     /// event.
     /// </summary>
-    public IReadOnlyList<FunctionEvent> Events =>
-        Call.Batch?.Events
-        ?? (Call.Event is { } single ? [new FunctionEvent(single, Call.EventId)] : []);
+    public IReadOnlyList<FunctionEvent> Events => Call.Events;
 
     /// <summary>
     /// Number of the current attempt, starting at 1. Increases with each failed attempt.

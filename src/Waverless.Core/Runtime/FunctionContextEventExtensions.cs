@@ -41,7 +41,7 @@ public static class FunctionContextEventExtensions
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(handler);
         var batch = context.Call.Batch;
-        foreach (var (index, item) in context.Events.Index())
+        foreach (var item in context.Call.BeginEvents())
         {
             if (batch is null)
             {
@@ -49,12 +49,6 @@ public static class FunctionContextEventExtensions
                 continue;
             }
 
-            if (!batch.Succeeded(index))
-            {
-                continue;
-            }
-
-            batch.Begin(item);
             try
             {
                 await handler(item);

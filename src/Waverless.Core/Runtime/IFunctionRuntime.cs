@@ -7,21 +7,40 @@ namespace Waverless.Runtime;
 /// processes and .NET delegates. Hosts can add their own. Thread-safe. There is one instance per
 /// host.
 /// </summary>
+/// <remarks>
+/// Register a runtime with <c>AddRuntime</c> on every node of a cluster, including nodes that run no
+/// functions.
+/// </remarks>
 public interface IFunctionRuntime
 {
     /// <summary>Short lower-case name for logs and metrics, for example <c>wasm</c>.</summary>
     string Name { get; }
 
     /// <summary>
-    /// Returns whether this runtime can run a package. Must be fast and must not load the artifact.
-    /// The first runtime that returns true loads the app. Runtimes added by the host are tried
-    /// before the built-in ones.
+    /// Names of the code files that the runtime claims, such as <c>app.calc</c>. A package contains at
+    /// most one claimed file, next to its manifest. Names are case-sensitive. Default: none.
     /// </summary>
-    /// <param name="package">Package to check.</param>
-    bool Recognizes(AppPackage package);
+    /// <remarks>
+    /// The host does not start if two runtimes claim the same file. To take over packages of a built-in
+    /// runtime, implement <see cref="Recognizes"/> instead.
+    /// </remarks>
+    IReadOnlyCollection<string> ArtifactFiles => [];
 
     /// <summary>
-    /// Loads and validates an app version. Called once per version, when it is deployed.
+    /// Returns whether this runtime can run a package. Must be fast and must not load the artifact.
+    /// The first runtime that returns true loads the app. Runtimes added by the host are tried
+    /// before the built-in ones. The default implementation looks for <see cref="ArtifactFiles"/>.
+    /// </summary>
+    /// <param name="package">Package to check.</param>
+    bool Recognizes(AppPackage package)
+    {
+        ArgumentNullException.ThrowIfNull(package);
+        return ArtifactFiles.Any(package.Files.ContainsKey);
+    }
+
+    /// <summary>
+    /// Loads and validates an app version. Called on each node when the version is deployed, and
+    /// when the node starts.
     /// </summary>
     /// <param name="version">Version to load.</param>
     /// <param name="ct">Cancels the load.</param>

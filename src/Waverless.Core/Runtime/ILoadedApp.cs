@@ -19,13 +19,14 @@ public interface ILoadedApp : IAsyncDisposable
     ValueTask StartAsync(CancellationToken ct) => ValueTask.CompletedTask;
 
     /// <summary>
-    /// Starts instances in advance. This is a hint that the implementation may ignore.
+    /// Starts instances in advance. This is a hint that the implementation may ignore. The default
+    /// implementation does nothing.
     /// </summary>
     /// <param name="instances">
     /// Number of concurrent invocations for which a warm instance should be available.
     /// </param>
     /// <param name="ct">Cancels the operation.</param>
-    ValueTask WarmAsync(int instances, CancellationToken ct);
+    ValueTask WarmAsync(int instances, CancellationToken ct) => ValueTask.CompletedTask;
 
     /// <summary>
     /// Stops idle instances because the node expects fewer invocations. This is a hint that the
@@ -48,8 +49,8 @@ public interface ILoadedApp : IAsyncDisposable
     /// Gives the function access to the platform. Valid until this method returns.
     /// </param>
     /// <param name="ct">
-    /// Cancelled when the caller cancels the invocation or the node stops, but not at the deadline,
-    /// which is part of <paramref name="call"/>.
+    /// Cancelled when the caller cancels the invocation or the node stops. A node also cancels the
+    /// token at the deadline, unless the app has <see cref="AppTraits.EnforcesDeadlines"/>.
     /// </param>
     ValueTask<InvocationResult> InvokeAsync(
         Invocation call,

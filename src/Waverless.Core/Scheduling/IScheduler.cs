@@ -2,18 +2,41 @@ using Waverless.Cluster;
 
 namespace Waverless.Scheduling;
 
-/// <summary>
-/// Selects the node for an invocation. It is called for each invocation that may run on another
-/// node, so an implementation must be synchronous and thread-safe, and must not use I/O or locks.
-/// The configuration refers to a scheduler by its name.
-/// </summary>
+/// <summary>Selects the node of a cluster on which an invocation runs.</summary>
+/// <remarks>
+/// <para>
+/// Register a scheduler with <c>AddScheduler</c> on every node. Select it by its name, with the setting
+/// <c>Waverless:Scheduler</c> or with <c>scheduler</c> in a manifest.
+/// </para>
+/// <para>
+/// Each node has its own instance. The node that receives a call places the call, and the owner of a
+/// partition places its events. A function that uses data runs on the data's owner, without the
+/// scheduler, unless affinity excludes the owner or the owner is too busy for an event. A single node never
+/// calls a scheduler.
+/// </para>
+/// </remarks>
 public interface IScheduler
 {
-    /// <summary>A short name in lower case, such as <c>locality</c>.</summary>
+    /// <summary>
+    /// A short name in lower case, such as <c>locality</c>. A scheduler replaces built-in and earlier
+    /// registered schedulers with the same name.
+    /// </summary>
     string Name { get; }
 
-    /// <summary>Returns the selected node, or null if no node is suitable.</summary>
+    /// <summary>Selects a node.</summary>
+    /// <remarks>
+    /// Called concurrently, on the threads that handle calls and events. The method must be thread-safe,
+    /// and must not block or use I/O. It is also called for retries and to predict where an app must be
+    /// warmed, so a call of this method does not imply an invocation.
+    /// </remarks>
     /// <param name="request">The invocation to place.</param>
-    /// <param name="cluster">The nodes to choose from. Affinity has already been applied.</param>
+    /// <param name="cluster">
+    /// The workers to choose from, at least one. Affinity has already been applied. The loads come from
+    /// reports that nodes send at most every 250 ms, and lack the invocations that were placed since.
+    /// </param>
+    /// <returns>
+    /// One of the nodes of <paramref name="cluster"/>, or null to select one by hash. Another node or an
+    /// exception has the same effect as null, but is logged and degrades the node's health.
+    /// </returns>
     NodeId? Pick(in SchedulingRequest request, ClusterSnapshot cluster);
 }

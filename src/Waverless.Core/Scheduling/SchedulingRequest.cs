@@ -21,8 +21,8 @@ public readonly record struct SchedulingRequest(
 )
 {
     /// <summary>
-    /// Hash of the ordering key or of the value that determines the partition. Schedulers can use
-    /// it to run invocations with the same key on the same node. Null if there is no such key.
+    /// Hash of the call's partition key. Schedulers can use it to run calls with the same key on the same
+    /// node. Null for events and for calls without a partition key.
     /// </summary>
     public ulong? Key { get; init; }
 
@@ -31,8 +31,17 @@ public readonly record struct SchedulingRequest(
     /// </summary>
     public FunctionCharacter Character { get; init; }
 
-    /// <summary>Number of payload bytes that are sent to the selected node. Default: 0.</summary>
+    /// <summary>
+    /// Size of the function's input in bytes: the body of a request, the payload of a call, message or
+    /// timer, or the key and the included value of a key event. 0 if <see cref="IsPayloadSizeUnknown"/>.
+    /// </summary>
     public long PayloadBytes { get; init; }
+
+    /// <summary>
+    /// Whether the size of the input is unknown. This applies to streams without a declared length, such
+    /// as chunked or compressed HTTP bodies, and to predictions for warming.
+    /// </summary>
+    public bool IsPayloadSizeUnknown { get; init; }
 
     /// <summary>
     /// Time in milliseconds that a new invocation would wait on the node that received the request.

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
+using Waverless.Events;
+using Waverless.Runtime;
 
 namespace Waverless.Timers;
 
@@ -16,6 +18,14 @@ namespace Waverless.Timers;
 public sealed record TimerFiring(string Name, DateTimeOffset Scheduled, int Missed)
 {
     private const int FixedBytes = sizeof(long) + sizeof(int);
+
+    /// <summary>Returns the occurrence that caused an event. Null if no timer caused the event.</summary>
+    /// <param name="item">An event of an invocation.</param>
+    public static TimerFiring? Of(FunctionEvent item)
+    {
+        ArgumentNullException.ThrowIfNull(item);
+        return item.Kind == EventKind.Timer ? Decode(item.Record.Key.Span) : null;
+    }
 
     /// <summary>
     /// Encodes a <see cref="TimerFiring"/> in little-endian format. A timer event stores these bytes

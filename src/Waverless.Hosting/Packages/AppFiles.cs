@@ -23,7 +23,7 @@ internal sealed class AppFiles(Func<string> folder)
     /// The node may not create the folder.
     /// </exception>
     public AppVersion Provide(AppPackage package) =>
-        package.Artifact == ArtifactKind.None
+        package.Files.Count == 0
             ? new AppVersion(package, null)
             : new AppVersion(
                 package,

@@ -1,17 +1,16 @@
-using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Processes.Connections;
 
 namespace Waverless.Processes.Calls;
 
 /// <summary>
-/// Processes a batch of events (an <see cref="EventBatch"/>) with one call per event, in sequence.
+/// Processes a batch of events with one call per event, in sequence.
 /// The changes of all calls are committed together.
 /// </summary>
 internal static class BatchRun
 {
-    /// <summary>Calls the function once for each event in <paramref name="batch"/>.</summary>
-    /// <param name="batch">The batch of events. Also records which events have failed.</param>
+    /// <summary>Calls the function once for each event of an invocation.</summary>
+    /// <param name="call">Invocation with the batch.</param>
     /// <param name="run">Calls the function for one event.</param>
     /// <param name="connection">Connection to the process.</param>
     /// <param name="ct">Cancelled at the deadline or when the caller has disconnected.</param>
@@ -19,20 +18,14 @@ internal static class BatchRun
     /// A failure if the whole batch was aborted. Otherwise success, even if some events have failed.
     /// </returns>
     public static async ValueTask<InvocationResult> RunAsync(
-        EventBatch batch,
+        Invocation call,
         CallRun run,
         ProcessConnection connection,
         CancellationToken ct
     )
     {
-        foreach (var (index, item) in batch.Events.Index())
+        foreach (var item in call.BeginEvents())
         {
-            if (!batch.Succeeded(index))
-            {
-                continue;
-            }
-
-            batch.Begin(item);
             var result = await run.CallAsync(connection, item, ct);
             if (result.Status is InvocationStatus.Failed or InvocationStatus.BadPayload)
             {

@@ -14,7 +14,7 @@ internal static class CallFrames
     public static Frame Of(ulong id, Invocation call, Payload payload, TimeSpan left)
     {
         var trace = SpanOf(call);
-        var request = IncomingRequest.Of(call);
+        var request = call.HttpRequest;
         var frame = new Call
         {
             Function = call.Address.Function,
@@ -53,10 +53,7 @@ internal static class CallFrames
             frame.Value = UnsafeByteOperations.UnsafeWrap(value);
         }
 
-        if (
-            cause.Kind == EventKind.Timer
-            && Timers.TimerFiring.Decode(cause.Record.Key.Span) is { } firing
-        )
+        if (Timers.TimerFiring.Of(cause) is { } firing)
         {
             frame.Timer = new TimerFiring
             {
@@ -73,7 +70,7 @@ internal static class CallFrames
     /// </summary>
     public static void Replace(Call frame, FunctionEvent item)
     {
-        var request = IncomingRequest.Of(item.Record);
+        var request = IncomingRequest.Of(item);
         frame.Payload = UnsafeByteOperations.UnsafeWrap(item.Key?.Utf8 ?? item.Payload);
         frame.ContentType = request?.ContentType ?? "";
         frame.Request = RequestOf(request);

@@ -129,7 +129,7 @@ internal sealed class CallRun(
     }
 
     private static FunctionEvent? EventOf(Invocation call) =>
-        call.Event is { } record ? new FunctionEvent(record, call.EventId) : null;
+        call.Events is [var first, ..] ? first : null;
 
     /// <summary>Converts the result from a process to an invocation result.</summary>
     /// <remarks>
@@ -142,15 +142,26 @@ internal sealed class CallRun(
     {
         if (result.Status == Status.Completed)
         {
-            return ResponseReader.Validate(result) is { } wrong
-                ? Fail(InvocationStatus.Failed, wrong)
-                : ResponseReader.Read(result);
+            var response = ResponseOf(result);
+            return response.Error is { } wrong ? Fail(response.Status, wrong) : response;
         }
 
         var error = result.Error.Length == 0 ? "the function returned no reason." : result.Error;
         return result.Status == Status.BadPayload
             ? Fail(InvocationStatus.BadPayload, error)
             : Fail(running.Requests.FindRejection(result.Status) ?? InvocationStatus.Failed, error);
+    }
+
+    private static InvocationResult ResponseOf(Result result)
+    {
+        var type = result.ContentType.Length == 0 ? null : result.ContentType;
+        var completed = InvocationResult.Completed(result.Body.Memory, type);
+        return result.HttpStatus == 0 && result.Headers.Count == 0
+            ? completed
+            : completed.WithHttp(
+                result.HttpStatus == 0 ? 200 : int.CreateSaturating(result.HttpStatus),
+                result.Headers.Select(header => KeyValuePair.Create(header.Name, header.Value))
+            );
     }
 
     private InvocationResult Fail(InvocationStatus status, string reason) =>

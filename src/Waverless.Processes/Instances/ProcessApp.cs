@@ -28,6 +28,8 @@ internal sealed class ProcessApp(
     public AppTraits Traits { get; } =
         new(InstanceKind.Shared, RunsSynchronously: false, CommitMode.Atomic)
         {
+            SupportedSettings = RuntimeSettings.All,
+            EnforcesDeadlines = true,
             ServesHttp = true,
             ReadsRequests = true,
             IdleTimeout = instance.IdleTimeout,
@@ -83,9 +85,7 @@ internal sealed class ProcessApp(
             return new ValueTask<InvocationResult>(gone);
         }
 
-        return call.Exchange is { } exchange
-            ? ForwardHttpAsync(call, exchange, host, ct)
-            : CallAsync(call, host, ct);
+        return call.IsDirect ? ForwardHttpAsync(call, host, ct) : CallAsync(call, host, ct);
     }
 
     public ValueTask DrainAsync(CancellationToken ct) => new(_calls.CloseAsync(ct));
@@ -137,8 +137,8 @@ internal sealed class ProcessApp(
             host.InstanceReady();
             var run = new CallRun(call, body.Payload, host, overdue, time, ct);
             var connection = process.Connection;
-            return call.Batch is { } batch
-                ? await BatchRun.RunAsync(batch, run, connection, ending)
+            return call.IsBatch
+                ? await BatchRun.RunAsync(call, run, connection, ending)
                 : await run.CallAsync(connection, null, ending);
         }
         catch (StartFailedException e)
@@ -174,19 +174,18 @@ internal sealed class ProcessApp(
 
     private async ValueTask<InvocationResult> ForwardHttpAsync(
         Invocation call,
-        IHttpExchange exchange,
         IInvocationHost host,
         CancellationToken ct
     )
     {
-        using var run = new ExchangeRun(call, time, ct);
+        var starting = deadlines.Rent(call.ResponseDeadline, ct);
         try
         {
-            var process = await instance.EnterAsync(run.Ending);
+            var process = await instance.EnterAsync(starting.Token);
             host.InstanceReady();
             try
             {
-                return await run.ForwardAsync(exchange, process, host);
+                return await ExchangeRun.ForwardAsync(call.Address.App, process, host, ct);
             }
             finally
             {
@@ -213,6 +212,7 @@ internal sealed class ProcessApp(
         }
         finally
         {
+            deadlines.Return(starting);
             _calls.Exit();
         }
     }

@@ -16,9 +16,11 @@ namespace Waverless.Processes.Original;
 internal sealed class OriginalApp(ILoadedApp app, TimeProvider time) : ILoadedApp
 {
     public AppTraits Traits { get; } =
-        new(InstanceKind.Shared, RunsSynchronously: false, CommitMode.Immediate)
+        app.Traits with
         {
-            IdleTimeout = app.Traits.IdleTimeout,
+            DefaultCommit = CommitMode.Immediate,
+            ServesHttp = false,
+            ReadsRequests = false,
         };
 
     public ValueTask StartAsync(CancellationToken ct) => app.StartAsync(ct);

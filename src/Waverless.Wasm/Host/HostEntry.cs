@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
-using Waverless.Runtime;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Native;
 
@@ -49,7 +48,7 @@ internal static unsafe class HostEntry
         {
             guest = GuestContext.From(state);
             *ticksUntilNext = 1;
-            (guest.Host as INodeHost)?.Yield();
+            guest.Host.Yield();
             guest.ThrowIfInterrupted();
             return 0;
         }

@@ -25,6 +25,8 @@ internal sealed class LoadedWasmApp : ILoadedApp
     )
     {
         IsContained = true,
+        EnforcesDeadlines = true,
+        SupportedSettings = RuntimeSettings.None,
     };
 
     private readonly WasmEngine _engine;
@@ -149,7 +151,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
         {
             // A dry run must have no effects. It gets a fresh instance, because later calls would see
             // its changes to the memory of a reused instance.
-            var isDry = call.Replay?.Preview is not null;
+            var isDry = call.IsDryRun;
             var reused = isDry ? null : _reused[call.FunctionIndex];
             return new(reused is null ? Run(call, host, ct) : Run(reused, call, host, ct));
         }

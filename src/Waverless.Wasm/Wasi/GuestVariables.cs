@@ -45,7 +45,7 @@ internal static class GuestVariables
 
     private static IEnumerable<(string Name, string Value)> All(Invocation call)
     {
-        var request = IncomingRequest.Of(call);
+        var request = call.HttpRequest;
         var type = call.Payload.ContentType ?? request?.ContentType;
         return OfManifest(call)
             .Concat(OfCall(call, type))

@@ -5,7 +5,10 @@ namespace Waverless.Apps;
 /// <summary>Settings that WebAssembly guests cannot use are rejected, with their line.</summary>
 public sealed class GuestSettingsTests
 {
-    private static readonly AppTraits Guests = new(InstanceKind.Owned, true, CommitMode.Immediate);
+    private static readonly AppTraits Guests = new(InstanceKind.Owned, true, CommitMode.Immediate)
+    {
+        SupportedSettings = RuntimeSettings.None,
+    };
     private static readonly AppTraits Processes = new(
         InstanceKind.Shared,
         false,

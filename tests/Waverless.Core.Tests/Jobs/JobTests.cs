@@ -2,7 +2,6 @@ using System.Text.Json;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Runtime;
 using Waverless.Simulation;
 
 namespace Waverless.Jobs;
@@ -371,7 +370,7 @@ public sealed class JobTests
                 f => f.Rpc().Sends("other/echo"),
                 async call =>
                 {
-                    var id = ((INodeHost)call.Host).NewJobId("other/echo", JobOptions.Default);
+                    var id = call.Host.NewJobId("other/echo", JobOptions.Default, default);
                     var payload = System.Text.Encoding.UTF8.GetBytes(call.Text);
                     await call.CommitAsync(
                         new KvBatch().EnqueueJob($"{id}", "other/echo", payload)

@@ -12,7 +12,10 @@ internal sealed class ScriptedRuntime : IFunctionRuntime
     public string Name => "scripted";
 
     public AppTraits Traits { get; set; } =
-        new(InstanceKind.Managed, RunsSynchronously: false, CommitMode.Atomic);
+        new(InstanceKind.Managed, RunsSynchronously: false, CommitMode.Atomic)
+        {
+            SupportedSettings = RuntimeSettings.All,
+        };
 
     /// <summary>Called when the number of warm instances of an app changes.</summary>
     public Action<string, int>? Warmed { get; set; }

@@ -47,7 +47,8 @@ internal sealed class HeldRuntime : IFunctionRuntime
 
     private sealed class HeldApp(HeldRuntime runtime) : ILoadedApp
     {
-        public AppTraits Traits { get; } = new(InstanceKind.Owned, true, CommitMode.Atomic);
+        public AppTraits Traits { get; } =
+            new(InstanceKind.Owned, true, CommitMode.Atomic) { EnforcesDeadlines = true };
 
         public ValueTask WarmAsync(int instances, CancellationToken ct) => default;
 

@@ -1,5 +1,6 @@
+using System.Buffers;
+using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Contracts.Runtime;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Processes.Support;
@@ -18,39 +19,47 @@ public sealed class ExchangeRunTests
         var connection = channel.Connect();
         await connection.ReadHelloAsync(ct);
         var process = SleepingProcess.Behind(connection);
-        using var run = new ExchangeRun(Call(), TimeProvider.System, ct);
 
-        await run.ForwardAsync(new Answered(), process, new TestHost());
+        await ExchangeRun.ForwardAsync("tested", process, new Answered(), ct);
 
         Assert.True(connection.HasCompletedCall);
         process.Kill();
     }
 
-    private static Invocation Call()
+    private sealed class Answered : IInvocationHost
     {
-        var manifest = ProcessPackage.OfScript("", ProcessPackage.Manifest("echo")).Manifest;
-        var deadline = Deadline.After(TimeProvider.System, TimeSpan.FromMinutes(1));
-        return new Invocation
-        {
-            Id = 1,
-            Address = new FunctionAddress("tested", "echo"),
-            Function = manifest.Functions[0],
-            FunctionIndex = 0,
-            Home = new PartitionId("tested", 0),
-            Trigger = TriggerKind.Http,
-            Payload = default,
-            Deadline = deadline,
-            ResponseDeadline = deadline,
-        };
-    }
-
-    private sealed class Answered : IHttpExchange
-    {
-        public ValueTask<InvocationResult> ForwardAsync(
+        public ValueTask<InvocationResult> ForwardHttpAsync(
             AppServer server,
-            ulong call,
-            Action responding,
+            ulong callId,
             CancellationToken ct
         ) => new(InvocationResult.Completed());
+
+        public ValueTask<KvRead> GetAsync(
+            KvKey key,
+            IBufferWriter<byte> into,
+            CancellationToken ct
+        ) => throw new NotSupportedException();
+
+        public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct) =>
+            throw new NotSupportedException();
+
+        public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct) =>
+            throw new NotSupportedException();
+
+        public ValueTask<LockGrant> LockAsync(KvKey key, LockMode mode, CancellationToken ct) =>
+            throw new NotSupportedException();
+
+        public bool Unlock(int lockId) => throw new NotSupportedException();
+
+        public ValueTask<InvocationResult> CallAsync(
+            FunctionAddress function,
+            Payload payload,
+            string? idempotencyKey,
+            CancellationToken ct
+        ) => throw new NotSupportedException();
+
+        public void Log(LogLevel level, string message) => throw new NotSupportedException();
+
+        public T Wait<T>(ValueTask<T> call) => throw new NotSupportedException();
     }
 }

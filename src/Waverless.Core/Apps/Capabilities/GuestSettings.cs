@@ -2,7 +2,7 @@ using Waverless.Runtime;
 
 namespace Waverless.Apps;
 
-/// <summary>Checks functions for settings that WebAssembly guests do not support.</summary>
+/// <summary>Checks functions for settings that their runtime does not support.</summary>
 internal static class GuestSettings
 {
     /// <summary>Rejects an app that uses unsupported settings.</summary>
@@ -18,20 +18,18 @@ internal static class GuestSettings
     /// </exception>
     public static void Check(AppPackage package, AppTraits traits, Action<string> warn)
     {
-        if (traits.Kind != InstanceKind.Owned)
-        {
-            return;
-        }
-
+        var lacking = ~traits.SupportedSettings;
         var functions = package.Manifest.Functions;
         var reasons = functions
-            .Where(function => function.Batch is not null)
+            .Where(function => function.Batch is not null && lacking.HasFlag(RuntimeSettings.Batch))
             .Select(function =>
                 $"{FormatLocation(function)} declares 'batch', but its runtime passes only one event to each "
                 + "invocation. Remove 'batch'."
             )
             .ToList();
-        var ineffective = functions.SelectMany(FindIneffective).ToList();
+        var ineffective = functions
+            .SelectMany(function => FindIneffective(function, lacking))
+            .ToList();
         if (package.IsRestored)
         {
             ineffective.ForEach(warn);
@@ -51,24 +49,27 @@ internal static class GuestSettings
         }
     }
 
-    private static IEnumerable<string> FindIneffective(FunctionManifest function)
+    private static IEnumerable<string> FindIneffective(
+        FunctionManifest function,
+        RuntimeSettings lacking
+    )
     {
-        if (!function.Config.IsEmpty)
+        if (!function.Config.IsEmpty && lacking.HasFlag(RuntimeSettings.Config))
         {
-            yield return $"{FormatLocation(function)} has 'config', which WebAssembly guests cannot read. "
+            yield return $"{FormatLocation(function)} has 'config', which its runtime cannot read. "
                 + "Move the values to 'env'.";
         }
 
-        if (!function.Sends.IsEmpty)
+        if (!function.Sends.IsEmpty && lacking.HasFlag(RuntimeSettings.Sends))
         {
-            yield return $"{FormatLocation(function)} has 'sends', but WebAssembly guests cannot send "
+            yield return $"{FormatLocation(function)} has 'sends', but its runtime cannot send "
                 + "messages. Remove 'sends' and write a key that triggers the other function.";
         }
 
-        if (function.ValueAtEvent)
+        if (function.ValueAtEvent && lacking.HasFlag(RuntimeSettings.ValueAtEvent))
         {
-            yield return $"{FormatLocation(function)} has 'value: at_event', but WebAssembly guests receive "
-                + "only the key and read its current value; expected 'value: newest'.";
+            yield return $"{FormatLocation(function)} has 'value: at_event', but its runtime passes "
+                + "only the key; expected 'value: newest'.";
         }
     }
 

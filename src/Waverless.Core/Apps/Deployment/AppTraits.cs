@@ -14,8 +14,31 @@ public enum InstanceKind
     /// <summary>A process that runs many invocations concurrently.</summary>
     Shared,
 
-    /// <summary>A .NET delegate in the host process.</summary>
+    /// <summary>Code in the host process that needs no instance, such as a .NET delegate.</summary>
     Managed,
+}
+
+/// <summary>Settings of a manifest that have an effect only if the runtime supports them.</summary>
+[Flags]
+public enum RuntimeSettings
+{
+    /// <summary>None of the settings.</summary>
+    None = 0,
+
+    /// <summary><c>config</c>: functions can read their configuration values.</summary>
+    Config = 1,
+
+    /// <summary><c>sends</c>: functions can send messages.</summary>
+    Sends = 2,
+
+    /// <summary><c>value: at_event</c>: functions can read the value in a key event.</summary>
+    ValueAtEvent = 4,
+
+    /// <summary><c>batch</c>: the runtime processes all events of <c>Invocation.BeginEvents</c>.</summary>
+    Batch = 8,
+
+    /// <summary>All of the settings.</summary>
+    All = Config | Sends | ValueAtEvent | Batch,
 }
 
 /// <summary>Describes how a loaded app runs its invocations.</summary>
@@ -33,18 +56,39 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// Whether the app has its own HTTP server, which receives the requests for functions with
     /// <c>call: direct</c>. Without a server, these functions are called like all others.
     /// </summary>
-    internal bool ServesHttp { get; init; }
+    /// <remarks>The runtime passes these requests to <c>IInvocationHost.ForwardHttpAsync</c>.</remarks>
+    public bool ServesHttp { get; init; }
+
+    /// <summary>Settings that the app's manifest may use. Others cause the app to be rejected.</summary>
+    /// <value>Default: all except <see cref="RuntimeSettings.Batch"/>.</value>
+    public RuntimeSettings SupportedSettings { get; init; } =
+        RuntimeSettings.All & ~RuntimeSettings.Batch;
+
+    /// <summary>
+    /// Whether the runtime ends every invocation at its deadline or cancellation, whatever the function
+    /// does.
+    /// </summary>
+    /// <remarks>
+    /// If false, the node supervises each invocation: it ends a late invocation itself, and gives a
+    /// synchronous app threads of its own. If true, the node saves this work, and a synchronous app shares
+    /// the threads and processors of WebAssembly functions. An invocation that hangs then blocks them.
+    /// </remarks>
+    public bool EnforcesDeadlines { get; init; }
 
     /// <summary>
     /// Whether the app's functions can cause side effects only through <c>IInvocationHost</c>. Such
     /// a function can start early, before its triggering event is durable.
     /// </summary>
-    internal bool IsContained { get; init; }
+    public bool IsContained { get; init; }
 
     /// <summary>
-    /// Whether functions receive the query string and headers of HTTP requests.
+    /// Whether functions receive the query string and headers of HTTP requests, in
+    /// <c>Invocation.HttpRequest</c>.
     /// </summary>
-    internal bool ReadsRequests { get; init; }
+    public bool ReadsRequests { get; init; }
+
+    /// <summary>Whether functions receive the user of HTTP requests, in <c>Invocation.User</c>.</summary>
+    public bool ReadsUser { get; init; }
 
     /// <summary>
     /// Names of the functions that read parameters from the query string in addition to their
@@ -68,5 +112,5 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// <summary>
     /// Time after which an unused instance is stopped. Null to use the node's setting.
     /// </summary>
-    internal TimeSpan? IdleTimeout { get; init; }
+    public TimeSpan? IdleTimeout { get; init; }
 }

@@ -4,7 +4,8 @@ namespace Waverless.Apps;
 public enum ArtifactKind
 {
     /// <summary>
-    /// The package contains no code. The functions are .NET delegates of the host.
+    /// The package contains no code for a built-in runtime. The functions are .NET delegates of the host,
+    /// or belong to a runtime that the host has added.
     /// </summary>
     None,
 

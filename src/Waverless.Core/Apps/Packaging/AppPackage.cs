@@ -74,7 +74,8 @@ public sealed record AppPackage(
     public ArtifactKind Artifact => PackageContent.ArtifactOf(Files.Keys);
 
     /// <summary>
-    /// Path of the app's code in <see cref="Files"/>. Null if the package contains no code.
+    /// Path of the app's code in <see cref="Files"/>. Null if the package contains no code for a
+    /// built-in runtime.
     /// </summary>
     public string? ArtifactPath => PackageContent.PathOf(Artifact);
 

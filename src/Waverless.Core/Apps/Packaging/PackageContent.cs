@@ -59,16 +59,17 @@ internal sealed class PackageContent(string app, PackageLimits limits)
     public static void ThrowIfAmbiguous(string app, IEnumerable<string> paths)
     {
         var present = paths.ToHashSet(StringComparer.Ordinal);
-        var artifacts = Artifacts.Select(artifact => artifact.Path).Where(present.Contains);
-        var manifests = Manifests.Where(present.Contains);
-        foreach (var found in new[] { artifacts.ToList(), manifests.ToList() })
+        ThrowIfSeveral(app, ArtifactPaths.Where(present.Contains));
+        ThrowIfSeveral(app, Manifests.Where(present.Contains));
+    }
+
+    public static void ThrowIfSeveral(string app, IEnumerable<string> alternatives)
+    {
+        if (alternatives.ToList() is { Count: > 1 } found)
         {
-            if (found.Count > 1)
-            {
-                var names = string.Join(" and ", found);
-                var reason = $"The package contains {names}; expected only one of them.";
-                throw new PackageException(app, PackageProblem.Ambiguous, found[1], reason);
-            }
+            var names = string.Join(" and ", found);
+            var reason = $"The package contains {names}; expected only one of them.";
+            throw new PackageException(app, PackageProblem.Ambiguous, found[1], reason);
         }
     }
 

@@ -23,6 +23,9 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
     /// </summary>
     public ILogger Logger { get; init; } = NullLogger.Instance;
 
+    private IEnumerable<string> ArtifactFiles =>
+        PackageContent.ArtifactPaths.Union(runtimes.SelectMany(runtime => runtime.ArtifactFiles));
+
     /// <summary>Returns the runtime that can run a package, or null if there is none.</summary>
     public IFunctionRuntime? RuntimeFor(AppPackage package) =>
         runtimes.FirstOrDefault(runtime => runtime.Recognizes(package));
@@ -59,6 +62,10 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
     /// </exception>
     public async Task<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct)
     {
+        PackageContent.ThrowIfSeveral(
+            version.App,
+            ArtifactFiles.Where(version.Package.Files.ContainsKey)
+        );
         var runtime = RuntimeFor(version.Package) ?? throw RuntimeMissing(version);
         foreach (var warning in version.Package.NameWarnings)
         {
@@ -93,18 +100,24 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
         void Warn(string warning) => Log.WithoutEffect(Logger, version.App, warning);
     }
 
-    private AppRejectedException RuntimeMissing(AppVersion version) =>
-        new(
-            version.App,
-            AppRejectionCode.RuntimeMissing,
-            [
-                version.Package.Artifact == ArtifactKind.None
-                    ? "The package contains no program; expected one of the files "
-                        + string.Join(", ", PackageContent.ArtifactPaths)
-                        + " next to the manifest."
-                    : "No runtime on this node can run the app's program. Available runtimes: "
-                        + string.Join(", ", runtimes.Select(runtime => runtime.Name))
-                        + ".",
-            ]
-        );
+    private AppRejectedException RuntimeMissing(AppVersion version)
+    {
+        var files = version.Package.Files;
+        var code =
+            ArtifactFiles.FirstOrDefault(files.ContainsKey)
+            ?? files
+                .Keys.Where(path =>
+                    path.StartsWith("app.", StringComparison.Ordinal)
+                    && !PackageContent.IsManifest(path)
+                )
+                .Min(StringComparer.Ordinal);
+        var expected =
+            $"expected one of the files {string.Join(", ", ArtifactFiles)} next to the manifest.";
+        var reason = code is null
+            ? $"The package contains no program; {expected}"
+            : $"No runtime on this node can run '{EntryPath.Format(code)}'; {expected} "
+                + $"Available runtimes: {string.Join(", ", runtimes.Select(runtime => runtime.Name))}. "
+                + "For other files, call AddRuntime in the host of every node.";
+        return new(version.App, AppRejectionCode.RuntimeMissing, [reason]);
+    }
 }

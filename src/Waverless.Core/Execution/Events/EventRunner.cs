@@ -304,7 +304,7 @@ internal sealed partial class EventRunner(
         FunctionLane lane,
         PendingEvent pending
     ) =>
-        placer?.PlaceOf(function, lane.Inbox.Id) is { IsLocal: false } place
+        placer?.PlaceOf(function, lane.Inbox.Id, pending.Record) is { IsLocal: false } place
             ? RunRemotelyAsync(placer, place, function, lane, pending)
             : default;
 

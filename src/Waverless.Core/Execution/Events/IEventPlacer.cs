@@ -8,7 +8,7 @@ namespace Waverless.Events;
 internal interface IEventPlacer
 {
     /// <summary>Returns the node on which an event of a partition must run.</summary>
-    CallPlace PlaceOf(DeployedFunction function, PartitionId home);
+    CallPlace PlaceOf(DeployedFunction function, PartitionId home, EventRecord record);
 
     /// <summary>Returns whether the events of a function must not run on this node.</summary>
     bool MustRunRemotely(DeployedFunction function);

@@ -2,22 +2,24 @@ using System.Net;
 
 namespace Waverless.Invocations;
 
-/// <summary>Connects to the HTTP server in an app's process. Thread-safe.</summary>
-internal sealed class AppServer : IDisposable
+/// <summary>Connects to the HTTP/1.1 server of an app, and reuses the connections. Thread-safe.</summary>
+public sealed class AppServer : IDisposable
 {
     /// <summary>
     /// Time after which an idle connection is closed. Many servers close idle connections after 5
     /// s.
     /// </summary>
-    public static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(3);
+    internal static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Func<CancellationToken, ValueTask<Stream>> _connect;
 
-    /// <param name="connect">Opens a connection to the process.</param>
+    /// <summary>Creates the client for a server. No connection is opened yet.</summary>
+    /// <param name="connect">Opens a connection to the server.</param>
     public AppServer(Func<CancellationToken, ValueTask<Stream>> connect)
     {
+        ArgumentNullException.ThrowIfNull(connect);
         _connect = connect;
         var connections = new SocketsHttpHandler
         {
@@ -38,11 +40,12 @@ internal sealed class AppServer : IDisposable
     /// <summary>
     /// Client that sends all requests to the app's server, regardless of the host in the URL.
     /// </summary>
-    public HttpMessageInvoker Client { get; }
+    internal HttpMessageInvoker Client { get; }
 
     /// <summary>Opens a connection for sending data that is already formatted as HTTP.</summary>
-    public ValueTask<Stream> ConnectAsync(CancellationToken ct) => _connect(ct);
+    internal ValueTask<Stream> ConnectAsync(CancellationToken ct) => _connect(ct);
 
+    /// <summary>Closes the connections.</summary>
     public void Dispose() => Client.Dispose();
 
     /// <summary>

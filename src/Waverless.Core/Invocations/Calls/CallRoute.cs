@@ -9,13 +9,15 @@ namespace Waverless.Invocations;
 /// <param name="Hops">Number of times the call was forwarded between nodes.</param>
 /// <param name="IsExchange">Whether the app responds to the HTTP request itself.</param>
 /// <param name="IsStreamed">Whether the caller waits for the parts of the response.</param>
+/// <param name="PayloadBytes">Size of the payload. Null if it is unknown.</param>
 internal readonly record struct CallRoute(
     TriggerKind Trigger,
     string? PartitionKey,
     bool IsIdempotent,
     int Hops,
     bool IsExchange = false,
-    bool IsStreamed = false
+    bool IsStreamed = false,
+    long? PayloadBytes = null
 )
 {
     public static CallRoute Of(InvocationRequest request) =>
@@ -25,6 +27,9 @@ internal readonly record struct CallRoute(
             request.IdempotencyKey is not null,
             request.Hops,
             request.Exchange is not null,
-            request.Sink is { IsNeeded: true }
+            request.Sink is { IsNeeded: true },
+            request is { Payload.Reader: null, Exchange: null }
+                ? request.Payload.Bytes.Length
+                : request.StreamBytes
         );
 }

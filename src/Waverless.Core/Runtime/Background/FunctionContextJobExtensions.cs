@@ -40,7 +40,7 @@ public static class FunctionContextJobExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         var chosen = options ?? JobOptions.Default;
-        var id = context.NewJobId(function, chosen, payload).ToString();
+        var id = context.Host.NewJobId(function, chosen, payload);
         var batch = new KvBatch().EnqueueJob(id, function, payload.Span, chosen);
         var result = await context.CommitAsync(batch);
         return result.IsCommitted

@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
 
@@ -60,17 +59,6 @@ internal static class FunctionAccess
     /// </exception>
     public static void DemandTransaction(this FunctionContext context) =>
         (context.Host as INodeHost)?.DemandTransaction();
-
-    /// <summary>Returns the id for a new job.</summary>
-    public static JobId NewJobId(
-        this FunctionContext context,
-        string function,
-        JobOptions options,
-        ReadOnlyMemory<byte> payload
-    ) =>
-        context.Host is INodeHost host
-            ? host.NewJobId(function, options, payload)
-            : throw new NotSupportedException("This host does not support jobs.");
 
     /// <summary>Creates a service scope that is separate from the invocation's scope.</summary>
     public static AsyncServiceScope CreateScope(this FunctionContext context)

@@ -31,15 +31,13 @@ internal static class HostCalls
                 // Start the call before leaving the gate. CallAsync numbers each call as it starts, and
                 // the numbers must match the order in which the function made the calls.
                 var token = linked?.Token ?? context.Resources.InterruptToken;
-                calling = partitionKey is null
-                    ? context.Host.CallAsync(function, payload, idempotencyKey, token)
-                    : ((INodeHost)context.Host).CallAsync(
-                        function,
-                        payload,
-                        idempotencyKey,
-                        partitionKey,
-                        token
-                    );
+                calling = context.Host.CallAsync(
+                    function,
+                    payload,
+                    idempotencyKey,
+                    partitionKey,
+                    token
+                );
             }
             finally
             {

@@ -2,13 +2,12 @@ using System.Buffers;
 using Waverless.Apps;
 using Waverless.History;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 
 namespace Waverless.Runtime;
 
-/// <summary>Services of a node that only the built-in runtimes use.</summary>
+/// <summary>Services of a node that only the runtime of .NET methods uses.</summary>
 internal interface INodeHost : IInvocationHost
 {
     /// <summary>Deployed apps.</summary>
@@ -61,32 +60,9 @@ internal interface INodeHost : IInvocationHost
     /// </param>
     void Join(ISharedTransaction transaction, Func<ValueTask> release);
 
-    /// <summary>Calls a function with a partition key. Null selects the usual key.</summary>
-    ValueTask<InvocationResult> CallAsync(
-        FunctionAddress function,
-        Payload payload,
-        string? idempotencyKey,
-        string? partitionKey,
-        CancellationToken ct
-    );
-
     /// <summary>Waits until all data that the function has read is durable.</summary>
     /// <exception cref="InvocationRefusedException">A commit that the function has read was lost.</exception>
     ValueTask ConfirmAsync(CancellationToken ct);
-
-    /// <summary>Returns the id for a new job.</summary>
-    /// <param name="function">
-    /// Address of the job's function, or the name of a function in the same app.
-    /// </param>
-    /// <param name="options">Options of the job.</param>
-    /// <exception cref="ArgumentException">The address or a key is invalid.</exception>
-    /// <param name="payload">Payload of the job, which can contain its partition key.</param>
-    JobId NewJobId(string function, JobOptions options, ReadOnlyMemory<byte> payload = default);
-
-    /// <summary>
-    /// Lets other guests run if any are waiting. Returns when the current guest can continue.
-    /// </summary>
-    void Yield();
 
     /// <summary>Returns whether to collect the lines that this invocation writes to loggers.</summary>
     bool ShouldObserveLogs();

@@ -113,7 +113,7 @@ internal static class InvocationOutcome
         );
     }
 
-    private static InvocationResult TimedOut(Invocation call) =>
+    public static InvocationResult TimedOut(Invocation call) =>
         InvocationResult.Fail(
             InvocationStatus.TimedOut,
             $"'{call.Address}' did not finish before its deadline. The function's timeout is "
@@ -121,7 +121,7 @@ internal static class InvocationOutcome
                 + call.WaitReasonText
         );
 
-    private static InvocationResult Cancelled(Invocation call) =>
+    public static InvocationResult Cancelled(Invocation call) =>
         InvocationResult.Fail(
             InvocationStatus.Cancelled,
             $"The caller of '{call.Address}' cancelled the call, or the node is stopping."

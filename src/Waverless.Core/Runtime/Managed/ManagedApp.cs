@@ -126,6 +126,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     {
         var traits = new AppTraits(InstanceKind.Managed, false, CommitMode.Atomic)
         {
+            SupportedSettings = RuntimeSettings.All,
             WithoutPayload =
             [
                 .. functions

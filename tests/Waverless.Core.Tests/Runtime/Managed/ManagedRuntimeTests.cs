@@ -43,7 +43,10 @@ public sealed class ManagedRuntimeTests
         await using var app = await runtime.LoadAsync(new AppVersion(package, null), default);
 
         Assert.Equal(
-            new AppTraits(InstanceKind.Managed, false, CommitMode.Atomic),
+            new AppTraits(InstanceKind.Managed, false, CommitMode.Atomic)
+            {
+                SupportedSettings = RuntimeSettings.All,
+            },
             app.Traits with
             {
                 WithoutPayload = [],

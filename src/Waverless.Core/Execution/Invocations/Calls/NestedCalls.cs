@@ -94,7 +94,8 @@ internal sealed class NestedCalls(
                 TriggerKind.Rpc,
                 caller.PartitionKey,
                 idempotencyKey is not null,
-                caller.Hops
+                caller.Hops,
+                PayloadBytes: payload.Reader is null ? payload.Bytes.Length : null
             );
             var place = router?.PlaceOf(function!, route) ?? CallPlace.Local;
             var forwarded = default(ForwardedCall);

@@ -19,6 +19,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     private InvocationBlobs? _blobs;
     private DatabaseCommit? _database;
     private bool _hasWaited;
+    private bool _isForwarded;
 
     public CatalogSnapshot Catalog => run.Commits.Catalog;
 
@@ -116,16 +117,18 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         function.UsesTransaction = true;
     }
 
-    public JobId NewJobId(string function, JobOptions options, ReadOnlyMemory<byte> payload) =>
-        JobMessage.NewId(
-            run.Commits.Catalog,
-            run.Commits.Jobs,
-            run.Function.Address.App,
-            function,
-            options,
-            payload,
-            run.Call.PartitionKey
-        );
+    public string NewJobId(string function, JobOptions options, ReadOnlyMemory<byte> payload) =>
+        JobMessage
+            .NewId(
+                run.Commits.Catalog,
+                run.Commits.Jobs,
+                run.Function.Address.App,
+                function,
+                options,
+                payload,
+                run.Call.PartitionKey
+            )
+            .ToString();
 
     public ValueTask<LockGrant> LockAsync(KvKey key, LockMode mode, CancellationToken ct)
     {
@@ -180,6 +183,49 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         return run.IsEarly
             ? CallConfirmedAsync(function, payload, idempotencyKey, partitionKey, ct)
             : CallNowAsync(function, payload, idempotencyKey, partitionKey, ct);
+    }
+
+    public async ValueTask<InvocationResult> ForwardHttpAsync(
+        AppServer server,
+        ulong callId,
+        CancellationToken ct
+    )
+    {
+        ArgumentNullException.ThrowIfNull(server);
+        ArgumentOutOfRangeException.ThrowIfZero(callId);
+        var (function, call, time) = (run.Function, run.Call, run.Runner.Time);
+        if (call.Exchange is not { } exchange || Interlocked.Exchange(ref _isForwarded, true))
+        {
+            throw new InvalidOperationException(
+                $"'{call.Address}' has no HTTP request to forward. Forward the request once, and only if "
+                    + "Invocation.IsDirect is true."
+            );
+        }
+
+        using var ending = new CancellationTokenSource(call.ResponseDeadline.Remaining(time), time);
+        await using var disconnected = ct.UnsafeRegister(
+            static source => ((CancellationTokenSource)source!).Cancel(),
+            ending
+        );
+        var retired = default(CancellationTokenRegistration);
+        try
+        {
+            return await exchange.ForwardAsync(server, callId, LiftTimeout, ending.Token);
+        }
+        finally
+        {
+            await retired.DisposeAsync();
+        }
+
+        // A response that has started can stream beyond the timeout, until its version is retired.
+        void LiftTimeout()
+        {
+            ending.CancelAfter(call.Deadline.Remaining(time));
+            retired = function.App.Retired.UnsafeRegister(
+                _ => ending.CancelAfter(call.Function.Limits.Timeout),
+                null
+            );
+        }
     }
 
     public T Wait<T>(ValueTask<T> call)
