@@ -60,6 +60,9 @@
         - { name: "Rolling updates", href: guides/updates.md }
         - { name: "Cluster without a database", href: guides/cluster.md }
         - { name: "Scheduling", href: guides/scheduling.md }
+    - name: Extend
+      items:
+        - { name: "Runtimes and schedulers", href: guides/extending.md }
     - name: Operate
       items:
         - { name: "Dashboard", href: guides/dashboard.md }

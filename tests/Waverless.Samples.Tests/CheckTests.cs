@@ -86,6 +86,17 @@ public sealed class CheckTests
     }
 
     [Fact]
+    public async Task Extending_runs_its_own_runtime_and_scheduler_on_workers_without_a_web_server()
+    {
+        var output = await CheckAsync("Extending");
+
+        Assert.Contains("small payload: 6 on node 2", output);
+        Assert.Contains("large payload: 50000 on node 3", output);
+        Assert.Contains("doubled by a trigger: 200", output);
+        Assert.Contains("All steps passed.", output);
+    }
+
+    [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task The_orders_sample_processes_payments_and_replays_dead_letters()
     {

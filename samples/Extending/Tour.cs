@@ -1,0 +1,100 @@
+using System.IO.Compression;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Waverless.Invocations;
+using Waverless.Kv;
+
+namespace Extending;
+
+/// <summary>Deploys the app, calls it through the master and a worker, and checks the results.</summary>
+internal sealed class Tour(HttpClient master, IHost[] hosts)
+{
+    private bool _passed = true;
+
+    public async Task<bool> RunAsync()
+    {
+        await WaitForAsync("cluster", "Healthy", ReadHealthAsync);
+        await DeployAsync("numbers");
+
+        // The master can need a moment to see both workers.
+        var many = string.Join(' ', Enumerable.Repeat(1, 50_000));
+        await WaitForAsync("small payload", "6 on node 2", () => PostAsync("sum", "1 2 3"));
+        await WaitForAsync("large payload", "50000 on node 3", () => PostAsync("sum", many));
+        await WaitForAsync("query string", "4 on node 2", () => PostAsync("sum?round", "1.2 2.7"));
+        Expect("invalid input", "status 400", await PostAsync("add", "one"));
+
+        var worker = hosts[^1].Services;
+        await Task.WhenAll(Enumerable.Range(1, 10).Select(number => PostAsync("add", $"{number}")));
+        var total = await worker
+            .GetRequiredService<IFunctionInvoker>()
+            .InvokeAsync(new InvocationRequest("numbers/add", Payload.FromText("45")));
+        Expect("total of concurrent calls", "100", total.Error ?? total.Text);
+
+        var store = worker.GetRequiredKeyedService<IKvStore>("numbers");
+        await WaitForAsync(
+            "doubled by a trigger",
+            "200",
+            async () => await store.GetTextAsync("doubled") ?? ""
+        );
+        return _passed;
+    }
+
+    private async Task DeployAsync(string app)
+    {
+        using var zip = new MemoryStream();
+        await ZipFile.CreateFromDirectoryAsync(
+            Path.Combine(AppContext.BaseDirectory, "apps", app),
+            zip
+        );
+        using var form = new MultipartFormDataContent
+        {
+            { new ByteArrayContent(zip.ToArray()), app, $"{app}.zip" },
+        };
+        using var response = await master.PostAsync("appmgmt/upload_app", form);
+        Expect(
+            "deployed",
+            app,
+            response.IsSuccessStatusCode ? app : await response.Content.ReadAsStringAsync()
+        );
+    }
+
+    private async Task<string> ReadHealthAsync()
+    {
+        var reports = await Task.WhenAll(
+            hosts.Select(host =>
+                host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()
+            )
+        );
+        return $"{reports.Min(report => report.Status)}";
+    }
+
+    private async Task<string> PostAsync(string function, string body)
+    {
+        using var content = new StringContent(body);
+        using var response = await master.PostAsync($"numbers/{function}", content);
+        return response.Headers.TryGetValues("Calc-Node", out var node)
+            ? $"{await response.Content.ReadAsStringAsync()} on node {node.Single()}"
+            : $"status {(int)response.StatusCode}";
+    }
+
+    private async Task WaitForAsync(string step, string expected, Func<Task<string>> read)
+    {
+        var actual = await read();
+        for (var attempt = 0; _passed && actual != expected && attempt < 300; attempt++)
+        {
+            await Task.Delay(100);
+            actual = await read();
+        }
+
+        Expect(step, expected, actual);
+    }
+
+    private void Expect(string step, string expected, string actual)
+    {
+        _passed &= actual == expected;
+        Console.WriteLine(
+            actual == expected
+                ? $"{step}: {actual}"
+                : $"FAILED: {step}: {actual}; expected {expected}"
+        );
+    }
+}
