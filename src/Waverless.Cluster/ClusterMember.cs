@@ -341,7 +341,7 @@ internal sealed class ClusterMember : IClusterMember
         if (
             !parts.MovesPartitions
             || parts.Database is not null
-            || engine is not IPartitionTransfer transfer
+            || engine.As<IPartitionTransfer>() is not { } transfer
         )
         {
             return null;

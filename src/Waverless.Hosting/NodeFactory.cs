@@ -18,6 +18,7 @@ using Waverless.Hosting.Threads;
 using Waverless.Hosting.Views;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
+using Waverless.Kv.Transfer;
 using Waverless.Nodes;
 using Waverless.Scheduling;
 using Waverless.Storage;
@@ -41,6 +42,14 @@ internal static class NodeFactory
         if (cluster?.Database is { } database)
         {
             UseLog(engine, database, health);
+        }
+        else if (cluster is not null && engine.As<IPartitionTransfer>() is null)
+        {
+            // The node would ignore the placement map, and report the keys of moved partitions as absent.
+            throw new ClusterSetupException(
+                $"The storage engine {engine.GetType()} cannot move partitions, which a cluster needs. "
+                    + "Run a single node, or wrap the built-in engine with DecorateStorage."
+            );
         }
 
         var probe = services.GetService<NodeProbe>();
@@ -183,7 +192,7 @@ internal static class NodeFactory
         {
             throw new ClusterSetupException(
                 $"The storage engine {engine.GetType()} cannot keep its data in a shared database. Do "
-                    + "not register an IStorageEngine in this host."
+                    + "not register or decorate an IStorageEngine in this host."
             );
         }
 

@@ -22,16 +22,16 @@ internal sealed class NodeMaintenance(
     private const string Uploads = "packages";
 
     private IStoreMaintenance Store =>
-        engine as IStoreMaintenance
+        engine.As<IStoreMaintenance>()
         ?? throw new StorageException(
             StorageError.Unsupported,
-            $"storage: {engine.GetType().Name} does not support maintenance"
+            $"storage: {engine.GetType().Name} does not support maintenance. Implement IStoreMaintenance."
         );
 
     public Task<BackupReport> BackupAsync(string folder, CancellationToken ct = default)
     {
         using var outside = CallerContext.Suspend();
-        return engine is RocksDbStorageEngine rocks && folders.Packages is not null
+        return engine.As<RocksDbStorageEngine>() is { } rocks && folders.Packages is not null
             ? installer.RunExclusiveAsync(() => BackupAsync(rocks, folder, ct), ct)
             : Store.BackupAsync(folder, ct);
     }

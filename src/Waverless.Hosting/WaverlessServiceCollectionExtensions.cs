@@ -304,7 +304,7 @@ public static class WaverlessServiceCollectionExtensions
     {
         services.TryAddSingleton(NodeFactory.CreateEngine);
         services.AddSingleton(provider => new StoreHealth(
-            provider.GetRequiredService<IStorageEngine>() as RocksDbStorageEngine
+            provider.GetRequiredService<IStorageEngine>().As<RocksDbStorageEngine>()
         ));
         services.AddKeyedSingleton<IKvStore>(
             KeyedService.AnyKey,

@@ -39,6 +39,12 @@ public sealed class TestFaults
             {
                 engine.IsFull = value;
             }
+            else if (value)
+            {
+                throw new NotSupportedException(
+                    "IsDiskFull needs the in-memory engine. Remove the custom engine from this test."
+                );
+            }
         }
     }
 

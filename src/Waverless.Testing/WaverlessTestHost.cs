@@ -31,7 +31,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     {
         (Services, _session) = (services, session);
         _node = services.GetRequiredService<Node>();
-        Faults.Engine = services.GetRequiredService<IStorageEngine>() as MemoryStorageEngine;
+        Faults.Engine = services.GetRequiredService<IStorageEngine>().As<MemoryStorageEngine>();
         _idle = new IdleWait(session, _node);
         _node.Workflows.LimitWait = _idle.WaitForWorkflowAsync;
         _node.Jobs.LimitWait = _idle.WaitForJobAsync;

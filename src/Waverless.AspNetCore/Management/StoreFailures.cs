@@ -26,6 +26,7 @@ internal static class StoreFailures
         {
             StorageError.Unavailable => StatusTable.Unavailable,
             StorageError.TokenInvalid or StorageError.ForeignRevision => StatusTable.BadRequest,
+            StorageError.Unsupported => StatusTable.StorageUnsupported,
             _ => StatusTable.StorageFailed,
         };
 }

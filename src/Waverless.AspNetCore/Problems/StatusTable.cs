@@ -212,6 +212,11 @@ internal static class StatusTable
         "removal_pending",
         "The app is still being removed"
     );
+    public static readonly ProblemKind StorageUnsupported = new(
+        501,
+        "storage_unsupported",
+        "The storage engine does not support this request"
+    );
     public static readonly ProblemKind BackupsOff = new(
         404,
         "backups_off",

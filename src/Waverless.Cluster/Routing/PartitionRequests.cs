@@ -52,7 +52,7 @@ internal sealed class PartitionRequests(
                     Snapshot = _snapshots.Add(snapshot),
                     Number = snapshot.Number,
                     Incarnation =
-                        (engine as IPartitionTransfer)?.LastRevisionOf(partition).Incarnation ?? 0,
+                        engine.As<IPartitionTransfer>()?.LastRevisionOf(partition).Incarnation ?? 0,
                 };
             }
         );

@@ -28,15 +28,15 @@ internal sealed class RoutedEngine(
 
     public IStorageEngine Inner => inner;
 
-    public ReadOnlyMemory<byte> TokenSecret => ((ITokenSecret)inner).TokenSecret;
+    public ReadOnlyMemory<byte> TokenSecret => inner.As<ITokenSecret>()!.TokenSecret;
 
     public ValueTask<ReadOnlyMemory<byte>?> SharedTokenSecretAsync(CancellationToken ct) =>
         secret.GetAsync(this, ct);
 
-    public int Watches => (inner as IDeferredWork)?.Watches ?? 0;
+    public int Watches => inner.As<IDeferredWork>()?.Watches ?? 0;
 
     public DeferredCounts DeferredIn(PartitionId partition) =>
-        inner is IDeferredWork work && owners.IsLocal(partition)
+        inner.As<IDeferredWork>() is { } work && owners.IsLocal(partition)
             ? work.DeferredIn(partition)
             : default;
 
@@ -63,7 +63,7 @@ internal sealed class RoutedEngine(
     )
     {
         await inner.OpenAsync(listener, time, ct);
-        (inner as IStoreIdentity)?.UseTimeBasedRevisions();
+        inner.As<IStoreIdentity>()?.UseTimeBasedRevisions();
     }
 
     public ValueTask<KvRead> GetAsync(

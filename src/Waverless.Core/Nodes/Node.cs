@@ -224,7 +224,7 @@ internal sealed class Node : IAsyncDisposable
         await Clock.OpenAsync(ct);
         _node.Parts.History?.Open();
         _events.Parts.Metrics.ObserveDeferred(_node.Parts.Engine);
-        Triggers.Recover();
+        await Triggers.RecoverAsync(ct);
         if (Triggers.ArePaused)
         {
             Log.TriggersPaused(_node.Parts.Loggers.CreateLogger<Node>());

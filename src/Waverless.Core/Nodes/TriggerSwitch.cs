@@ -1,3 +1,4 @@
+using System.Buffers;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
@@ -8,7 +9,7 @@ namespace Waverless.Nodes;
 
 /// <summary>
 /// Pauses and resumes the events, timers and key expiry of a node. The state survives a restart if
-/// the storage engine supports it.
+/// the data does.
 /// </summary>
 internal sealed class TriggerSwitch(
     EventQueues events,
@@ -17,9 +18,16 @@ internal sealed class TriggerSwitch(
     NodeReadiness ready
 ) : ITriggerSwitch
 {
-    private readonly ITriggerPause? _pauseStore = engine as ITriggerPause;
+    // A durable engine without ITriggerPause keeps the state in this record.
+    private static readonly PartitionId Metadata = new(PartitionId.MetadataApp, 0);
+    private static readonly KvKey PausedKey = "triggers/paused";
+
+    private readonly ITriggerPause? _pauseStore = engine.As<ITriggerPause>();
 
     public bool ArePaused => events.IsPaused;
+
+    private bool UsesRecord =>
+        _pauseStore is null && engine.Capabilities.HasFlag(StorageCapabilities.SurvivesProcess);
 
     public async ValueTask PauseAsync(CancellationToken ct = default)
     {
@@ -43,6 +51,10 @@ internal sealed class TriggerSwitch(
         {
             await _pauseStore.SetTriggersPausedAsync(paused, ct);
         }
+        else if (UsesRecord)
+        {
+            await WriteRecordAsync(paused, ct);
+        }
 
         if (paused)
         {
@@ -59,11 +71,38 @@ internal sealed class TriggerSwitch(
     }
 
     /// <summary>Restores the state from the store. Called before the first event runs.</summary>
-    public void Recover()
+    public async ValueTask RecoverAsync(CancellationToken ct)
     {
-        if (_pauseStore is { TriggersPaused: true })
+        if (_pauseStore is { TriggersPaused: true } || (UsesRecord && await HasRecordAsync(ct)))
         {
             events.Pause();
+        }
+    }
+
+    private async Task<bool> HasRecordAsync(CancellationToken ct)
+    {
+        var into = new ArrayBufferWriter<byte>();
+        return (await engine.GetAsync(Metadata, PausedKey, ReadOptions.System, into, ct)).Found;
+    }
+
+    private async Task WriteRecordAsync(bool paused, CancellationToken ct)
+    {
+        var commit = new Commit();
+        if (paused)
+        {
+            commit.Put(PausedKey.Span, [], KeyArea.System);
+        }
+        else
+        {
+            commit.Delete(PausedKey.Span, KeyArea.System);
+        }
+
+        if (await engine.CommitAsync(Metadata, commit, ct) is { IsCommitted: false } result)
+        {
+            throw new StorageException(
+                StorageError.Failed,
+                $"The state of the triggers was not stored: {result.Reason}"
+            );
         }
     }
 }

@@ -11,6 +11,7 @@ namespace Waverless.Repartitioning;
 /// <param name="local">The node's own store.</param>
 internal sealed class Repartitioner(LayoutParts parts, IStorageEngine local) : IDataCheck
 {
+    private readonly bool _canMove = local.As<IRepartitionable>() is not null;
     private readonly ConcurrentDictionary<string, AppLayout> _apps = new(StringComparer.Ordinal);
 
     /// <summary>The apps whose data does not have the declared layout yet.</summary>
@@ -18,54 +19,18 @@ internal sealed class Repartitioner(LayoutParts parts, IStorageEngine local) : I
         _apps.Values.Select(app => app.Change).OfType<LayoutChange>();
 
     /// <inheritdoc/>
-    public async ValueTask CheckAsync(AppManifest next)
-    {
-        if (local is IRepartitionable)
-        {
-            return;
-        }
-
-        var before = parts.Known.Find(next.Name) ?? PartitionLayout.Single;
-        if (
-            await new LayoutSurvey(StoreOf(next.Name, local)).FindMovingAsync(
-                before,
-                before.NeededBy(next)
-            ) is
-            { } key
-        )
-        {
-            throw new AppRejectedException(
-                next.Name,
-                AppRejectionCode.ManifestInvalid,
-                [
-                    $"The key '{KvRejection.FormatKey(key.Span)}' was stored with other partition settings, "
-                        + $"and {local.GetType().Name} cannot repartition data. Keep the old settings, or "
-                        + "deploy the new version under another app name.",
-                ]
-            );
-        }
-    }
+    public ValueTask CheckAsync(AppManifest next) =>
+        _canMove ? default : FixedLayoutOf(next.Name).CheckAsync(next);
 
     /// <inheritdoc/>
     public ValueTask PrepareAsync(DeployedApp app)
     {
         var name = app.Manifest.Name;
-        if (local is IRepartitionable)
-        {
-            return _apps
+        return _canMove
+            ? _apps
                 .GetOrAdd(name, _ => new AppLayout(parts, StoreOf(name, parts.Events.Engine), app))
-                .PrepareAsync(app);
-        }
-
-        if (
-            PartitionLayout.Of(app.Manifest) is var layout
-            && !layout.IsSameAs(parts.Known.Find(name) ?? PartitionLayout.Single)
-        )
-        {
-            parts.Known.Save(name, layout);
-        }
-
-        return default;
+                .PrepareAsync(app)
+            : FixedLayoutOf(name).PrepareAsync(app);
     }
 
     /// <summary>Called when the version of an app, or the owner of its data, has changed.</summary>
@@ -74,6 +39,8 @@ internal sealed class Repartitioner(LayoutParts parts, IStorageEngine local) : I
     /// <summary>Stops repartitioning a removed app, and releases its last version.</summary>
     public Task RemoveAsync(string app) =>
         _apps.TryRemove(app, out var layout) ? layout.StopAsync() : Task.CompletedTask;
+
+    private FixedLayout FixedLayoutOf(string app) => new(StoreOf(app, local), parts.Known);
 
     private LayoutStore StoreOf(string app, IStorageEngine engine) =>
         new(app, engine, parts.Tasks, parts.Events.Stopping);

@@ -163,8 +163,7 @@ internal sealed class CommitCheck(
             );
         }
 
-        var keyBytesMax =
-            limits.KeyBytesMax + (o.Area == KeyArea.System ? KvLimits.SystemKeyBytesExtra : 0);
+        var keyBytesMax = StorageRules.KeyBytesMax(limits, o.Area);
         if (o.Key.Length > keyBytesMax)
         {
             return TooLarge($"a key of {o.Key.Length} bytes", $"{keyBytesMax} bytes");

@@ -143,10 +143,5 @@ internal readonly struct PartitionKeys(uint number)
     /// so that outbox events are sorted in order of creation.
     /// </summary>
     public static EventPosition Canonical(EventState state, EventPosition position) =>
-        state switch
-        {
-            EventState.Due or EventState.Delayed => position,
-            EventState.Outbox => position with { DueMs = 0, Priority = 0 },
-            _ => position with { DueMs = 0 },
-        };
+        StorageRules.PositionIn(state, position);
 }

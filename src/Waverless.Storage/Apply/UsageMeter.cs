@@ -131,7 +131,7 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
     }
 
     private static bool IsCounted(in CommitOperation o) =>
-        o.Tag.IsMutation() && (o.Area == KeyArea.Data || BlobKeys.IsChunk(o.Key));
+        o.Tag.IsMutation() && StorageRules.CountsTowardQuota(o.Area, o.Key);
 
     /// <summary>
     /// Returns the length of a key's value after an operation. -1 if the key is deleted, null if

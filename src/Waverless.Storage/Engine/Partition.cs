@@ -310,7 +310,7 @@ internal sealed partial class Partition
     {
         // Do not notify the listener if this node has lost its copy of the partition. The partition's
         // next owner loads the events from the shared log instead.
-        var hasNews = commit.EventCount + commit.CompletionCount > 0 || commit.HasDeadlines;
+        var hasNews = StorageRules.MustAnnounce(commit);
         if (hasNews && Log is not { IsLost: true })
         {
             _context.Listener.OnCommitted(Id, revision, commit, skipped.Ordinals);

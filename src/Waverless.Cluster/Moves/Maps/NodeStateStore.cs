@@ -114,7 +114,7 @@ internal sealed class NodeStateStore(IPartitionTransfer transfer, IStorageEngine
     private ulong StoreId()
     {
         Span<byte> id = stackalloc byte[16];
-        (engine as IStoreIdentity)?.StoreId.TryWriteBytes(id);
+        engine.As<IStoreIdentity>()?.StoreId.TryWriteBytes(id);
         return BinaryPrimitives.ReadUInt64LittleEndian(id);
     }
 

@@ -148,7 +148,7 @@ internal sealed class EventMetrics
     /// </summary>
     public void ObserveDeferred(IStorageEngine engine)
     {
-        if (engine is not IDeferredWork work)
+        if (engine.As<IDeferredWork>() is not { } work)
         {
             return;
         }

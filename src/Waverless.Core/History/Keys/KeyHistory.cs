@@ -9,9 +9,12 @@ namespace Waverless.History;
 /// </summary>
 internal sealed class KeyHistory(IStorageEngine engine)
 {
+    /// <summary>Whether the engine can list the changes of a key. Custom engines cannot.</summary>
+    public bool HasChanges => engine.As<IChangeHistory>() is not null;
+
     /// <summary>Returns the changes of a key, newest first.</summary>
     public KeyChanges Read(PartitionId p, KvKey key, in ChangeQuery query) =>
-        engine is IChangeHistory log
+        engine.As<IChangeHistory>() is { } log
             ? log.ReadChanges(p, key.Utf8, query)
             : new KeyChanges([], ulong.MaxValue, IsCovered: false, IsLast: true);
 

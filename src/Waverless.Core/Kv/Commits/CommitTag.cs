@@ -53,7 +53,8 @@ public enum CommitTag : byte
 
     /// <summary>
     /// The commit moves records between partitions, so its changes are not logged. The following values
-    /// keep the given revision number, unless it is 0. Only the built-in engines receive this operation.
+    /// keep the given revision number, unless it is 0. Only the built-in engines and their decorators
+    /// receive this operation.
     /// </summary>
     Relocate = 9,
 

@@ -6,7 +6,8 @@ namespace Waverless.Events;
 /// Receives committed events in memory, so that their functions start without a disk read.
 /// </summary>
 /// <remarks>
-/// The engine calls the listener once for each commit that contains events or completions. Calls are
+/// The engine calls the listener once for each commit that contains events, completions or deadlines
+/// (<see cref="StorageRules.MustAnnounce"/>). Calls are
 /// in revision order per partition. Each call occurs after the commit reaches the configured
 /// durability and before <c>CommitAsync</c> returns. An engine with a shared log may call the
 /// listener before the log confirms the commit.

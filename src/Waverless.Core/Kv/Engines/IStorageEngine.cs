@@ -6,6 +6,8 @@ namespace Waverless.Kv;
 /// <summary>Stores partitions of ordered keys and event records. Thread-safe.</summary>
 /// <remarks>
 /// Data changes only through commits. Calls complete synchronously unless they have to wait.
+/// <see cref="StorageRules"/> has the rules that an implementation must apply, and the package
+/// <c>Waverless.Testing.Contracts</c> tests them. An engine can be disposed more than once.
 /// </remarks>
 public interface IStorageEngine : IAsyncDisposable
 {
@@ -25,7 +27,7 @@ public interface IStorageEngine : IAsyncDisposable
     /// other methods.
     /// </summary>
     /// <param name="listener">
-    /// Called for every commit that contains events or deadlines, in revision order.
+    /// Called for every commit that contains events, completions or deadlines, in revision order.
     /// </param>
     /// <param name="time">Clock that determines which values have expired.</param>
     /// <param name="ct">Cancels the operation.</param>

@@ -133,10 +133,11 @@ internal sealed class AppKvStore(
     {
         var engine = commits.Engine;
         var secret =
-            (engine as ITokenSecret)?.TokenSecret
+            engine.As<ITokenSecret>()?.TokenSecret
             ?? throw new StorageException(
                 StorageError.Unsupported,
-                $"scan: {engine.GetType().Name} does not support continuation tokens"
+                $"scan: {engine.GetType().Name} does not support continuation tokens. "
+                    + "Implement ITokenSecret."
             );
         return new ScanToken(secret, engine.Incarnation, partition)
         {

@@ -42,7 +42,7 @@ internal sealed record DeadlineParts
     public required IStorageEngine Local { get; init; }
 
     /// <summary>Provides the timestamps of commits. Null if the engine does not support this.</summary>
-    public IStoreTimes? Times => Local as IStoreTimes;
+    public IStoreTimes? Times => Local.As<IStoreTimes>();
 
     /// <summary>Returns whether this node owns a partition.</summary>
     public required Func<PartitionId, bool> IsLocal { get; init; }

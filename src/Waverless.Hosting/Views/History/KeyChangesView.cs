@@ -28,6 +28,14 @@ internal sealed class KeyChangesView(KeyHistory past) : INodeView
             );
         }
 
+        if (!past.HasChanges)
+        {
+            throw new StorageException(
+                StorageError.Unsupported,
+                "A custom storage engine cannot list the changes of a key. Use a watch instead."
+            );
+        }
+
         var moment = new ChangeQuery(about.UpTo, about.UntilMs, (int)limit);
         var found = past.Read(about.Partition, about.Key, moment);
         var next = found.IsLast ? null : $"{found.Changes[^1].Number}";

@@ -21,7 +21,7 @@ internal readonly struct DelayedLimit(IStorageEngine engine, DeferredBounds defe
         bool isRoot
     )
     {
-        if (message.Options.Delay <= TimeSpan.Zero || engine is not IDeferredWork work)
+        if (message.Options.Delay <= TimeSpan.Zero || engine.As<IDeferredWork>() is not { } work)
         {
             return null;
         }

@@ -50,6 +50,15 @@ internal sealed class ClockGuard : IDisposable
             }
 
             var until = DateTimeOffset.FromUnixTimeMilliseconds(untilMs);
+            if (_parts.Times is null)
+            {
+                return string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"The clock was set back from {until:yyyy-MM-dd HH:mm:ss} UTC. Timers, retries and "
+                        + $"delayed messages run late, because times in a custom engine are not corrected."
+                );
+            }
+
             return string.Create(
                 CultureInfo.InvariantCulture,
                 $"The clock was set back. Cron timers wait until {until:yyyy-MM-dd HH:mm:ss} UTC, "
@@ -100,7 +109,16 @@ internal sealed class ClockGuard : IDisposable
     {
         var nowMs = _parts.NowMs;
         var beforeMs = Interlocked.Exchange(ref _seenMs, nowMs);
-        if (nowMs < beforeMs - StepMinMs && !_parts.Tasks.IsStopping && _parts.Times is not null)
+        if (nowMs >= beforeMs - StepMinMs || _parts.Tasks.IsStopping)
+        {
+            return;
+        }
+
+        if (_parts.Times is null)
+        {
+            Volatile.Write(ref _waitUntilMs, Math.Max(_waitUntilMs, beforeMs));
+        }
+        else
         {
             Log.ClockSetBack(_parts.Logger, ToSeconds(beforeMs - nowMs));
             foreach (var partition in _parts.Local.Partitions)

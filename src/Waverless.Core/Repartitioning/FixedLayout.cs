@@ -1,0 +1,118 @@
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Workflows;
+
+namespace Waverless.Repartitioning;
+
+/// <summary>Guards the layout of an app in a custom engine, which cannot repartition data.</summary>
+/// <param name="store">The app's data.</param>
+/// <param name="known">Has the layouts of earlier releases, which did not store them in the engine.</param>
+internal sealed class FixedLayout(LayoutStore store, IPartitionLayouts known)
+{
+    // Stored in the engine, because its data can outlive the node's folder.
+    private static readonly KvKey Key = "layout/fixed";
+
+    private static readonly (KvKey Prefix, string Name)[] PlacedRecords =
+    [
+        ("timer/c/", "A timer"),
+        ("timer/k/", "A timer"),
+        (WorkflowRecords.Prefix, "A workflow"),
+        (new KvKey(JobRecords.Prefix.ToArray()), "A job"),
+        ("idempotency/", "An idempotency key"),
+    ];
+
+    /// <inheritdoc cref="IDataCheck.CheckAsync"/>
+    public async ValueTask CheckAsync(AppManifest next)
+    {
+        if (await FindMisplacedAsync(next) is { } what)
+        {
+            throw new AppRejectedException(
+                next.Name,
+                AppRejectionCode.ManifestInvalid,
+                [
+                    $"{what} was stored with other partition settings, "
+                        + $"and {store.Engine.GetType().Name} cannot repartition data. Keep the old "
+                        + "settings, or deploy the new version under another app name.",
+                ]
+            );
+        }
+    }
+
+    /// <inheritdoc cref="IDataCheck.PrepareAsync"/>
+    public async ValueTask PrepareAsync(DeployedApp app)
+    {
+        if (await store.ReadPlanAsync() is { } plan)
+        {
+            app.Partitions = plan.ToPartitioner(store.App);
+            return;
+        }
+
+        var layout = PartitionLayout.Of(app.Manifest);
+        if (!layout.IsSameAs(await ReadAsync() ?? PartitionLayout.Single))
+        {
+            var commit = new Commit();
+            commit.Put(Key.Span, LayoutPlan.First(layout).Encode(), KeyArea.System);
+            await store.CommitAsync(0, commit);
+        }
+
+        if (!layout.IsSameAs(known.Find(store.App) ?? PartitionLayout.Single))
+        {
+            known.Save(store.App, layout);
+        }
+    }
+
+    private async Task<PartitionLayout?> ReadAsync() =>
+        await store.GetAsync(0, KeyArea.System, Key) is { } entry
+            ? LayoutPlan.Decode(entry).Layout
+            : null;
+
+    /// <summary>Describes data that the version would not find. Null if there is none.</summary>
+    private async Task<string?> FindMisplacedAsync(AppManifest next)
+    {
+        // A plan exists if the engine wraps a built-in one that a node has used directly.
+        if (await store.ReadPlanAsync() is { } plan)
+        {
+            return plan.Step == LayoutStep.None && plan.Layout.IsSameAs(plan.Layout.NeededBy(next))
+                ? null
+                : "The app's data";
+        }
+
+        var before = await ReadAsync() ?? known.Find(store.App) ?? PartitionLayout.Single;
+        var after = PartitionLayout.Of(next);
+        if (await new LayoutSurvey(store).FindMovingAsync(before, after) is { } key)
+        {
+            return $"The key '{KvRejection.FormatKey(key.Span)}'";
+        }
+
+        var movesWork = (before.Count, before.IsKeyed) != (after.Count, after.IsKeyed);
+        for (var partition = 0; movesWork && partition < before.Count; partition++)
+        {
+            foreach (var (prefix, name) in PlacedRecords)
+            {
+                if (await store.HasAsync(partition, KeyArea.System, prefix))
+                {
+                    return name;
+                }
+            }
+
+            foreach (var state in Enum.GetValues<EventState>())
+            {
+                if (
+                    await store.Engine.ReadEventFunctionsAsync(
+                        store.IdOf(partition),
+                        state,
+                        default
+                    )
+                    is not []
+                )
+                {
+                    return state == EventState.Dead ? "A dead letter" : "An event";
+                }
+            }
+        }
+
+        return null;
+    }
+}
