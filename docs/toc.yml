@@ -70,6 +70,10 @@
         - { name: "Personal data", href: guides/privacy.md }
         - { name: "Telemetry", href: guides/telemetry.md }
         - { name: "Prometheus and Grafana", href: ../deploy/monitoring/README.md }
+    - name: Extend
+      items:
+        - { name: "Storage engines", href: guides/storage-engines.md }
+        - { name: "Contract tests", href: guides/contracts.md }
 - name: Reference
   items:
     - { name: "Settings", href: reference/settings.md }

@@ -17,6 +17,7 @@ internal static class NodeFunctions
             .Add("set", SetAsync)
             .Add("set_in_batch", SetAsync)
             .Add("scan", ScanAsync)
+            .Add("copy", CopyAsync)
             .Add("delete", async (call, ct) => await call.DeleteAsync(call.Text, ct))
             .Add("condition", ConditionAsync)
             .Add("call", CallAsync)
@@ -40,6 +41,12 @@ internal static class NodeFunctions
         var (query, headers) = (request.Query["q"], request.Headers["x-tenant"]);
         return $"{request.Method} {request.Path} {query} {headers}";
     }
+
+    private static async Task CopyAsync(FunctionCall call, CancellationToken ct) =>
+        await call.CommitAsync(
+            new KvBatch().Set("to", (await call.GetAsync("from", ct))?.Text ?? ""),
+            ct
+        );
 
     /// <summary>Payload <c>KEY</c>: returns the value, or "none".</summary>
     private static async Task<string> GetAsync(FunctionCall call, CancellationToken ct) =>

@@ -2,13 +2,13 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
-using Waverless.Contracts.Storage;
 using Waverless.Events;
 using Waverless.Hosting.Support;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Storage;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Hosting;
 

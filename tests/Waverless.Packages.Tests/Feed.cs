@@ -23,6 +23,7 @@ public sealed class Feed : IAsyncLifetime
         "src/Waverless.EntityFrameworkCore",
         "src/Waverless.Telemetry",
         "src/Waverless.Testing",
+        "src/Waverless.Testing.Contracts",
         "src/Waverless.AspNetCore",
         "src/Waverless.Templates",
     ];

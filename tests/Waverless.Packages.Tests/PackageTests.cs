@@ -66,6 +66,21 @@ public sealed partial class PackageTests
         Assert.Equal([$"[{_feed.Version}]"], ranges.Distinct());
     }
 
+    /// <summary>Otherwise, the types of xUnit v2 would clash with those of v3.</summary>
+    [FullRunFact]
+    public void The_contract_tests_hide_their_assertion_library_from_the_compiler()
+    {
+        using var archive = ZipFile.OpenRead(
+            Path.Combine(_feed.Folder, $"Waverless.Testing.Contracts.{_feed.Version}.nupkg")
+        );
+        var library = XDocument
+            .Parse(Read(archive, entry => entry.EndsWith(".nuspec")))
+            .Descendants()
+            .Single(element => element.Attribute("id")?.Value == "xunit.assert");
+
+        Assert.Contains("Compile", library.Attribute("exclude")!.Value, StringComparison.Ordinal);
+    }
+
     /// <summary>The real packages pass the same validation when the feed is packed.</summary>
     [FullRunFact]
     public async Task Packing_fails_if_a_released_member_gets_an_optional_parameter()

@@ -1,39 +1,39 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Waverless.Contracts.Runtime;
-using Waverless.Invocations;
+using Waverless.Contracts;
 using Waverless.Processes.Support;
-using Waverless.Runtime;
+using Waverless.Testing.Contracts;
 
 namespace Waverless.Processes;
 
 /// <summary>Runs the common runtime tests for the process runtime.</summary>
-public sealed class ProcessRuntimeContractTests : FunctionRuntimeContract, IDisposable
+public sealed class ProcessRuntimeContractTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("waverless-").FullName;
-    private readonly ProcessFunctionRuntime _runtime;
 
-    public ProcessRuntimeContractTests() =>
-        _runtime = new(
-            new(),
-            _folder,
-            TimeProvider.System,
-            NullLoggerFactory.Instance,
-            () => false,
-            new PlainMeters(),
-            () => null
-        );
+    public static TheoryData<string> Cases => [.. ContractIn("").Cases];
 
-    public void Dispose()
-    {
-        _runtime.Dispose();
-        Directory.Delete(_folder, recursive: true);
-    }
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    protected override (IFunctionRuntime Runtime, AppVersion Version) Create()
-    {
-        var manifest = ProcessPackage.Manifest("echo", "fail", "spin");
-        return (_runtime, new AppVersion(ProcessPackage.OfFunctions(manifest), null));
-    }
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public Task The_contract_holds(string name) => ContractIn(_folder).PassAsync(name);
 
-    protected override IInvocationHost NewHost(Action? begun) => new TestHost { Begun = begun };
+    private static FunctionRuntimeContract ContractIn(string folder) =>
+        new(
+            () =>
+                new ProcessFunctionRuntime(
+                    new(),
+                    folder,
+                    TimeProvider.System,
+                    NullLoggerFactory.Instance,
+                    () => false,
+                    new PlainMeters(),
+                    () => null
+                ),
+            ProcessPackage.OfFunctions(ProcessPackage.Manifest("echo", "fail", "spin", "copy"))
+        )
+        {
+            Timeout = ShippedCases.Timeout,
+            InvalidPackage = ProcessPackage.OfScript("exit 1", ProcessPackage.Manifest("echo")),
+        };
 }

@@ -1,13 +1,13 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Cluster;
 using Waverless.Cluster.Leases;
-using Waverless.Contracts.Storage;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Database;
 using Waverless.Storage.Postgres.Log;
+using Waverless.Testing.Contracts;
 
 namespace Waverless.Storage.Postgres;
 

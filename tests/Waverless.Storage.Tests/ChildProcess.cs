@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
-using Waverless.Contracts.Storage;
 using Waverless.Kv;
 using Waverless.Storage.Backups;
 using Waverless.Storage.History;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Globalization;
-using Waverless.Contracts.Storage;
 using Waverless.Kv;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage;
 

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using Waverless.Contracts.Storage;
 using Waverless.Kv;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage;
 

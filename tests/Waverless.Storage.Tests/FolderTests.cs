@@ -1,9 +1,9 @@
-using Waverless.Contracts.Storage;
 using Waverless.Kv;
 using Waverless.Maintenance;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
 using Waverless.Storage.Native;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage;
 

@@ -1,7 +1,7 @@
 using Waverless.Concurrency;
-using Waverless.Contracts.Storage;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage;
 

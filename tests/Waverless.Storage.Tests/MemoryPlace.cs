@@ -1,6 +1,6 @@
-using Waverless.Contracts.Storage;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Testing.Contracts;
 
 namespace Waverless.Storage;
 

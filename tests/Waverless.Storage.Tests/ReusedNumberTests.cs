@@ -1,12 +1,13 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using Waverless.Contracts.Storage;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
 using Waverless.Storage.Native;
+using Waverless.Testing.Contracts;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage;
 

@@ -1,10 +1,10 @@
 using CsCheck;
-using Waverless.Contracts.Storage;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
 using Waverless.Storage.Native;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage;
 

@@ -1,8 +1,8 @@
 using System.Buffers;
-using Waverless.Contracts.Storage;
 using Waverless.Kv;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage;
 

@@ -1,12 +1,13 @@
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
-using Waverless.Contracts.Storage;
 using Waverless.Events;
 using Waverless.History;
 using Waverless.Kv;
 using Waverless.Maintenance;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
+using Waverless.Testing.Contracts;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage;
 

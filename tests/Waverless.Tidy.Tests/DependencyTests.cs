@@ -32,6 +32,7 @@ public sealed class DependencyTests
         ["Waverless.Telemetry"] = ["Waverless.Hosting"],
         ["Waverless.Templates"] = [],
         ["Waverless.Testing"] = ["Waverless.Hosting"],
+        ["Waverless.Testing.Contracts"] = ["Waverless.Cluster"],
         ["Waverless.AspNetCore"] = ["Waverless.Hosting", "Waverless.Telemetry"],
         ["Waverless.Experiments"] =
         [

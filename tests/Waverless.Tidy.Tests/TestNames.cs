@@ -7,7 +7,7 @@ internal static partial class TestNames
 {
     private static readonly Lazy<ILookup<string, string>> Sources = new(() =>
         (
-            from file in Repository.CSharp("tests")
+            from file in Repository.CSharp("tests", "src/Waverless.Testing.Contracts")
             let text = Repository.Text(file)
             from Match type in Class().Matches(text)
             select (type.Groups[1].Value, text)

@@ -2,11 +2,11 @@ using System.Buffers;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Cluster.Placement;
-using Waverless.Contracts.Storage;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
 using Waverless.Storage.Postgres.Log;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage.Postgres.Sql;
 

@@ -1,7 +1,7 @@
-using Waverless.Contracts.Storage;
 using Waverless.Kv;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage.Apply;
 

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
-using Waverless.Contracts.Storage;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage.Backups;
 

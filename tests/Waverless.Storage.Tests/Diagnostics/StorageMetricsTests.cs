@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Text.RegularExpressions;
-using Waverless.Contracts.Storage;
 using Waverless.Diagnostics;
 using Waverless.Kv;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage.Diagnostics;
 

@@ -2,12 +2,12 @@ using System.Buffers;
 using System.Globalization;
 using System.IO.Compression;
 using System.Text;
-using Waverless.Contracts.Storage;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
 using Waverless.Storage.Native;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage.Formats;
 

@@ -3,12 +3,12 @@ using System.IO.Compression;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Waverless.Contracts.Storage;
 using Waverless.Events;
 using Waverless.History;
 using Waverless.Kv;
 using Waverless.Maintenance;
 using Waverless.Storage.History;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage.Formats;
 

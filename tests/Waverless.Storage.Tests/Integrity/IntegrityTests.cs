@@ -1,11 +1,11 @@
 using System.Text;
-using Waverless.Contracts.Storage;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Maintenance;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage.Integrity;
 

@@ -1,9 +1,9 @@
 using System.Text;
-using Waverless.Contracts.Storage;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage.Logs;
 

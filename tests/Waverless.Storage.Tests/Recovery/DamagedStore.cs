@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
-using Waverless.Contracts.Storage;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
+using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage.Recovery;
 

@@ -1,11 +1,11 @@
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Contracts.Runtime;
-using Waverless.Invocations;
+using Waverless.Contracts;
+using Waverless.Testing.Contracts;
 
 namespace Waverless.Runtime.Managed;
 
 /// <summary>Runs the common runtime tests for the runtime of .NET functions.</summary>
-public sealed class ManagedFunctionRuntimeContractTests : FunctionRuntimeContract, IDisposable
+public sealed class ManagedFunctionRuntimeContractTests
 {
     private static readonly FunctionRegistration[] Functions =
     [
@@ -20,28 +20,31 @@ public sealed class ManagedFunctionRuntimeContractTests : FunctionRuntimeContrac
             "t/spin",
             (CancellationToken ct) => Task.Delay(Timeout.InfiniteTimeSpan, ct)
         ),
+        FunctionRegistration.ForDelegate(
+            "t/copy",
+            async (FunctionContext context) =>
+            {
+                await context.SetTextAsync("to", (await context.GetTextAsync("from"))!);
+            }
+        ),
     ];
 
-    private readonly ServiceProvider _services = new ServiceCollection().BuildServiceProvider();
-    private readonly ManagedRuntime _runtime;
+    private static readonly ServiceProvider Services =
+        new ServiceCollection().BuildServiceProvider();
 
-    public ManagedFunctionRuntimeContractTests() =>
-        _runtime = new ManagedRuntime(
-            Functions,
-            _services,
-            TimeProvider.System,
-            new RecordingLogger()
-        );
-
-    public void Dispose()
+    private static readonly FunctionRuntimeContract Contract = new(
+        () => new ManagedRuntime(Functions, Services, TimeProvider.System, new RecordingLogger()),
+        ManagedApps.ToPackages(Functions)[0]
+    )
     {
-        _runtime.Dispose();
-        _services.Dispose();
-    }
+        Timeout = ShippedCases.Timeout,
+    };
 
-    protected override (IFunctionRuntime Runtime, AppVersion Version) Create() =>
-        (_runtime, new AppVersion(ManagedApps.ToPackages(Functions)[0], null));
+    // Invalid .NET functions are rejected when they are registered.
+    public static TheoryData<string> Cases =>
+        [.. Contract.Cases.Where(name => !name.Contains("invalid_app", StringComparison.Ordinal))];
 
-    protected override IInvocationHost NewHost(Action? begun) =>
-        new FakeInvocationHost { Begun = begun };
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public Task The_contract_holds(string name) => Contract.PassAsync(name);
 }

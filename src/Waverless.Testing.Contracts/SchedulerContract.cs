@@ -1,0 +1,19 @@
+using Waverless.Scheduling;
+using Waverless.Testing.Contracts.Scheduling;
+
+namespace Waverless.Testing.Contracts;
+
+/// <summary>Tests an implementation of <see cref="IScheduler"/>.</summary>
+/// <param name="createScheduler">Creates a scheduler. The case disposes it if it is disposable.</param>
+public sealed class SchedulerContract(Func<IScheduler> createScheduler)
+    : ContractSuite("scheduler", typeof(PickContract))
+{
+    /// <summary>
+    /// Whether the scheduler promises the same node for the same <see cref="SchedulingRequest.Key"/>.
+    /// </summary>
+    /// <value>Default: false, which skips the case for this promise.</value>
+    public bool HasKeyAffinity { get; init; }
+
+    internal Func<IScheduler> CreateScheduler { get; } =
+        createScheduler ?? throw new ArgumentNullException(nameof(createScheduler));
+}

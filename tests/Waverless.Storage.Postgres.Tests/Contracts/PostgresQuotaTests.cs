@@ -1,8 +1,0 @@
-using Waverless.Contracts.Storage;
-
-namespace Waverless.Storage.Postgres.Contracts;
-
-public sealed class PostgresQuotaTests : QuotaContract
-{
-    protected override StoragePlace CreatePlace() => new PostgresPlace();
-}

@@ -1,8 +1,0 @@
-using Waverless.Contracts.Storage;
-
-namespace Waverless.Storage.Postgres.Contracts;
-
-public sealed class PostgresSnapshotTests : SnapshotContract
-{
-    protected override StoragePlace CreatePlace() => new PostgresPlace();
-}
