@@ -78,7 +78,11 @@ public sealed partial class PackageTests
             .Descendants()
             .Single(element => element.Attribute("id")?.Value == "xunit.assert");
 
-        Assert.Contains("Compile", library.Attribute("exclude")!.Value, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "Compile",
+            library.Attribute("include")!.Value,
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>The real packages pass the same validation when the feed is packed.</summary>

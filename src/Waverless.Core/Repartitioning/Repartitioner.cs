@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using Waverless.Apps;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
