@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Testing.Contracts.Runtime;
 
@@ -225,7 +226,43 @@ internal sealed class RuntimeContract : CaseGroup
             Payload = payload,
             Deadline = Deadline.After(TimeProvider.System, timeout ?? TimeSpan.FromMinutes(5)),
         };
-        return await _app.InvokeAsync(call, host ?? new(), ct ?? Ct);
+        return _app.Traits.EnforcesDeadlines || _runtime is ManagedRuntime
+            ? await _app.InvokeAsync(call, host ?? new(), ct ?? Ct)
+            : await SuperviseAsync(call, host ?? new(), ct ?? Ct);
+    }
+
+    /// <summary>Cancels the token at the deadline, as a node does, but never abandons the run.</summary>
+    private async Task<InvocationResult> SuperviseAsync(
+        Invocation call,
+        ContractHost host,
+        CancellationToken ct
+    )
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        ending.CancelAfter(
+            (int)Math.Max(0, call.Deadline.Remaining(TimeProvider.System).TotalMilliseconds)
+        );
+        try
+        {
+            var result = await _app.InvokeAsync(call, host, ending.Token);
+            return result.Status == InvocationStatus.Cancelled && ending.IsCancellationRequested
+                ? Interrupted()
+                : result;
+        }
+        catch (InvocationRefusedException refusal)
+        {
+            return InvocationResult.Fail(refusal.Status, refusal.Message);
+        }
+        catch (OperationCanceledException) when (ending.IsCancellationRequested)
+        {
+            return Interrupted();
+        }
+
+        InvocationResult Interrupted() =>
+            InvocationResult.Fail(
+                ct.IsCancellationRequested ? InvocationStatus.Cancelled : InvocationStatus.TimedOut,
+                "The invocation was interrupted."
+            );
     }
 
     /// <summary>Starts an invocation and waits until the function runs.</summary>

@@ -34,7 +34,11 @@ internal sealed class WordRuntime(string? fault = null) : IFunctionRuntime
         private IInvocationHost? _firstHost;
         private int _running;
 
-        public AppTraits Traits { get; } = new(InstanceKind.Shared, false, CommitMode.Atomic);
+        public AppTraits Traits { get; } =
+            new(InstanceKind.Shared, false, CommitMode.Atomic)
+            {
+                EnforcesDeadlines = fault == "no deadline",
+            };
 
         public async ValueTask<InvocationResult> InvokeAsync(
             Invocation call,
@@ -93,18 +97,10 @@ internal sealed class WordRuntime(string? fault = null) : IFunctionRuntime
                 case "return":
                     return InvocationResult.Completed(call.Payload.Bytes.ToArray());
                 case "loop":
-                    while (
-                        fault == "no deadline"
-                        || call.Deadline.Remaining(TimeProvider.System) > TimeSpan.Zero
-                    )
+                    while (true)
                     {
                         await Task.Delay(1, ct);
                     }
-
-                    return InvocationResult.Fail(
-                        InvocationStatus.TimedOut,
-                        "The deadline has passed."
-                    );
                 case "assign":
                     var value = new ArrayBufferWriter<byte>();
                     await host.GetAsync("from", value, ct);
