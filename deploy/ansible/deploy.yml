@@ -29,6 +29,29 @@
         - name: Install the package
           ansible.builtin.apt: {name: "{{ icu_packages.stdout.split()[0] }}"}
 
+    - name: Install libmsquic, for QUIC between the hosts
+      when: msquic_source | length > 0
+      ansible.builtin.script: install-msquic.sh
+      environment:
+        LC_ALL: C
+        MSQUIC_REPOSITORY: "{{ msquic_source }}"
+        MSQUIC_KEYS: "{{ msquic_keys | default('BC528686B50D79E339D3721CEB3E94ADBE1229CF,AA86F75E427A19DD33346403EE4D7792F748182B') }}"
+      register: msquic
+      changed_when: "'Setting up libmsquic' in msquic.stdout | default('')"
+      failed_when: false
+
+    - name: Report that libmsquic was not installed
+      when: msquic.rc | default(0) != 0
+      ansible.builtin.debug:
+        msg:
+          - "WARNING: libmsquic was not installed or updated. Without it, this host connects over TCP instead of QUIC."
+          - "{{ msquic.stdout_lines[-5:] + msquic.stderr_lines[-5:] }}"
+
+    # A host loads the library when it starts.
+    - name: Schedule a restart for the new library
+      when: msquic.changed
+      ansible.builtin.file: {path: "/opt/{{ app }}/started", state: absent}
+
     - name: Create the user
       ansible.builtin.user: {name: "{{ app }}", system: true, create_home: false, shell: /usr/sbin/nologin}
 
@@ -46,6 +69,7 @@
       ansible.builtin.template: {src: host.service.j2, dest: "/etc/systemd/system/{{ app }}.service", mode: "0644"}
       register: service_file
   vars:
+    msquic_source: "{{ msquic_repository | default('https://packages.microsoft.com') }}"
     release: "/opt/{{ app }}/{{ packed.stat.checksum[:12] }}"
 
 - name: Configure the balancers

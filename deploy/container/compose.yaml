@@ -6,6 +6,7 @@ services:
     image: ${IMAGE:-shop}
     deploy:
       replicas: 3
+    # The hosts reach each other over UDP (QUIC) and TCP in the default network, without published ports.
     # Only for this machine, because /metrics needs no key.
     ports: ["127.0.0.1:8080-8082:8080"]
     environment:

@@ -58,6 +58,7 @@ public sealed class ContainerTests(Containers containers, Templates templates)
             $"--file={Files}/Dockerfile",
             "--build-arg=BASE=localhost/aspnet",
             "--build-arg=HOST=boxed",
+            "--build-arg=MSQUIC_REPOSITORY=",
             "--tag=boxed",
             "out"
         );

@@ -18,7 +18,8 @@ public sealed partial class DeploymentFileTests(Feed feed)
             .Single()
             .Text.Split('\n')
             .Where(line => !line.StartsWith("kubectl rollout", StringComparison.Ordinal))
-            .Concat(Change().Matches(page).Select(command => command.Value));
+            .Concat(Change().Matches(page).Select(command => command.Value))
+            .Append("kubectl apply -f deploy/kubernetes/network-policy.yaml");
 
         var output = await RunAsync(
             ["etcd", "kube-apiserver", "kubectl"],
@@ -62,6 +63,13 @@ public sealed partial class DeploymentFileTests(Feed feed)
                 + $"promtool check config {folder}/prometheus.yml"
         );
     }
+
+    [FullRunFact]
+    public Task The_image_and_the_playbook_install_libmsquic_only_with_a_valid_signature() =>
+        RunAsync(
+            ["apt-get", "dpkg-deb", "gpg", "gpg-agent"],
+            "tests/Waverless.Packages.Tests/check-msquic.sh"
+        );
 
     private async Task<string> RunAsync(
         string[] programs,

@@ -60,6 +60,7 @@ all:
     app: shop
     archive: $archive
     port: 8080
+    msquic_repository: ""
     ansible_user: root
     ansible_ssh_private_key_file: $folder/key
     ansible_ssh_common_args: -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null
