@@ -60,9 +60,6 @@
         - { name: "Rolling updates", href: guides/updates.md }
         - { name: "Cluster without a database", href: guides/cluster.md }
         - { name: "Scheduling", href: guides/scheduling.md }
-    - name: Extend
-      items:
-        - { name: "Runtimes and schedulers", href: guides/extending.md }
     - name: Operate
       items:
         - { name: "Dashboard", href: guides/dashboard.md }
@@ -72,6 +69,7 @@
         - { name: "Prometheus and Grafana", href: ../deploy/monitoring/README.md }
     - name: Extend
       items:
+        - { name: "Runtimes and schedulers", href: guides/extending.md }
         - { name: "Storage engines", href: guides/storage-engines.md }
         - { name: "Contract tests", href: guides/contracts.md }
 - name: Reference

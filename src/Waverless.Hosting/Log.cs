@@ -7,7 +7,16 @@ namespace Waverless.Hosting;
 internal static partial class Log
 {
     [LoggerMessage(
-        4070,
+        4072,
+        LogLevel.Warning,
+        "The storage engine {Engine} cannot move partitions, so their owners follow from the cluster file. "
+            + "Use this engine on all nodes, and never change the workers or their weights: keys would "
+            + "appear absent. A wrapper from DecorateStorage() has no such limit."
+    )]
+    public static partial void OwnersAreFixed(ILogger logger, Type engine);
+
+    [LoggerMessage(
+        4071,
         LogLevel.Warning,
         "A node with the HTTP settings [{Sender}] forwards requests, but this node runs them with [{Own}]. "
             + "Give all nodes the same 'Waverless:Http:StrictBinding' and ConfigureHttpJson()."

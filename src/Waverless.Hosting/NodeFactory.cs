@@ -45,10 +45,9 @@ internal static class NodeFactory
         }
         else if (cluster is not null && engine.As<IPartitionTransfer>() is null)
         {
-            // The node would ignore the placement map, and report the keys of moved partitions as absent.
-            throw new ClusterSetupException(
-                $"The storage engine {engine.GetType()} cannot move partitions, which a cluster needs. "
-                    + "Run a single node, or wrap the built-in engine with DecorateStorage."
+            Log.OwnersAreFixed(
+                services.GetRequiredService<NodeLoggers>().CreateLogger("Waverless.Cluster"),
+                engine.GetType()
             );
         }
 

@@ -128,7 +128,8 @@ internal static class LogId
     public const int ProcessRestoreFailed = 6010;
     public const int StandbyFailed = 6011;
     public const int StartFilesRefused = 6015;
-    public const int RequestSettingsDiffer = 4070;
+    public const int RequestSettingsDiffer = 4071;
+    public const int OwnersAreFixed = 4072;
     public const int LokiRefused = 7000;
 
     /// <summary>Returns the name of an id's constant, or the number if there is no constant.</summary>

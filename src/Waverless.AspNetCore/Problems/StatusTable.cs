@@ -402,6 +402,7 @@ internal static class StatusTable
                     MaintenanceBusy,
                     StorageFull,
                     StorageFailed,
+                    StorageUnsupported,
                     Unavailable,
                 ],
                 kind => kind.Code == code

@@ -160,7 +160,7 @@ internal sealed class AppRemover(
             var eraser = new PartitionEraser(
                 store,
                 partition.Number,
-                node.LocalEngine is IRepartitionable,
+                node.LocalEngine.As<IRepartitionable>() is not null,
                 confirm,
                 events.Jobs
             );

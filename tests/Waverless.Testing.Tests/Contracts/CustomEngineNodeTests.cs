@@ -265,18 +265,25 @@ public sealed class CustomEngineNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task Backups_and_clusters_are_refused_on_a_custom_engine()
+    public async Task Backups_are_refused_on_a_custom_engine()
     {
-        var cluster = await Assert.ThrowsAnyAsync<Exception>(() =>
-            StartAsync(false, ports: FreePorts.Find(1))
-        );
         await using var node = await StartAsync(false);
         var backup = await Assert.ThrowsAsync<StorageException>(() =>
             node.Get<IStoreMaintenance>().BackupAsync(_folder)
         );
 
-        Assert.Contains("PlainEngine cannot move partitions", cluster.Message);
         Assert.Contains("Implement IStoreMaintenance", backup.Message);
+    }
+
+    [Fact]
+    [ExpectsLog(Faults.Peers, LogId.OwnersAreFixed)]
+    public async Task A_cluster_node_runs_on_a_custom_engine()
+    {
+        await using var node = await StartAsync(false, ports: FreePorts.Find(1));
+
+        await node.Store.SetTextAsync("k", "v");
+
+        Assert.Equal("v", await node.Store.GetTextAsync("k"));
     }
 
     [Fact]

@@ -30,7 +30,12 @@ internal abstract class StoreView(string name, string? exclusive) : INodeView
         catch (StorageException failure)
         {
             return ViewResponse.Error(
-                failure.Error == StorageError.Unavailable ? "unavailable" : "storage_failed",
+                failure.Error switch
+                {
+                    StorageError.Unavailable => "unavailable",
+                    StorageError.Unsupported => "storage_unsupported",
+                    _ => "storage_failed",
+                },
                 failure.Message
             );
         }
