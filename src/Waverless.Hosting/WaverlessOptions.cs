@@ -206,7 +206,7 @@ public sealed class WaverlessOptions
     public string CertificateFolder { get; set; } = "waverless-certificates";
 
     /// <summary>Transport protocol between nodes.</summary>
-    /// <value>Default: QUIC if the machine supports it, otherwise TCP with TLS 1.3.</value>
+    /// <value>Default: QUIC to each node that can be reached over QUIC, otherwise TCP with TLS 1.3.</value>
     public TransportKind Transport { get; set; } = TransportKind.Automatic;
 
     /// <summary>

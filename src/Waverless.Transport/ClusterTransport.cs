@@ -16,7 +16,6 @@ public static class ClusterTransport
     public static ITransport Create(TransportOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var (wire, reason) = TransportSelection.Choose(options);
-        return new WireTransport(options, wire, reason);
+        return new WireTransport(options, TransportSelection.Choose(options));
     }
 }

@@ -11,6 +11,9 @@ internal sealed class IdleClock
     private bool _hasReceived;
     private int _ticks;
 
+    /// <summary>Whether data has arrived since the last tick.</summary>
+    public bool HasReceived => Volatile.Read(ref _hasReceived);
+
     /// <summary>Resets the idle time. Called when data has arrived.</summary>
     public void Reset() => Volatile.Write(ref _hasReceived, true);
 

@@ -3,12 +3,12 @@ namespace Waverless.Transport;
 /// <summary>Protocols for the communication between nodes.</summary>
 public enum TransportKind
 {
-    /// <summary>QUIC if the machine supports it, otherwise TCP.</summary>
+    /// <summary>QUIC to each node that can be reached over QUIC, and TCP to the other nodes.</summary>
     Automatic = 0,
 
-    /// <summary>QUIC. Fails if the machine does not support it.</summary>
+    /// <summary>Only QUIC. Fails if the machine does not support it.</summary>
     Quic = 1,
 
-    /// <summary>TCP with TLS 1.3.</summary>
+    /// <summary>Only TCP with TLS 1.3.</summary>
     Tcp = 2,
 }

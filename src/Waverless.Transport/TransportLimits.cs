@@ -57,8 +57,12 @@ public sealed record TransportLimits
     /// <value>Default: 2 s.</value>
     public TimeSpan DeadAfter { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Time without received data after which a ping is sent.</summary>
-    internal TimeSpan PingInterval => DeadAfter / 4;
+    /// <summary>
+    /// Time without received data after which a ping is sent. The upper limit lets a node leave a blocked
+    /// QUIC connection before the membership protocol declares the other node failed.
+    /// </summary>
+    internal TimeSpan PingInterval =>
+        TimeSpan.FromSeconds(Math.Min(DeadAfter.TotalSeconds / 4, 0.5));
 
     /// <summary>
     /// Delay after the first failed attempt to connect. It doubles with each further failure.

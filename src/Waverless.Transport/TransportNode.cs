@@ -16,6 +16,8 @@ internal sealed class TransportNode
 
     private const int BootIdBytes = 16;
 
+    private ulong _generation;
+
     public TransportNode(TransportOptions options)
     {
         Options = options;
@@ -61,6 +63,9 @@ internal sealed class TransportNode
         var now = Now;
         return ticks >= long.MaxValue - now ? long.MaxValue : now + (long)ticks;
     }
+
+    /// <summary>Returns a number that is higher than that of all links that were used earlier.</summary>
+    public ulong NextGeneration() => Interlocked.Increment(ref _generation);
 
     public TimeSpan Since(long timestamp) => Options.Time.GetElapsedTime(timestamp);
 

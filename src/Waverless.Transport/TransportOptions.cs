@@ -23,7 +23,7 @@ public sealed record TransportOptions
     public string? AdvertisedHost { get; init; }
 
     /// <summary>Protocol for the communication between nodes.</summary>
-    /// <value>Default: QUIC if the machine supports it, otherwise TCP.</value>
+    /// <value>Default: QUIC to each node that can be reached over QUIC, otherwise TCP.</value>
     public TransportKind Kind { get; init; }
 
     /// <summary>Limits of the transport.</summary>

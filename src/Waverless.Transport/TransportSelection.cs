@@ -1,20 +1,22 @@
 using System.Net.Quic;
+using System.Runtime.Versioning;
+using Waverless.Transport.Peers;
 using Waverless.Transport.Wires;
 
 namespace Waverless.Transport;
 
-/// <summary>Selects the protocol that a node uses.</summary>
+/// <summary>Selects the protocols that a node uses.</summary>
 internal static class TransportSelection
 {
-    /// <summary>Returns the selected protocol and the reason for the selection.</summary>
+    /// <summary>Returns the selected protocols and the reason for the selection.</summary>
     /// <exception cref="PlatformNotSupportedException">
     /// QUIC is required but not available.
     /// </exception>
-    public static (IWire Wire, string Reason) Choose(TransportOptions options)
+    public static WireSet Choose(TransportOptions options)
     {
         if (options.Kind == TransportKind.Tcp)
         {
-            return (new TcpWire(options), "TCP with TLS 1.3 is configured.");
+            return new(options, ProtocolChoice.OnlyTcp, Tcp);
         }
 
         // The platform checks are redundant at run time, but the platform analyzer requires them.
@@ -23,7 +25,9 @@ internal static class TransportSelection
             && QuicListener.IsSupported
         )
         {
-            return (new QuicWire(options), "QUIC is available.");
+            return options.Kind == TransportKind.Quic
+                ? new(options, ProtocolChoice.OnlyQuic, Quic)
+                : new(options, ProtocolChoice.Preferred, Quic, Tcp);
         }
 
         if (options.Kind == TransportKind.Quic)
@@ -31,8 +35,21 @@ internal static class TransportSelection
             throw new PlatformNotSupportedException(NoQuicMessage);
         }
 
-        return (new TcpWire(options), NoQuicMessage + " TCP with TLS 1.3 is used.");
+        return new(options, ProtocolChoice.Unavailable, Tcp);
     }
+
+    /// <summary>Returns the text that the log shows when the node starts listening.</summary>
+    public static string Explain(ProtocolChoice choice) =>
+        choice == ProtocolChoice.Unavailable
+            ? NoQuicMessage + " TCP with TLS 1.3 is used."
+            : choice.Text;
+
+    private static TcpWire Tcp(TransportOptions options) => new(options);
+
+    [SupportedOSPlatform("linux")]
+    [SupportedOSPlatform("macos")]
+    [SupportedOSPlatform("windows")]
+    private static QuicWire Quic(TransportOptions options) => new(options);
 
     private const string NoQuicMessage =
         "QUIC is not available: libmsquic or TLS 1.3 is missing "

@@ -12,8 +12,7 @@ namespace Waverless.Transport;
 internal sealed class WireTransport : ITransport
 {
     private readonly TransportNode _node;
-    private readonly IWire _wire;
-    private readonly string _reason;
+    private readonly WireSet _wires;
     private readonly ConcurrentDictionary<NodeId, Peer> _peers = new();
     private readonly ITimer _ticks;
     private Acceptor? _acceptor;
@@ -22,16 +21,24 @@ internal sealed class WireTransport : ITransport
 
     /// <summary>Creates a transport that does not listen yet.</summary>
     /// <param name="options">Options of the node.</param>
-    /// <param name="wire">Protocol implementation. The transport disposes it.</param>
-    /// <param name="reason">Text for the log that explains why this protocol was selected.</param>
-    public WireTransport(TransportOptions options, IWire wire, string reason)
+    /// <param name="wires">The protocols. The transport disposes them.</param>
+    public WireTransport(TransportOptions options, WireSet wires)
     {
-        (_node, _wire, _reason) = (new TransportNode(options), wire, reason);
+        (_node, _wires) = (new TransportNode(options), wires);
+        _node.Metrics.ObservePeers(() => Connections.Select(connection => connection.Choice));
         var period = TransportNode.TickInterval;
         _ticks = options.Time.CreateTimer(_ => Tick(), null, period, period);
     }
 
-    public string Name => _wire.Name;
+    public string Name => _wires.Preferred.Name;
+
+    /// <summary>The open connections from this node, in the order of the node ids.</summary>
+    public IEnumerable<(NodeId Node, ProtocolChoice Choice)> Connections =>
+        from peer in _peers
+        let choice = peer.Value.Choice
+        where choice is not null
+        orderby peer.Key.Value
+        select (peer.Key, choice);
 
     public NodeAddress Local =>
         _local ?? throw new InvalidOperationException("The transport is not listening yet.");
@@ -44,12 +51,13 @@ internal sealed class WireTransport : ITransport
             throw new InvalidOperationException("The transport is already listening.");
         }
 
-        _acceptor = new Acceptor(_node, handler);
-        var port = await _wire.ListenAsync(_acceptor.Accept, ct);
+        _acceptor = new Acceptor(_node, _wires, handler);
+        var port = await _wires.ListenAsync(_acceptor.Accept, ct);
         var options = _node.Options;
         var host = options.AdvertisedHost ?? options.Listen.Address.ToString();
         _local = new NodeAddress(_node.Id, host, port);
-        Log.Listening(_node.Logger, Name, _local, _reason);
+        var (names, reason) = (_wires.ListenerNames, TransportSelection.Explain(_wires.Choice));
+        Log.Listening(_node.Logger, names, _local, reason);
     }
 
     public ValueTask<TransportReply> SendAsync(
@@ -109,7 +117,7 @@ internal sealed class WireTransport : ITransport
         }
 
         _acceptor?.Close();
-        await _wire.DisposeAsync();
+        await _wires.DisposeAsync();
     }
 
     private async ValueTask<TransportReply> ConnectAndSendAsync(
@@ -180,7 +188,7 @@ internal sealed class WireTransport : ITransport
                     return null;
                 }
 
-                known = _peers.GetOrAdd(to.Id, _ => new Peer(_node, _wire, to));
+                known = _peers.GetOrAdd(to.Id, _ => new Peer(_node, _wires, to));
             }
 
             if (known.Address == to)
@@ -188,7 +196,7 @@ internal sealed class WireTransport : ITransport
                 return known;
             }
 
-            var moved = new Peer(_node, _wire, to);
+            var moved = new Peer(_node, _wires, to);
             if (_peers.TryUpdate(to.Id, moved, known))
             {
                 known.Close(
@@ -215,7 +223,7 @@ internal sealed class WireTransport : ITransport
         var now = _node.Now;
         foreach (var (_, peer) in _peers)
         {
-            peer.Current?.Tick(now);
+            peer.Tick(now);
         }
 
         _acceptor?.Tick(now);

@@ -9,6 +9,7 @@ public sealed class ClusterCommandTests(ToolCluster cluster) : IClassFixture<Too
     {
         var nodes = (await cluster.Tool.RunAsync("nodes", "--json")).Ends(ExitCode.Ok).Json;
         Assert.Equal(3, nodes.GetProperty("nodes").GetArrayLength());
+        Assert.Matches(@"\d +(quic|tcp) +\w", (await cluster.Tool.RunAsync("nodes")).Out);
 
         var token = await cluster.Tool.RunAsync("join-token", "--lifetime", "2h", "--json");
         Assert.StartsWith(

@@ -15,8 +15,8 @@ internal sealed class RawPair : IAsyncDisposable
     private const int BufferBytes = 64 * 1024;
 
     private readonly ClusterAuthority _authority = ClusterAuthority.Create("raw");
-    private readonly IWire _server;
-    private readonly IWire _client;
+    private readonly WireSet _server;
+    private readonly WireSet _client;
     private readonly bool _isEcho;
     private WireChannel? _channel;
     private long _expected;
@@ -24,8 +24,8 @@ internal sealed class RawPair : IAsyncDisposable
     private RawPair(TransportKind kind, bool isEcho)
     {
         _isEcho = isEcho;
-        (_server, _) = TransportSelection.Choose(Options(kind, 2));
-        (_client, _) = TransportSelection.Choose(Options(kind, 1));
+        _server = TransportSelection.Choose(Options(kind, 2));
+        _client = TransportSelection.Choose(Options(kind, 1));
     }
 
     public WireChannel Channel => _channel!;
@@ -34,7 +34,10 @@ internal sealed class RawPair : IAsyncDisposable
     {
         var pair = new RawPair(kind, isEcho);
         var port = await pair._server.ListenAsync(channel => _ = pair.ServeAsync(channel), default);
-        var link = await pair._client.DialAsync(new(new NodeId(2), "127.0.0.1", port), default);
+        var link = await pair._client.Preferred.DialAsync(
+            new(new NodeId(2), "127.0.0.1", port),
+            default
+        );
         pair._channel = await link.OpenAsync(default);
         return pair;
     }

@@ -24,11 +24,22 @@ internal sealed class TransportPair : IAsyncDisposable, ITransportHandler
 
     public NodeAddress Two => _two.Local;
 
+    private bool IsOnNamedProtocol =>
+        ((WireTransport)_one).Connections.Any(peer => peer.Choice.Protocol == _one.Name);
+
     public static async Task<TransportPair> StartAsync(TransportKind kind)
     {
         var pair = new TransportPair(kind);
         await pair._one.ListenAsync(pair, default);
         await pair._two.ListenAsync(pair, default);
+
+        // TCP can connect first in a new process. The rows must measure the protocol that they name.
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (await pair.AskAsync() != 0 || !pair.IsOnNamedProtocol)
+        {
+            await Task.Delay(10, timeout.Token);
+        }
+
         return pair;
     }
 

@@ -19,8 +19,37 @@ internal static class NodesCommand
             {
                 var response = await run.Node.GetAsync<NodesInfo>("nodes", QueryText.None, ct);
                 run.Output.PrintResponse(response, list => TableOf(list.Nodes));
+                if (
+                    !run.Output.IsJson
+                    && ConnectionsOf(response.Value.Nodes) is { Rows.Count: > 0 } table
+                )
+                {
+                    run.Output.Line();
+                    run.Output.Table(table);
+                }
             }
         );
+
+    private static TextTable ConnectionsOf(NodeInfo[] nodes)
+    {
+        var table = new TextTable(">From", "To", "Protocol", "Reason");
+        foreach (var node in nodes)
+        {
+            foreach (
+                var peers in (node.Connections ?? []).GroupBy(peer => (peer.Protocol, peer.Text))
+            )
+            {
+                table.Add(
+                    new($"{node.Node}", Tone.Strong),
+                    string.Join(",", peers.Select(peer => peer.Node)),
+                    peers.Key.Protocol,
+                    peers.Key.Text
+                );
+            }
+        }
+
+        return table;
+    }
 
     public static TextTable TableOf(NodeInfo[] nodes)
     {

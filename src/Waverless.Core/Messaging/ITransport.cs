@@ -8,7 +8,7 @@ namespace Waverless.Messaging;
 /// </summary>
 public interface ITransport : IAsyncDisposable
 {
-    /// <summary>A short name in lower case: <c>quic</c>, <c>tcp</c> or <c>memory</c>.</summary>
+    /// <summary>The preferred protocol in lower case: <c>quic</c>, <c>tcp</c> or <c>memory</c>.</summary>
     string Name { get; }
 
     /// <summary>

@@ -19,6 +19,7 @@ internal sealed record NodeReport(NodeInfo Self);
 /// <summary>A node. Most members are absent if the node does not respond.</summary>
 /// <param name="Since">Time of the last change of state. Absent if the node responds.</param>
 /// <param name="Cpu">Processor usage, from 0 to 1.</param>
+/// <param name="Connections">Open connections to other nodes. Absent in the overview.</param>
 internal sealed record NodeInfo(
     uint Node,
     string? Name,
@@ -35,7 +36,25 @@ internal sealed record NodeInfo(
     long? MemoryLimitBytes = null,
     long? DiskFreeBytes = null,
     LoadInfo? Load = null,
-    int? WarmInstances = null
+    int? WarmInstances = null,
+    PeerConnectionInfo[]? Connections = null
+);
+
+/// <summary>A connection to another node, and the reason for its protocol.</summary>
+/// <param name="Text">The reason as a sentence.</param>
+internal sealed record PeerConnectionInfo(
+    uint Node,
+    [property: AllowedValues("quic", "tcp")] string Protocol,
+    [property: AllowedValues(
+        "preferred",
+        "configured",
+        "quic_unavailable",
+        "peer_tcp_only",
+        "quic_pending",
+        "quic_failed"
+    )]
+        string Reason,
+    string Text
 );
 
 internal sealed record LoadInfo(int Active, int Queued, int Slots);

@@ -5,6 +5,7 @@ using Waverless.Hosting.Health;
 using Waverless.Nodes;
 using Waverless.Processes;
 using Waverless.Runtime;
+using Waverless.Transport.Peers;
 
 namespace Waverless.Hosting.Checks;
 
@@ -41,6 +42,10 @@ internal sealed class NodeChecks(
         {
             var until = cluster.Identity.Certificate.NotAfter.ToUniversalTime();
             yield return CheckCertificate(until, time.GetUtcNow());
+            if (CheckConnections() is { } connections)
+            {
+                yield return connections;
+            }
         }
 
         yield return CheckConfiguration();
@@ -61,6 +66,25 @@ internal sealed class NodeChecks(
                 Fix =
                     "Create a new certificate for the node and restart the node "
                     + "(docs/guides/cluster.md).",
+            };
+    }
+
+    /// <summary>Reports nodes that offer QUIC but are reached over TCP. Null if there are none.</summary>
+    private Finding? CheckConnections()
+    {
+        var failed = cluster
+            .ListConnections()
+            .Where(peer => peer.Reason == ProtocolChoice.Failed.Reason)
+            .Take(NamedMax)
+            .Select(peer => $"To node {peer.Node}: {peer.Text}")
+            .ToList();
+        return failed.Count == 0
+            ? null
+            : new Finding("connections", FindingStatus.Warning, string.Join(" ", failed))
+            {
+                Impact =
+                    "These connections use TCP with TLS 1.3, which supports the same features.",
+                Fix = "Allow UDP between the nodes, or set 'Waverless:Transport' to 'Tcp'.",
             };
     }
 

@@ -6,6 +6,7 @@ using Waverless.Cluster;
 using Waverless.Cluster.Files;
 using Waverless.Cluster.Moves;
 using Waverless.Diagnostics;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Joining;
 using Waverless.Scheduling;
 using Waverless.Transport;
@@ -27,6 +28,7 @@ internal sealed class ClusterSetup(
 {
     private ClusterSource? _source;
     private NodeIdentity? _identity;
+    private WireTransport? _transport;
 
     /// <summary>This host's node in the cluster. Available after <see cref="Create()"/>.</summary>
     public ClusterNode Self => _source?.Self ?? database!.Join().Self;
@@ -142,6 +144,7 @@ internal sealed class ClusterSetup(
                 Logger = loggers.CreateLogger("Waverless.Transport"),
             }
         );
+        _transport = (WireTransport)transport;
         return new ClusterParts
         {
             Self = self.Id,
@@ -168,6 +171,19 @@ internal sealed class ClusterSetup(
     /// The options do not describe a valid node of a cluster.
     /// </exception>
     public string? FindLoki() => ClusterSource.Read(options, contentRoot)?.File.LokiAddress;
+
+    /// <summary>Returns the open connections from this node to other nodes.</summary>
+    public PeerConnectionInfo[] ListConnections() =>
+        [
+            .. from connection in _transport?.Connections ?? []
+            let choice = connection.Choice
+            select new PeerConnectionInfo(
+                connection.Node.Value,
+                choice.Protocol,
+                choice.Reason,
+                choice.Text
+            ),
+        ];
 
     private static void OnMoveStep(MoveStep step)
     {

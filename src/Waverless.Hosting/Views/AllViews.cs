@@ -22,7 +22,7 @@ internal static class AllViews
         var stopping = Get<IHostApplicationLifetime>().ApplicationStopping;
         return
         [
-            new NodesView(node, Get<NodeDetails>()),
+            new NodesView(node, Get<NodeDetails>(), Get<Cluster.ClusterSetup>()),
             new OverviewView(node, Get<NodeDetails>(), Get<NodeAlerts>(), workflows, time),
             new SeriesView(node, time),
             new LiveGraphView(node, time),

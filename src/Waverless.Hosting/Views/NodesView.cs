@@ -1,6 +1,7 @@
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
+using Waverless.Hosting.Cluster;
 using Waverless.Nodes;
 
 namespace Waverless.Hosting.Views;
@@ -8,7 +9,7 @@ namespace Waverless.Hosting.Views;
 /// <summary>
 /// View <c>nodes</c>: the nodes of the cluster with their state, resource usage and load.
 /// </summary>
-internal sealed class NodesView(Node node, NodeDetails facts)
+internal sealed class NodesView(Node node, NodeDetails facts, ClusterSetup cluster)
     : MergedView<NodeReport, NodesInfo>("nodes")
 {
     private readonly NodeList _nodes = new(node.Cluster);
@@ -16,7 +17,11 @@ internal sealed class NodesView(Node node, NodeDetails facts)
     protected override ValueTask<ViewResult<NodeReport>> ReportAsync(
         ViewQuery query,
         CancellationToken ct
-    ) => new(new NodeReport(facts.Describe()));
+    )
+    {
+        var connections = node.Cluster is null ? null : cluster.ListConnections();
+        return new(new NodeReport(facts.Describe() with { Connections = connections }));
+    }
 
     protected override NodesInfo Merge(Reports<NodeReport> reports, ViewQuery query)
     {

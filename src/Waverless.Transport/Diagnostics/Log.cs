@@ -31,8 +31,13 @@ internal static partial class Log
         string reason
     );
 
-    [LoggerMessage(3003, LogLevel.Information, "Connected to node {Address} over {Wire}.")]
-    public static partial void Connected(ILogger logger, NodeAddress address, string wire);
+    [LoggerMessage(3003, LogLevel.Information, "Connected to node {Address} over {Wire}. {Reason}")]
+    public static partial void Connected(
+        ILogger logger,
+        NodeAddress address,
+        string wire,
+        string reason
+    );
 
     [LoggerMessage(3004, LogLevel.Information, "The connection to node {Address} ended: {Reason}")]
     public static partial void Lost(ILogger logger, NodeAddress address, string reason);
@@ -74,4 +79,23 @@ internal static partial class Log
         "Node {Node} joined the cluster with token {Token}."
     )]
     public static partial void Joined(ILogger logger, NodeId node, string token);
+
+    [LoggerMessage(
+        3010,
+        LogLevel.Information,
+        "The connection to node {Address} uses {Wire}. {Reason}"
+    )]
+    public static partial void ProtocolChosen(
+        ILogger logger,
+        NodeAddress address,
+        string wire,
+        string reason
+    );
+
+    [LoggerMessage(
+        3011,
+        LogLevel.Warning,
+        "Other nodes can connect only over TCP. To use QUIC, free the UDP port and restart. {Reason}"
+    )]
+    public static partial void NotListeningForQuic(ILogger logger, string reason);
 }

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Waverless.Diagnostics;
 using Waverless.Messaging;
 using Waverless.Transport.Lanes;
+using Waverless.Transport.Peers;
 
 namespace Waverless.Transport.Diagnostics;
 
@@ -89,6 +90,22 @@ internal sealed class TransportMetrics
             "Bytes of messages and streams between nodes, by direction."
         );
     }
+
+    public void ObservePeers(Func<IEnumerable<ProtocolChoice>> connections) =>
+        Meter?.CreateObservableGauge(
+            "waverless.transport.peers",
+            () =>
+            {
+                var open = connections().ToLookup(choice => (choice.Protocol, choice.Reason));
+                return ProtocolChoice.All.Select(choice => new Measurement<int>(
+                    open[(choice.Protocol, choice.Reason)].Count(),
+                    new("protocol", choice.Protocol),
+                    new("reason", choice.Reason)
+                ));
+            },
+            "{node}",
+            "Nodes that this node is connected to, by protocol and the reason for the protocol."
+        );
 
     public void RequestCompleted(TransportErrorCode code, TimeSpan after) =>
         _duration?.Record(

@@ -68,6 +68,11 @@ public sealed class JoinEndpoint : IAsyncDisposable
         _nodes = nodes ?? (static () => []);
         (_time, _logger) = (time ?? TimeProvider.System, logger ?? NullLogger.Instance);
         _listener = new TcpListener(listen);
+        if (listen.Address.Equals(IPAddress.IPv6Any))
+        {
+            _listener.Server.DualMode = true;
+        }
+
         _listener.Start();
         _accepting = AcceptAsync();
     }

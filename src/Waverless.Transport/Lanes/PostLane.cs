@@ -14,6 +14,10 @@ internal sealed class PostLane : IFrameSink
     private readonly Link _link;
     private readonly WireChannel _channel;
     private readonly LaneWriter _writer;
+    private readonly TaskCompletionSource _confirmed = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private bool _isReleased;
 
     public PostLane(Link link, WireChannel channel)
     {
@@ -21,10 +25,36 @@ internal sealed class PostLane : IFrameSink
         _writer = new LaneWriter(channel, link.Fail);
     }
 
-    public void Start()
+    /// <summary>Starts the channel.</summary>
+    /// <param name="isHeld">Whether messages stay in the queue until <see cref="Release"/>.</param>
+    public void Start(bool isHeld)
     {
-        _writer.Start();
+        if (!isHeld)
+        {
+            Release();
+        }
+
         _ = _link.ReadAsync(_channel, this);
+    }
+
+    /// <summary>Starts sending. Only the first call has an effect.</summary>
+    public void Release()
+    {
+        if (!Interlocked.Exchange(ref _isReleased, true))
+        {
+            _writer.Start();
+        }
+    }
+
+    /// <summary>
+    /// Completes when the other node has handled all earlier messages. Call this at most once, and only
+    /// if <see cref="Link.IsPeerDual"/> is true, because version 1.0 rejects the ping.
+    /// </summary>
+    public Task ConfirmAsync()
+    {
+        _writer.Append(FrameType.Ping, default, default);
+        _writer.Flush(isUrgent: false);
+        return _confirmed.Task;
     }
 
     public async ValueTask<TransportError?> PostAsync(
@@ -52,10 +82,12 @@ internal sealed class PostLane : IFrameSink
     void IFrameSink.OnReceived() => _link.OnReceived();
 
     ValueTask IFrameSink.OnFrameAsync(Frame frame) =>
-        throw new WireException(
-            TransportErrorCode.Malformed,
-            $"unexpected frame {frame.Type} on a channel for one-way messages"
-        );
+        frame.Type == FrameType.Pong && _confirmed.TrySetResult()
+            ? ValueTask.CompletedTask
+            : throw new WireException(
+                TransportErrorCode.Malformed,
+                $"unexpected frame {frame.Type} on a channel for one-way messages"
+            );
 
     ValueTask IFrameSink.OnIdleAsync() => ValueTask.CompletedTask;
 

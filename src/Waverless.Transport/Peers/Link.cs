@@ -1,6 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Security.Authentication;
-using System.Security.Cryptography;
 using Waverless.Messaging;
 using Waverless.Transport.Diagnostics;
 using Waverless.Transport.Lanes;
@@ -28,9 +26,7 @@ internal sealed class Link
     private readonly Lock _gate = new();
     private readonly IWireLink _wire;
     private readonly Action<Link> _ended;
-    private readonly ulong _number = BitConverter.ToUInt64(
-        RandomNumberGenerator.GetBytes(sizeof(ulong))
-    );
+    private readonly ChannelOpener _opener;
     private readonly HashSet<NodeStream> _streams = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly List<PendingRequest> _expired = [];
@@ -40,10 +36,13 @@ internal sealed class Link
     private Task<PostLane>? _posts;
     private PostLane? _postLane;
     private TransportError? _error;
+    private volatile Link? _successor;
+    private int _posting;
 
     private Link(TransportNode node, NodeAddress to, IWireLink wire, Action<Link> ended)
     {
         (Node, To, _wire, _ended) = (node, to, wire, ended);
+        _opener = new ChannelOpener(node, to, wire, _stop.Token);
         Requests = new InFlight(node.Limits.PeerRequestsMax, node.Sent);
         OpenStreams = new InFlight(node.Limits.PeerStreamsMax);
     }
@@ -54,7 +53,19 @@ internal sealed class Link
 
     public InFlight Requests { get; }
 
+    public required IWire Wire { get; init; }
+
+    /// <summary>Whether the other node listens for both protocols.</summary>
+    public bool IsPeerDual { get; private set; }
+
     public bool IsEnded => _error is not null;
+
+    /// <summary>Whether a ping has been unanswered for a whole ping interval.</summary>
+    public bool IsStalled => Volatile.Read(ref _pings) > 1 && !_idle.HasReceived;
+
+    public bool IsPosting => Volatile.Read(ref _posting) > 0;
+
+    public bool HasRequestsOrStreams => Requests.Count > 0 || OpenStreams.Count > 0;
 
     private InFlight OpenStreams { get; }
 
@@ -73,14 +84,14 @@ internal sealed class Link
         CancellationToken ct
     )
     {
-        var link = new Link(node, to, await wire.DialAsync(to, ct), ended);
+        var link = new Link(node, to, await wire.DialAsync(to, ct), ended) { Wire = wire };
         try
         {
-            var (channel, welcome) = await link.OpenAsync(Purpose.Requests, 0, ct);
+            var (channel, welcome) = await link._opener.OpenAsync(Purpose.Requests, 0, ct);
             link.MessageBytesMax = (int)
                 Math.Min(welcome.MessageBytesMax, (uint)node.Limits.MessageBytesMax);
+            link.IsPeerDual = welcome.IsDual;
             link.Add(channel);
-            _ = link.OpenMoreLanesAsync();
             return link;
         }
         catch
@@ -90,13 +101,32 @@ internal sealed class Link
         }
     }
 
+    /// <summary>Prepares the link for use. Call this once, before the first message.</summary>
+    public void Activate()
+    {
+        _opener.Generation = Node.NextGeneration();
+        _ = Task.Run(OpenMoreLanesAsync);
+    }
+
+    /// <summary>
+    /// Passes later calls to another link. Each call is counted before it reads the successor, so a
+    /// count of zero after this method means that no call uses this link again.
+    /// </summary>
+    public void RedirectTo(Link successor) => Interlocked.Exchange(ref _successor, successor);
+
+    /// <summary>Completes when the other node has handled all one-way messages of this link.</summary>
+    public Task ConfirmPostsAsync() => _postLane?.ConfirmAsync() ?? Task.CompletedTask;
+
+    /// <summary>Asks the other node to close the link after its side of all streams has ended.</summary>
+    public void SendGoodbye() => _lanes[0].SendFrame(FrameType.Goodbye, default);
+
     public ValueTask<TransportReply> SendAsync(
         in TransportMessage message,
         TimeSpan timeout,
         CancellationToken ct
     )
     {
-        if (CheckCanSend(message) is { } error)
+        if (CheckCanSend(message) is { } error && _successor is null)
         {
             Node.Metrics.SendRejected(error.Code);
             return ValueTask.FromResult(new TransportReply(error));
@@ -110,6 +140,12 @@ internal sealed class Link
             return ValueTask.FromResult(
                 new TransportReply(Error(TransportErrorCode.Overloaded, reason))
             );
+        }
+
+        if (_successor is { } successor)
+        {
+            Requests.Leave();
+            return successor.SendAsync(message, timeout, ct);
         }
 
         return SelectLane().SendAsync(message, timeout, ct);
@@ -126,22 +162,16 @@ internal sealed class Link
             return TooLarge(message);
         }
 
-        Task<PostLane> opening;
-        lock (_gate)
+        Interlocked.Increment(ref _posting);
+        if (_successor is { } successor)
         {
-            // If opening the channel for one-way messages failed earlier, try again. Such a failure
-            // does not end the link.
-            if (_posts is null or { IsCompleted: true, IsCompletedSuccessfully: false })
-            {
-                _posts = OpenPostsAsync();
-            }
-
-            opening = _posts;
+            Interlocked.Decrement(ref _posting);
+            return await successor.PostAsync(message, ct);
         }
 
         try
         {
-            return await (await opening.WaitAsync(ct)).PostAsync(message, ct);
+            return await (await PostLaneAsync(isHeld: false).WaitAsync(ct)).PostAsync(message, ct);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
@@ -150,6 +180,26 @@ internal sealed class Link
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
             return Lost(mayHaveBegun: false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _posting);
+        }
+    }
+
+    /// <summary>Returns the channel for one-way messages, and opens it if necessary.</summary>
+    /// <param name="isHeld">Whether a new channel waits for <see cref="PostLane.Release"/>.</param>
+    public Task<PostLane> PostLaneAsync(bool isHeld)
+    {
+        lock (_gate)
+        {
+            // A failure to open the channel does not end the link, so the next message tries again.
+            if (_posts is null or { IsCompleted: true, IsCompletedSuccessfully: false })
+            {
+                _posts = OpenPostsAsync(isHeld);
+            }
+
+            return _posts;
         }
     }
 
@@ -164,9 +214,15 @@ internal sealed class Link
             throw new TransportStreamException(Error(TransportErrorCode.Overloaded, reason));
         }
 
+        if (_successor is { } successor)
+        {
+            OpenStreams.Leave();
+            return await successor.OpenStreamAsync(kind, ct);
+        }
+
         try
         {
-            var (channel, _) = await OpenAsync(Purpose.Stream, kind, ct);
+            var (channel, _) = await _opener.OpenAsync(Purpose.Stream, kind, ct);
             var stream = new NodeStream(Node, channel, kind, OnStreamClosed);
             lock (_gate)
             {
@@ -359,7 +415,7 @@ internal sealed class Link
         {
             while (_lanes.Length < Node.Limits.Lanes)
             {
-                var (channel, _) = await OpenAsync(Purpose.Requests, 0, _stop.Token);
+                var (channel, _) = await _opener.OpenAsync(Purpose.Requests, 0, _stop.Token);
                 Add(channel);
             }
         }
@@ -387,9 +443,9 @@ internal sealed class Link
         lane.Start();
     }
 
-    private async Task<PostLane> OpenPostsAsync()
+    private async Task<PostLane> OpenPostsAsync(bool isHeld)
     {
-        var (channel, _) = await OpenAsync(Purpose.Posts, 0, _stop.Token);
+        var (channel, _) = await _opener.OpenAsync(Purpose.Posts, 0, _stop.Token);
         var lane = new PostLane(this, channel);
         lock (_gate)
         {
@@ -402,76 +458,9 @@ internal sealed class Link
             _postLane = lane;
         }
 
-        lane.Start();
+        lane.Start(isHeld);
         return lane;
     }
-
-    private async Task<(WireChannel, Welcome)> OpenAsync(
-        Purpose purpose,
-        ushort kind,
-        CancellationToken ct
-    )
-    {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct, _stop.Token);
-        patience.CancelAfter(Node.Limits.HandshakeTimeout);
-        WireChannel? channel = null;
-        try
-        {
-            channel = await _wire.OpenAsync(patience.Token);
-            channel.Traffic = Node.Traffic;
-            await Handshake.CheckRegisteredAsync(channel, Node, isServer: true, patience.Token);
-            var hello = new Hello
-            {
-                VersionMin = ProtocolVersion.Supported.Min,
-                VersionMax = ProtocolVersion.Supported.Max,
-                Cluster = Node.Cluster,
-                Node = Node.Id.Value,
-                ExpectedNode = To.Id.Value,
-                Boot = Node.BootId,
-                Link = _number,
-                Purpose = purpose,
-                StreamKind = kind,
-                MessageBytesMax = (uint)Node.Limits.MessageBytesMax,
-            };
-            return (channel, await Handshake.OpenAsync(channel, hello, patience.Token));
-        }
-        catch (Exception e)
-        {
-            channel?.Abort(TransportErrorCode.Unreachable);
-            throw e switch
-            {
-                OperationCanceledException when !ct.IsCancellationRequested => new WireException(
-                    TransportErrorCode.Unreachable,
-                    $"no response within {Node.Limits.HandshakeTimeout.TotalSeconds} s",
-                    e
-                ),
-                AuthenticationException => new WireException(
-                    TransportErrorCode.NotTrusted,
-                    e.Message,
-                    e
-                ),
-                // The remote node checks this node's certificate after this side has completed the
-                // TLS handshake. A rejected certificate therefore looks like a lost connection.
-                _ when _lanes.Length == 0 && IsConnectionLost(e) => new WireException(
-                    TransportErrorCode.NotTrusted,
-                    "the node closed the connection without a reply: it does not trust this "
-                        + $"node's certificate, or it is stopping ({e.Message})",
-                    e
-                ),
-                WireException { Code: TransportErrorCode.ConnectionLost } => new WireException(
-                    TransportErrorCode.Unreachable,
-                    e.Message,
-                    e
-                ),
-                WireException or OperationCanceledException => e,
-                _ => new WireException(TransportErrorCode.Unreachable, e.Message, e),
-            };
-        }
-    }
-
-    private static bool IsConnectionLost(Exception e) =>
-        e is WireException { Code: TransportErrorCode.ConnectionLost }
-        || (e is IOException and not WireException);
 
     private void OnStreamClosed(NodeStream stream)
     {

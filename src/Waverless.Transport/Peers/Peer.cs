@@ -1,15 +1,17 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Messaging;
 using Waverless.Transport.Diagnostics;
+using Waverless.Transport.Lanes;
 using Waverless.Transport.Wires;
 
 namespace Waverless.Transport.Peers;
 
 /// <summary>
 /// Connection state of another node: an open link, a running connection attempt, or the last error
-/// with the time of the next attempt. Thread-safe.
+/// with the time of the next attempt. Moves the connection to QUIC when QUIC works, and to TCP when
+/// QUIC stalls. Thread-safe.
 /// </summary>
-internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
+internal sealed class Peer(TransportNode node, WireSet wires, NodeAddress address)
 {
     /// <summary>
     /// Time for which a node may be unreachable before a warning is logged. Nodes do not start or stop
@@ -17,12 +19,31 @@ internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
     /// </summary>
     public static readonly TimeSpan WarningDelay = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// Maximum number of replaced links that still carry requests or streams. At the limit, the protocol
+    /// does not change.
+    /// </summary>
+    public const int RetiredLinksMax = 4;
+
     private readonly Lock _gate = new();
     private readonly Backoff _backoff = new(
         node.Limits.BackoffFirst,
         node.Limits.BackoffLongest,
         Random.Shared
     );
+
+    /// <summary>Delays between attempts to change the protocol: by default, from 0.5 s to 30 s.</summary>
+    private readonly Backoff _switchBackoff = new(
+        node.Limits.BackoffFirst * 10,
+        node.Limits.BackoffLongest * 15,
+        Random.Shared
+    );
+    private volatile RetiredLink[] _retired = [];
+    private volatile ProtocolChoice? _choice;
+
+    /// <summary>Earliest time of the next change of protocol. The maximum while one is running.</summary>
+    private long _switchAt;
+    private TransportError? _closed;
     private Link? _link;
     private Task<LinkOrError>? _connecting;
     private TransportError? _failure;
@@ -36,6 +57,11 @@ internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
 
     /// <summary>Open link. Null if there is none.</summary>
     public Link? Current => Volatile.Read(ref _link);
+
+    /// <summary>Protocol of the open link. Null if there is none.</summary>
+    public ProtocolChoice? Choice => _choice;
+
+    private Dialer Dialer => field ??= new(node, wires, address, OnLinkEnded);
 
     /// <summary>
     /// Returns the open link, and connects first if there is none. After a failed attempt, returns
@@ -59,63 +85,206 @@ internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
         }
     }
 
-    public void Close(TransportError error) => Current?.End(error);
-
-    private async Task<LinkOrError> AttemptAsync()
+    public void Close(TransportError error)
     {
-        try
+        lock (_gate)
         {
-            var link = await Link.ConnectAsync(
-                node,
-                wire,
-                address,
-                OnLinkEnded,
-                CancellationToken.None
-            );
-            lock (_gate)
-            {
-                (_connecting, _failure) = (null, null);
-                _backoff.Reset();
-                _link = link.IsEnded ? null : link;
-            }
-
-            node.Metrics.Connected(isAgain: Interlocked.Increment(ref _links) > 1);
-            Log.Connected(node.Logger, address, wire.Name);
-            if (node.IsStopped)
-            {
-                link.End(node.Error(TransportErrorCode.Stopped, "The transport is stopped."));
-            }
-
-            return new LinkOrError(link, null);
+            _closed = error;
         }
-        catch (Exception e)
-        {
-            var code = (e as WireException)?.Code ?? TransportErrorCode.Unreachable;
-            var error = node.Error(code, $"{address}: {e.Message}.");
-            LogLevel level;
-            lock (_gate)
-            {
-                level = NextLevel(MayBeRestarting(code, e));
-                (_connecting, _failure, _failedAt) = (null, error, node.Now);
-                _retryDelay = _backoff.Next();
-            }
 
-            node.Metrics.ConnectFailed(code);
-            Log.NotConnected(node.Logger, level, address, code, e.Message, _retryDelay);
-            return new LinkOrError(null, error);
+        Current?.End(error);
+        foreach (var retired in _retired)
+        {
+            retired.Link.End(error);
         }
     }
 
-    /// <summary>
-    /// Returns whether a node that starts or stops can cause an error. A connection that is closed
-    /// during the handshake counts as not trusted, and has an I/O error as its cause.
-    /// </summary>
-    private static bool MayBeRestarting(TransportErrorCode code, Exception e) =>
-        code
-            is TransportErrorCode.Unreachable
-                or TransportErrorCode.Stopped
-                or TransportErrorCode.ConnectionLost
-        || e.InnerException is IOException;
+    /// <summary>Checks the timeouts of the links, and starts a change of protocol if one is due.</summary>
+    public void Tick(long now)
+    {
+        foreach (var retired in _retired)
+        {
+            if (!retired.Tick(now))
+            {
+                Remove(retired);
+            }
+        }
+
+        var link = Current;
+        link?.Tick(now);
+        if (link is not { IsPeerDual: true } || wires.Fallback is not { } tcp || !NeedsSwitch(link))
+        {
+            return;
+        }
+
+        lock (_gate)
+        {
+            if (_link != link || now < _switchAt || _retired.Length >= RetiredLinksMax)
+            {
+                return;
+            }
+
+            _switchAt = long.MaxValue;
+        }
+
+        _ = SwitchAsync(
+            link,
+            Dialer.DialAsync(link.Wire == tcp ? wires.Preferred : tcp),
+            isRace: false
+        );
+    }
+
+    private bool NeedsSwitch(Link link) => link.Wire == wires.Fallback || link.IsStalled;
+
+    private void Remove(RetiredLink retired)
+    {
+        lock (_gate)
+        {
+            _retired = Array.FindAll(_retired, other => other != retired);
+        }
+    }
+
+    private async Task<LinkOrError> AttemptAsync()
+    {
+        var (result, quic) = await Dialer.RaceAsync();
+        if (result.Link is not { } link)
+        {
+            return new LinkOrError(null, OnNotConnected(result));
+        }
+
+        var choice =
+            link.Wire != wires.Fallback ? wires.Choice
+            : link.IsPeerDual ? ProtocolChoice.Pending
+            : ProtocolChoice.PeerTcpOnly;
+        link.Activate();
+        lock (_gate)
+        {
+            (_connecting, _failure) = (null, null);
+            _backoff.Reset();
+            _switchBackoff.Reset();
+            _switchAt = quic is null ? node.Now : long.MaxValue;
+            (_link, _choice) = link.IsEnded ? (null, null) : (link, choice);
+        }
+
+        node.Metrics.Connected(isAgain: Interlocked.Increment(ref _links) > 1);
+        Log.Connected(node.Logger, address, choice.Protocol, choice.Text);
+        if (node.IsStopped || _closed is not null)
+        {
+            link.End(
+                _closed ?? node.Error(TransportErrorCode.Stopped, "The transport is stopped.")
+            );
+        }
+
+        if (quic is not null)
+        {
+            _ = SwitchAsync(link, quic, isRace: true);
+        }
+
+        return new LinkOrError(link, null);
+    }
+
+    private TransportError OnNotConnected(Dial result)
+    {
+        var error = node.Error(result.Code, $"{address}: {result.Message}.");
+        LogLevel level;
+        lock (_gate)
+        {
+            level = NextLevel(result.MayBeRestarting);
+            (_connecting, _failure, _failedAt) = (null, error, node.Now);
+            _retryDelay = _backoff.Next();
+        }
+
+        node.Metrics.ConnectFailed(result.Code);
+        Log.NotConnected(node.Logger, level, address, result.Code, result.Message!, _retryDelay);
+        return error;
+    }
+
+    /// <summary>Replaces a link with the result of an attempt over the other protocol.</summary>
+    /// <param name="old">The link to replace.</param>
+    /// <param name="attempt">The attempt.</param>
+    /// <param name="isRace">Whether the attempt may have begun before the other node had started.</param>
+    private async Task SwitchAsync(Link old, Task<Dial> attempt, bool isRace)
+    {
+        var result = await attempt;
+        var failure = result.Message;
+        if (result.Link is { } next && Current == old && NeedsSwitch(old))
+        {
+            try
+            {
+                next.Activate();
+                if (TryReplace(old, next, await next.PostLaneAsync(isHeld: true)))
+                {
+                    return;
+                }
+            }
+            catch (Exception e) when (e is IOException or OperationCanceledException)
+            {
+                failure = e.Message;
+            }
+        }
+
+        result.Discard();
+        OnNotSwitched(old, isRace ? null : failure);
+    }
+
+    private bool TryReplace(Link old, Link next, PostLane posts)
+    {
+        var isFailover = next.Wire == wires.Fallback;
+        var choice = isFailover ? ProtocolChoice.Failed : wires.Choice;
+        lock (_gate)
+        {
+            if (
+                _link != old
+                || _closed is not null
+                || next.IsEnded
+                || !NeedsSwitch(old)
+                || _retired.Length >= RetiredLinksMax
+            )
+            {
+                return false;
+            }
+
+            old.RedirectTo(next);
+            _retired = [.. _retired, new RetiredLink(old, posts, isFailover)];
+            (_link, _choice) = (next, choice);
+            _switchAt = isFailover ? node.DeadlineAfter(_switchBackoff.Next()) : node.Now;
+        }
+
+        Log.ProtocolChosen(node.Logger, address, choice.Protocol, choice.Text);
+        return true;
+    }
+
+    private void OnNotSwitched(Link old, string? failure)
+    {
+        string text;
+        lock (_gate)
+        {
+            if (_link != old)
+            {
+                return;
+            }
+
+            var isOnTcp = old.Wire == wires.Fallback;
+            _switchAt = node.DeadlineAfter(
+                isOnTcp ? _switchBackoff.Next() : node.Limits.PingInterval
+            );
+            if (!isOnTcp || failure is null)
+            {
+                return;
+            }
+
+            var isRepeated = _choice!.IsFailure;
+            text =
+                $"QUIC cannot connect, and is retried: {failure}. Allow UDP to port {address.Port}.";
+            _choice = ProtocolChoice.Failed with { Text = text };
+            if (isRepeated)
+            {
+                return;
+            }
+        }
+
+        Log.ProtocolChosen(node.Logger, address, old.Wire.Name, text);
+    }
 
     /// <summary>
     /// Returns the log level of a failed attempt. At most one of consecutive failures is a warning.
@@ -141,10 +310,12 @@ internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
     {
         lock (_gate)
         {
-            if (_link == link)
+            if (_link != link)
             {
-                _link = null;
+                return;
             }
+
+            (_link, _choice) = (null, null);
         }
 
         if (!node.IsStopped)

@@ -119,6 +119,7 @@ internal static class Handshake
         WireChannel channel,
         TransportNode node,
         uint version,
+        bool isDual,
         CancellationToken ct
     ) =>
         channel.WriteAsync(
@@ -127,6 +128,7 @@ internal static class Handshake
                 new Welcome
                 {
                     Version = version,
+                    IsDual = isDual,
                     Node = node.Id.Value,
                     Boot = node.BootId,
                     MessageBytesMax = (uint)node.Limits.MessageBytesMax,

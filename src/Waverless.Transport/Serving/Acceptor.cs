@@ -9,7 +9,7 @@ using Waverless.Transport.Wires;
 namespace Waverless.Transport.Serving;
 
 /// <summary>Accepts the channels that other nodes open and assigns each to its session.</summary>
-internal sealed class Acceptor(TransportNode node, ITransportHandler handler)
+internal sealed class Acceptor(TransportNode node, WireSet wires, ITransportHandler handler)
 {
     /// <summary>
     /// Maximum number of links per node, including old links that have not ended yet.
@@ -53,8 +53,22 @@ internal sealed class Acceptor(TransportNode node, ITransportHandler handler)
             var hello = await Handshake.ReceiveAsync(channel, node, patience.Token);
             var session = SessionOf(hello, channel.Peer);
             session.Check(hello.Purpose);
-            await Handshake.AcceptAsync(channel, node, Version(hello), patience.Token);
-            session.Serve(channel, hello);
+            session.BeginHandshake();
+            try
+            {
+                await Handshake.AcceptAsync(
+                    channel,
+                    node,
+                    Version(hello),
+                    wires.IsDual,
+                    patience.Token
+                );
+                session.Serve(channel, hello);
+            }
+            finally
+            {
+                session.EndHandshake();
+            }
         }
         catch (WireException e) when (e.Code != TransportErrorCode.ConnectionLost)
         {

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Google.Protobuf;
 
 namespace Waverless.Transport.Serving;
 
@@ -14,6 +15,23 @@ namespace Waverless.Transport.Serving;
 internal sealed class PeerPosts
 {
     private readonly SemaphoreSlim _semaphore = new(1);
+    private ByteString? _boot;
+    private ulong _generation;
+
+    /// <summary>
+    /// Records the link of a message. Returns false if a message of a later link has overtaken the
+    /// message. Call this between <see cref="WaitAsync"/> and <see cref="Release"/>.
+    /// </summary>
+    public bool TryAdvance(ByteString boot, ulong generation)
+    {
+        if (generation < _generation && boot == _boot)
+        {
+            return false;
+        }
+
+        (_boot, _generation) = (boot, generation);
+        return true;
+    }
 
     public Task WaitAsync(CancellationToken ct) => _semaphore.WaitAsync(ct);
 

@@ -76,10 +76,8 @@ internal sealed class ServingLane : IFrameSink
                 _writer.Append(FrameType.Pong, frame.Header.Span, default);
                 break;
             case FrameType.Goodbye:
-                throw new WireException(
-                    TransportErrorCode.ConnectionLost,
-                    "the node closed the connection"
-                );
+                _session.OnGoodbye();
+                break;
             default:
                 throw new WireException(
                     TransportErrorCode.Malformed,

@@ -8,12 +8,26 @@ using Waverless.Transport.Wires;
 namespace Waverless.Transport.Serving;
 
 /// <summary>Receives one-way messages on a channel.</summary>
-internal sealed class ServingPosts(Session session, PeerPosts turn) : IFrameSink
+internal sealed class ServingPosts(
+    Session session,
+    PeerPosts turn,
+    WireChannel channel,
+    ulong generation
+) : IFrameSink
 {
     public void OnReceived() { }
 
     public async ValueTask OnFrameAsync(Frame frame)
     {
+        if (frame.Type == FrameType.Ping)
+        {
+            // Frames are handled in order, so the reply confirms all earlier messages.
+            var pong = new byte[FramePrefix.Length];
+            new FramePrefix(FrameType.Pong, 0, 0).Write(pong);
+            await channel.WriteAsync(pong, session.Stopping);
+            return;
+        }
+
         if (
             frame.Type != FrameType.Post
             || !RequestHeader.TryRead(frame.Header.Span, out var header)
@@ -29,6 +43,12 @@ internal sealed class ServingPosts(Session session, PeerPosts turn) : IFrameSink
         await turn.WaitAsync(session.Stopping);
         try
         {
+            if (!turn.TryAdvance(session.BootId, generation))
+            {
+                session.Node.Metrics.ReceiveRejected(TransportErrorCode.ConnectionLost);
+                return;
+            }
+
             await session.Handler.OnPostAsync(
                 session.Peer,
                 new TransportMessage(

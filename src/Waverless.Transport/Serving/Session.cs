@@ -37,6 +37,8 @@ internal sealed class Session
     private ServingLane[] _lanes = [];
     private readonly IdleClock _idle = new();
     private bool _isEnded;
+    private volatile bool _isClosing;
+    private int _handshakes;
 
     public Session(
         TransportNode node,
@@ -74,6 +76,14 @@ internal sealed class Session
     private InFlight OpenStreams { get; }
 
     public void OnReceived() => _idle.Reset();
+
+    /// <summary>Ends the session as soon as its streams have ended.</summary>
+    public void OnGoodbye() => _isClosing = true;
+
+    /// <summary>Counts a channel that the other node can use before <see cref="Serve"/> runs.</summary>
+    public void BeginHandshake() => Interlocked.Increment(ref _handshakes);
+
+    public void EndHandshake() => Interlocked.Decrement(ref _handshakes);
 
     /// <summary>Checks whether another channel can be opened for a purpose.</summary>
     /// <exception cref="WireException">The channel must be rejected.</exception>
@@ -115,7 +125,7 @@ internal sealed class Session
         {
             if (TryAdd(channel, lane: null))
             {
-                var posts = new ServingPosts(this, _posts);
+                var posts = new ServingPosts(this, _posts, channel, hello.Generation);
                 _ = ReadAsync(channel, posts);
             }
 
@@ -137,7 +147,11 @@ internal sealed class Session
             lane.CancelExpired(now);
         }
 
-        if (_idle.Tick() >= Node.Limits.DeadAfter * DeadFactor)
+        if (_isClosing && Volatile.Read(ref _handshakes) == 0 && OpenStreams.Count == 0)
+        {
+            End(TransportErrorCode.ConnectionLost, "The node closed the connection.");
+        }
+        else if (_idle.Tick() >= Node.Limits.DeadAfter * DeadFactor)
         {
             End(
                 TransportErrorCode.ConnectionLost,

@@ -1,4 +1,5 @@
 using System.Net.Quic;
+using System.Net.Sockets;
 using System.Runtime.Versioning;
 using System.Security.Authentication;
 using Waverless.Messaging;
@@ -28,6 +29,14 @@ internal static class QuicErrors
         && number != 0
             ? (TransportErrorCode)number
             : TransportErrorCode.ConnectionLost;
+
+    /// <summary>
+    /// Returns whether a handshake failed because the other node stopped it or could not be reached. Only
+    /// the exception's message contains the TLS alert of a node that has stopped waiting.
+    /// </summary>
+    public static bool IsInterruption(Exception e) =>
+        e is QuicException or SocketException or OperationCanceledException
+        || e.Message.Contains("UserCanceled", StringComparison.Ordinal);
 
     /// <summary>
     /// Returns the exception for a failure before the connection was established.

@@ -128,15 +128,14 @@ internal sealed class QuicWire(TransportOptions options) : IWire
                 var connection = await listener.AcceptConnectionAsync(_stop.Token);
                 _ = AcceptStreamsAsync(connection, accept);
             }
-            catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+            catch (Exception) when (_stop.IsCancellationRequested)
             {
                 return;
             }
-            catch (Exception e) when (e is QuicException or AuthenticationException)
+            catch (Exception e)
             {
-                // The accept call reports the failed handshake of a single connection. Keep
-                // listening. A QuicException means that the other side has disconnected.
-                var level = e is QuicException ? LogLevel.Debug : LogLevel.Warning;
+                // The accept call reports the failed handshake of a single connection. Keep listening.
+                var level = QuicErrors.IsInterruption(e) ? LogLevel.Debug : LogLevel.Warning;
                 Log.Refused(options.Logger, level, "an unknown node", e.Message);
             }
         }
@@ -209,8 +208,10 @@ internal sealed class QuicWire(TransportOptions options) : IWire
     private QuicClientConnectionOptions ForClient(NodeAddress to, CertificateResult verdict) =>
         new()
         {
-            RemoteEndPoint = IPAddress.TryParse(to.Host, out var address)
-                ? new IPEndPoint(address, to.Port)
+            // QUIC tries only the first address of a name, and a node named localhost listens on IPv4.
+            RemoteEndPoint =
+                IPAddress.TryParse(to.Host, out var address) ? new IPEndPoint(address, to.Port)
+                : to.Host == "localhost" ? new IPEndPoint(IPAddress.Loopback, to.Port)
                 : new DnsEndPoint(to.Host, to.Port),
             DefaultStreamErrorCode = QuicErrors.Number(TransportErrorCode.Cancelled),
             DefaultCloseErrorCode = QuicErrors.Number(TransportErrorCode.Stopped),

@@ -30,6 +30,12 @@ internal sealed class TcpWire(TransportOptions options) : IWire
         );
         try
         {
+            // As with QUIC, this address includes IPv4.
+            if (options.Listen.Address.Equals(IPAddress.IPv6Any))
+            {
+                listener.DualMode = true;
+            }
+
             listener.Bind(options.Listen);
             listener.Listen(Backlog);
         }

@@ -1,6 +1,7 @@
 using System.Net;
 using Waverless.Contracts.Messaging;
 using Waverless.Messaging;
+using Waverless.Transport.Peers;
 using Waverless.Transport.Wires;
 
 namespace Waverless.Transport.Contracts;
@@ -35,8 +36,7 @@ public sealed class PostChannelTests : TransportContract
         };
         await using var sender = new WireTransport(
             options,
-            new Wire(new TcpWire(options), this),
-            ""
+            new WireSet(options, ProtocolChoice.OnlyTcp, own => new Wire(new TcpWire(own), this))
         );
         var message = new TransportMessage(Kind, Bytes.Of(1));
         Assert.Null((await sender.SendAsync(Two.Local, message, default)).Error);

@@ -1,7 +1,7 @@
 import { get, post } from '../api/client';
 import { overview } from '../api/live';
 import { can, clustered } from '../api/session';
-import type { ClusterMember, Members, NodeInfo, Overview } from '../api/types';
+import type { ClusterMember, Members, NodeInfo, Nodes, Overview } from '../api/types';
 import { bytes, count, none } from '../format';
 import { useLoad } from '../load';
 import { route } from '../router';
@@ -65,6 +65,13 @@ export default function ClusterView() {
 }
 
 function About({ node, member }: { node: NodeInfo; member: ClusterMember | undefined }) {
+  const details = useLoad(
+    async (signal) =>
+      clustered.value ? (await get<Nodes>('nodes', { node: node.node }, signal)).nodes : [],
+    [node.node],
+    3,
+  );
+  const connections = details.data?.find((found) => found.node === node.node)?.connections ?? [];
   return (
     <Facts
       items={[
@@ -79,6 +86,10 @@ function About({ node, member }: { node: NodeInfo; member: ClusterMember | undef
         ['Warm instances', node.warmInstances],
         ['Weight', member?.weight],
         ['Tags', member?.tags?.join(', ')],
+        ...connections.map((peer): [string, string] => [
+          `To node ${peer.node}`,
+          `${peer.protocol.toUpperCase()}: ${peer.text}`,
+        ]),
       ]}
     />
   );
