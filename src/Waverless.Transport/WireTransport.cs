@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Google.Protobuf;
 using Waverless.Cluster;
 using Waverless.Messaging;
 using Waverless.Transport.Diagnostics;
@@ -51,7 +52,7 @@ internal sealed class WireTransport : ITransport
             throw new InvalidOperationException("The transport is already listening.");
         }
 
-        _acceptor = new Acceptor(_node, _wires, handler);
+        _acceptor = new Acceptor(_node, _wires, handler, OnPeerConnected);
         var port = await _wires.ListenAsync(_acceptor.Accept, ct);
         var options = _node.Options;
         var host = options.AdvertisedHost ?? options.Listen.Address.ToString();
@@ -207,6 +208,22 @@ internal sealed class WireTransport : ITransport
                 );
                 return moved;
             }
+        }
+    }
+
+    /// <summary>
+    /// Ends a QUIC link to an earlier run of a node. The operating system closes only the TCP connections
+    /// of a killed process.
+    /// </summary>
+    private void OnPeerConnected(NodeId id, ByteString bootId)
+    {
+        if (
+            _peers.TryGetValue(id, out var peer)
+            && peer.Current is { Wire.Name: "quic" } link
+            && link.PeerBootId != bootId
+        )
+        {
+            link.End(link.Error(TransportErrorCode.ConnectionLost, "the node has restarted"));
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Google.Protobuf;
 using Waverless.Messaging;
 using Waverless.Transport.Diagnostics;
 using Waverless.Transport.Lanes;
@@ -58,6 +59,8 @@ internal sealed class Link
     /// <summary>Whether the other node listens for both protocols.</summary>
     public bool IsPeerDual { get; private set; }
 
+    public ByteString? PeerBootId { get; private set; }
+
     public bool IsEnded => _error is not null;
 
     /// <summary>Whether a ping has been unanswered for a whole ping interval.</summary>
@@ -90,7 +93,7 @@ internal sealed class Link
             var (channel, welcome) = await link._opener.OpenAsync(Purpose.Requests, 0, ct);
             link.MessageBytesMax = (int)
                 Math.Min(welcome.MessageBytesMax, (uint)node.Limits.MessageBytesMax);
-            link.IsPeerDual = welcome.IsDual;
+            (link.IsPeerDual, link.PeerBootId) = (welcome.IsDual, welcome.Boot);
             link.Add(channel);
             return link;
         }

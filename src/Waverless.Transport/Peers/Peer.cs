@@ -19,12 +19,6 @@ internal sealed class Peer(TransportNode node, WireSet wires, NodeAddress addres
     /// </summary>
     public static readonly TimeSpan WarningDelay = TimeSpan.FromSeconds(30);
 
-    /// <summary>
-    /// Maximum number of replaced links that still carry requests or streams. At the limit, the protocol
-    /// does not change.
-    /// </summary>
-    public const int RetiredLinksMax = 4;
-
     private readonly Lock _gate = new();
     private readonly Backoff _backoff = new(
         node.Limits.BackoffFirst,
@@ -119,7 +113,7 @@ internal sealed class Peer(TransportNode node, WireSet wires, NodeAddress addres
 
         lock (_gate)
         {
-            if (_link != link || now < _switchAt || _retired.Length >= RetiredLinksMax)
+            if (_link != link || now < _switchAt || _retired.Length >= RetiredLink.PerPeerMax)
             {
                 return;
             }
@@ -238,7 +232,7 @@ internal sealed class Peer(TransportNode node, WireSet wires, NodeAddress addres
                 || _closed is not null
                 || next.IsEnded
                 || !NeedsSwitch(old)
-                || _retired.Length >= RetiredLinksMax
+                || _retired.Length >= RetiredLink.PerPeerMax
             )
             {
                 return false;

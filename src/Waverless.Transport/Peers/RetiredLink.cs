@@ -11,6 +11,12 @@ namespace Waverless.Transport.Peers;
 /// <param name="isFailover">Whether the link was replaced because it had stalled.</param>
 internal sealed class RetiredLink(Link link, PostLane nextPosts, bool isFailover)
 {
+    /// <summary>
+    /// Maximum number of replaced links that still carry requests or streams. At the limit, the protocol
+    /// does not change.
+    /// </summary>
+    public const int PerPeerMax = 4;
+
     private Task? _confirmation;
     private bool _hasSentGoodbye;
 

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Waverless.Cluster;
 using Waverless.Messaging;
@@ -9,7 +10,12 @@ using Waverless.Transport.Wires;
 namespace Waverless.Transport.Serving;
 
 /// <summary>Accepts the channels that other nodes open and assigns each to its session.</summary>
-internal sealed class Acceptor(TransportNode node, WireSet wires, ITransportHandler handler)
+internal sealed class Acceptor(
+    TransportNode node,
+    WireSet wires,
+    ITransportHandler handler,
+    Action<NodeId, ByteString> connected
+)
 {
     /// <summary>
     /// Maximum number of links per node, including old links that have not ended yet.
@@ -171,6 +177,7 @@ internal sealed class Acceptor(TransportNode node, WireSet wires, ITransportHand
             old.End(TransportErrorCode.ConnectionLost, "The node has restarted.");
         }
 
+        connected(peer, hello.Boot);
         return session;
     }
 

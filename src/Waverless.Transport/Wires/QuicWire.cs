@@ -66,10 +66,7 @@ internal sealed class QuicWire(TransportOptions options) : IWire
         patience.CancelAfter(options.Limits.HandshakeTimeout);
         try
         {
-            var connection = await QuicConnection.ConnectAsync(
-                ForClient(to, verdict),
-                patience.Token
-            );
+            var connection = await ConnectAsync(ForClient(to, verdict), patience.Token);
             return new QuicLink(connection, to.Id, verdict.Certificate);
         }
         catch (Exception e) when (verdict.RejectionReason is { } reason)
@@ -117,6 +114,36 @@ internal sealed class QuicWire(TransportOptions options) : IWire
 
         await _accepting;
         _stop.Dispose();
+    }
+
+    /// <summary>
+    /// Connects, and returns as soon as the token is cancelled. The library first closes the unfinished
+    /// connection, which takes seconds if packets are dropped.
+    /// </summary>
+    private static async Task<QuicConnection> ConnectAsync(
+        QuicClientConnectionOptions client,
+        CancellationToken ct
+    )
+    {
+        var connecting = QuicConnection.ConnectAsync(client, ct).AsTask();
+        try
+        {
+            return await connecting.WaitAsync(ct);
+        }
+        catch (OperationCanceledException)
+        {
+            _ = CloseLateAsync();
+            throw;
+        }
+
+        async Task CloseLateAsync()
+        {
+            await ((Task)connecting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (connecting.IsCompletedSuccessfully)
+            {
+                QuicLink.Close(await connecting, TransportErrorCode.Cancelled);
+            }
+        }
     }
 
     private async Task AcceptAllAsync(QuicListener listener, Action<WireChannel> accept)

@@ -255,11 +255,24 @@ public sealed class FallbackTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_quic_connection_ends_when_a_later_run_of_the_other_node_connects()
+    {
+        var (one, two) = (await StartAsync(1), await StartAsync(2, TransportKind.Quic));
+        await AskAsync(one, two);
+        await AskAsync(two, one);
+        Assert.Single(one.Connections);
+
+        await AskAsync(await StartAsync(2, TransportKind.Quic), one);
+
+        Assert.Empty(one.Connections);
+    }
+
+    [Fact]
     public async Task The_protocol_does_not_change_while_too_many_replaced_links_have_streams()
     {
         var (one, two) = await StartOnTcpAsync();
         List<TransportStream> streams = [];
-        while (streams.Count < Peer.RetiredLinksMax)
+        while (streams.Count < RetiredLink.PerPeerMax)
         {
             streams.Add(await one.ConnectAsync(two.Local, 1, default));
             _tcp.IsRejecting = true;
