@@ -246,13 +246,7 @@ internal sealed class ClusterMember : IClusterMember
         );
         new CascadeRequests(_services.Cascades).Serve(_requests);
         new DeadLetterRequests(_services.DeadLetters).Serve(_requests);
-        new WarmRequests(
-            warming.Chains,
-            Peers,
-            Owners,
-            _connection.Parts.Scheduler,
-            () => View
-        ).Serve(_requests);
+        new WarmRequests(warming.Chains, Peers, _connection.Picker).Serve(_requests);
         _requests.OnRequest(
             ClusterMessages.View,
             ViewRequest.Parser,

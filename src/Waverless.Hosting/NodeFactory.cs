@@ -109,6 +109,17 @@ internal static class NodeFactory
                     JobRetention = options.JobRetention,
                     MissingFunctionTimeout = options.MissingFunctionTimeout,
                     DrainTimeout = options.DrainTimeout,
+                    Warming = new()
+                    {
+                        // The clock of a test host jumps, so predictions would start processes at random.
+                        IsEnabled = options.Prewarm && probe?.Activity is null,
+                        BytesMax = options.WarmBytesMax,
+                        MachineBytes = static () => MemoryLimit.Bytes,
+                        Processors = Math.Max(2, Environment.ProcessorCount),
+                        Store = options.DataFolder is null
+                            ? null
+                            : new UsageFile(services.GetRequiredService<NodeFolders>().OnDisk),
+                    },
                 },
             }
         );

@@ -155,6 +155,22 @@ public sealed class WaverlessOptions
     public int WasmInstancesMax { get; set; } = 1_000;
 
     /// <summary>
+    /// Whether the node starts apps before their predicted calls, and adapts the time for which idle
+    /// processes stay.
+    /// </summary>
+    /// <value>Default: true.</value>
+    public bool Prewarm { get; set; } = true;
+
+    /// <summary>
+    /// Maximum memory in bytes of the idle processes that the node keeps or starts for predicted calls.
+    /// </summary>
+    /// <value>
+    /// 1 or more. Default: null, which allows a quarter of the memory of the container or machine, in
+    /// addition to the processes that were called in the last 5 minutes.
+    /// </value>
+    public long? WarmBytesMax { get; set; }
+
+    /// <summary>
     /// Size limits for app packages. The limits apply to every source: the host's folders and zip
     /// files, HTTP uploads, <c>waverless deploy</c> and other nodes. Apps that are already deployed
     /// are not affected.

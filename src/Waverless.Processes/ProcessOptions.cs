@@ -1,3 +1,5 @@
+using Waverless.Scheduling.Warming;
+
 namespace Waverless.Processes;
 
 /// <summary>
@@ -14,8 +16,19 @@ public sealed class ProcessOptions
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Time after which a process without calls is stopped.</summary>
+    /// <remarks>
+    /// Unless this property is set, the default applies only until the node has measured an app's idle
+    /// times. The node then stops the process earlier or later.
+    /// </remarks>
     /// <value>Default: 5 min. From 100 ms to 30 days.</value>
-    public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromMinutes(5);
+    public TimeSpan IdleTimeout
+    {
+        get => FixedIdleTimeout ?? TimeSpan.FromSeconds(WarmLimits.ProcessIdleSeconds);
+        set => FixedIdleTimeout = value;
+    }
+
+    /// <summary>The value of <see cref="IdleTimeout"/>. Null if that property was not set.</summary>
+    internal TimeSpan? FixedIdleTimeout { get; private set; }
 
     /// <summary>Time without any response after which a process is killed.</summary>
     /// <value>Default: 10 s. From 100 ms to 1 h.</value>

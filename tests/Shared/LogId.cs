@@ -67,6 +67,7 @@ internal static class LogId
     public const int LeaveUnconfirmed = 1705;
     public const int MembershipListenerFailed = 1706;
     public const int WarmingFailed = 1801;
+    public const int UsageUnreadable = 1802;
     public const int WorkflowFailed = 1900;
     public const int WorkflowStuck = 1901;
     public const int StepRetried = 1902;

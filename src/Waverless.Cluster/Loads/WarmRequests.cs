@@ -1,43 +1,66 @@
 using Google.Protobuf;
-using Google.Protobuf.WellKnownTypes;
 using Waverless.Apps;
+using Waverless.Cluster.Calls;
 using Waverless.Cluster.Messages;
+using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
-using Waverless.Cluster.Placement;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Messaging;
-using Waverless.Scheduling;
-using Waverless.Scheduling.Characters;
 using Waverless.Scheduling.Warming;
 
 namespace Waverless.Cluster.Loads;
 
 /// <summary>
 /// Sends and handles requests to start an app in advance. A request goes to the node that will run
-/// the next app in a call chain. If a request is lost, the only effect is a cold start.
+/// the function. If a request is lost, the only effect is a cold start.
 /// </summary>
-internal sealed class WarmRequests(
-    ChainWarmer chains,
-    PeerClient peers,
-    PartitionOwners owners,
-    IScheduler scheduler,
-    Func<ClusterSnapshot> cluster
-)
+internal sealed class WarmRequests(ChainWarmer chains, PeerClient peers, NodePicker picker)
 {
     public void Serve(PeerRequests requests)
     {
-        chains.FindNode = PlaceOf;
-        chains.RequestWarmup = (node, app) =>
-            peers.Post(node, ClusterMessages.Warm, new StringValue { Value = app });
+        chains.FindNode = (function, reason, partition) =>
+            PlaceOf(function, reason, partition) is var node && node != picker.Self ? node : null;
+        chains.RequestWarmup = Send;
         requests.OnPost(ClusterMessages.Warm, HandleAsync);
     }
+
+    private void Send(NodeId node, ExpectedCall call) =>
+        peers.Post(
+            node,
+            ClusterMessages.Warm,
+            new WarmRequest
+            {
+                App = call.Function.App,
+                Function = call.Function.Function,
+                Reason = (uint)call.Reason,
+                Cause = call.Cause?.ToString() ?? "",
+                Partition = (uint)call.Partition,
+                Key = call.Key ?? "",
+                Hops = (uint)call.Hops,
+                Count = call.Count,
+                HoldMs = (uint)Math.Max(0, call.UntilMs - chains.NowMs),
+            }
+        );
 
     private ValueTask HandleAsync(NodeId from, TransportMessage message)
     {
         try
         {
-            chains.OnWarmupRequest(StringValue.Parser.ParseFrom(message.Body).Value);
+            var request = WarmRequest.Parser.ParseFrom(message.Body);
+            var reason =
+                request.Reason < (uint)WarmReason.IdleTimes ? (WarmReason)request.Reason : default;
+            var untilMs = chains.NowMs + Math.Min(request.HoldMs, WarmLimits.HoldMsMax);
+            chains.OnWarmupRequest(
+                new(new(request.App, request.Function), reason, untilMs)
+                {
+                    Cause = FunctionAddress.TryParse(request.Cause, out var cause) ? cause : null,
+                    Partition = (int)(request.Partition % PartitionId.CountMax),
+                    Key = request.Key.Length > 0 ? request.Key : null,
+                    Hops = (int)Math.Min(request.Hops, WarmLimits.HopsMax),
+                    Count = request.Count > 0 ? request.Count : 1,
+                }
+            );
         }
         catch (InvalidProtocolBufferException)
         {
@@ -47,44 +70,28 @@ internal sealed class WarmRequests(
         return default;
     }
 
-    /// <summary>Predicts which node will run the app. Returns null for the local node.</summary>
-    /// <remarks>
-    /// If the app uses keys, messages or timers, the method chooses the node that owns partition 0.
-    /// Otherwise, the method chooses a node with a warm instance, or asks the scheduler if there is
-    /// none.
-    /// </remarks>
-    private NodeId? PlaceOf(DeployedApp app)
+    /// <summary>
+    /// Predicts the choice of <see cref="CallRouter"/> or <see cref="EventPlacer"/> for a function that
+    /// is not busy.
+    /// </summary>
+    private NodeId PlaceOf(DeployedFunction function, WarmReason reason, int partition)
     {
-        var home = new PartitionId(app.Manifest.Name, 0);
-        var node = app.Functions.Values.Any(function => !function.IsStateless)
-            ? owners.OwnerOf(home)
-            : WarmOrPicked(app, home);
-        return node == owners.Self ? null : node;
-    }
-
-    private NodeId WarmOrPicked(DeployedApp app, PartitionId home)
-    {
-        var view = cluster();
-        foreach (var node in view.Nodes)
-        {
-            if (node.Warm?.InstancesOf(app.Manifest.Name) > 0)
-            {
-                return node.Id;
-            }
-        }
-
-        var function = app.Functions.Values.First();
-        var asked = new SchedulingRequest(
-            function.Address,
-            TriggerKind.Rpc,
-            home,
-            null,
-            owners.Self
+        var home = new PartitionId(function.Address.App, partition);
+        var isFree = reason == WarmReason.Call && function.IsStateless;
+        var preferred = isFree ? picker.Self : picker.Owners.OwnerOf(home);
+        var choice = picker.Allowed(function);
+        if (
+            !choice.HasNodes
+            || (
+                choice.Cluster.IndexOf(preferred) >= 0
+                && !(isFree && picker.HasOwnScheduler(function))
+            )
         )
         {
-            Character = function.Character,
-            IsPayloadSizeUnknown = true,
-        };
-        return scheduler.Pick(asked, view) ?? owners.Self;
+            return preferred;
+        }
+
+        var trigger = reason == WarmReason.Call ? TriggerKind.Rpc : TriggerKind.KeySet;
+        return picker.Pick(function, trigger, home, null, choice.Cluster);
     }
 }

@@ -111,6 +111,20 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
             "Moved partitions are unavailable or use space."
         );
 
+    public static WorkKind Warming { get; } =
+        new(
+            "warming",
+            "Warming app",
+            "Calls wait for the app to start, or fail if it cannot start."
+        );
+
+    public static WorkKind UsageSave { get; } =
+        new(
+            "usage_save",
+            "Saving the idle times in",
+            "More calls wait for a cold start after a restart."
+        );
+
     public static WorkKind Unexpected { get; } =
         new(
             "unexpected",

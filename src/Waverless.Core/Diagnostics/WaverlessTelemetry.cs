@@ -129,6 +129,9 @@ public static class WaverlessTelemetry
     /// <summary>Gauge: warm instances on the node.</summary>
     public const string InstancesWarm = "waverless.instance.warm";
 
+    /// <summary>Gauge: memory of the idle apps that count against the budget for warm apps.</summary>
+    public const string WarmMemory = "waverless.instance.idle_memory";
+
     /// <summary>Gauge: instances that the node plans to keep warm.</summary>
     public const string InstancesPlanned = "waverless.instance.planned";
 

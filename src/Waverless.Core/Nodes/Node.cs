@@ -254,6 +254,8 @@ internal sealed class Node : IAsyncDisposable
             Events.Begin(_execution.Dispatcher);
             _timers.Deadlines.Start();
             Clock.Start();
+            DueWarmer? due = null;
+            Warming.Start(() => (due ??= new(_timers.Deadlines, Warming.Chains)).Search());
         }
     }
 
@@ -325,6 +327,7 @@ internal sealed class Node : IAsyncDisposable
         // CancelAsync would run the callbacks on the thread pool and not on the node's scheduler.
         _stopping.Cancel();
         await Events.FlushAsync();
+        Warming.Keeper.Save();
         if (Member is not null)
         {
             await Member.StopAsync();

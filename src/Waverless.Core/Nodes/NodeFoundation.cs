@@ -27,6 +27,7 @@ internal sealed class NodeFoundation
             Catalog,
             new LoadGauge(Catalog, Backlog, local.Threads) { Usage = local.Usage },
             new WarmMetrics(local.Meters, local.Labels),
+            settings.Warming,
             local.Time,
             local.Scheduler,
             Health,

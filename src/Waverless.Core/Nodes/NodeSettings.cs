@@ -3,6 +3,7 @@ using Waverless.Events;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Scheduling.Warming;
 
 namespace Waverless.Nodes;
 
@@ -58,4 +59,6 @@ internal sealed record NodeSettings
     /// Time after which a warning is logged if a replaced app version is still running.
     /// </summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    public WarmSettings Warming { get; init; } = new();
 }

@@ -23,8 +23,29 @@ internal sealed record GraphEdgeInfo(
 internal sealed record GraphMessageInfo(string From, string To);
 
 /// <summary>The load of the functions and edges that were active in the last minute.</summary>
-internal sealed record GraphLive(FunctionLoadInfo[] Functions, EdgeLoadInfo[] Edges)
-    : MergedResponse;
+/// <param name="Warmed">The last start in advance of each app on each node, newest first.</param>
+internal sealed record GraphLive(
+    FunctionLoadInfo[] Functions,
+    EdgeLoadInfo[] Edges,
+    WarmedInfo[]? Warmed = null
+) : MergedResponse;
+
+/// <summary>A start of an app before a predicted call.</summary>
+/// <param name="Function">The expected function. Missing if any function of the app may be called.</param>
+/// <param name="Reason">One of trigger, message, call, timer, delayedMessage and idleTimes.</param>
+/// <param name="Cause">The function that was expected to start this function.</param>
+/// <param name="Instances">Number of concurrent invocations that were expected.</param>
+/// <param name="Outcome">One of starting, ready, used, unused, failed and overBudget.</param>
+internal sealed record WarmedInfo(
+    string App,
+    string? Function,
+    uint Node,
+    string Reason,
+    string? Cause,
+    int Instances,
+    Timestamp Time,
+    string Outcome
+);
 
 internal sealed record FunctionLoadInfo(string Function) : MinuteFigures;
 
@@ -39,6 +60,10 @@ internal sealed record EdgeLoadInfo(
     long LagMs
 );
 
-internal sealed record GraphReport(FunctionLoadReport[] Functions, EdgeLoadInfo[] Edges);
+internal sealed record GraphReport(
+    FunctionLoadReport[] Functions,
+    EdgeLoadInfo[] Edges,
+    WarmedInfo[]? Warmed = null
+);
 
 internal sealed record FunctionLoadReport(string Function, MinuteInfo Runs);

@@ -6,6 +6,7 @@ using Waverless.Processes.Calls;
 using Waverless.Processes.Http;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Scheduling;
 
 namespace Waverless.Processes.Instances;
 
@@ -21,7 +22,7 @@ internal sealed class ProcessApp(
     DeadlineSourcePool deadlines,
     OverdueRuns overdue,
     TimeProvider time
-) : ILoadedApp
+) : ILoadedApp, IWarmableApp
 {
     private readonly InFlight _calls = new();
 
@@ -69,6 +70,14 @@ internal sealed class ProcessApp(
             // report it.
         }
     }
+
+    public bool IsWarm => instance.IsWarm;
+
+    public long MemoryBytes => instance.MemoryBytes;
+
+    public TimeSpan? StartDuration => instance.StartDuration;
+
+    public void Hold(bool isHeld) => instance.IsHeld = isHeld;
 
     public ValueTask TrimAsync(int instances, CancellationToken ct) =>
         instances > 0 ? ValueTask.CompletedTask : instance.TrimAsync();

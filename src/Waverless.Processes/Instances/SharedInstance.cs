@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Waverless.Concurrency;
@@ -35,13 +36,57 @@ internal sealed class SharedInstance(
     private readonly StartBackoff _backoff = new(time);
     private Task<ProcessInstance>? _start;
     private volatile ProcessInstance? _running;
+    private Task<ProcessInstance>? _optimization;
     private bool _isClosed;
 
     /// <summary>The app's name.</summary>
     public string App => app;
 
-    /// <summary>Time after which a process without calls is stopped.</summary>
-    public TimeSpan IdleTimeout => options.IdleTimeout;
+    /// <summary>Time after which a process without calls is stopped. Null if the node decides.</summary>
+    public TimeSpan? IdleTimeout => options.FixedIdleTimeout;
+
+    /// <summary>Whether the idle timeout is suspended, because the node expects a call.</summary>
+    public bool IsHeld { get; set; }
+
+    /// <summary>Whether the process is running, or is paused for a checkpoint.</summary>
+    public bool IsWarm
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _optimization is { IsCompleted: false }
+                    || _running is { IsAlive: true, Users.IsClosed: false };
+            }
+        }
+    }
+
+    /// <summary>Duration of the last start. Null before the first start.</summary>
+    public TimeSpan? StartDuration { get; private set; }
+
+    /// <summary>Resident memory of the process, without its children. 0 if unknown.</summary>
+    public long MemoryBytes
+    {
+        get
+        {
+            if (_running is not { IsAlive: true } running)
+            {
+                return 0;
+            }
+
+            try
+            {
+                using var process = Process.GetProcessById((int)running.Connection.Hello.Pid);
+                return process.WorkingSet64;
+            }
+            catch (Exception e)
+                when (e is ArgumentException or InvalidOperationException or Win32Exception)
+            {
+                // The process has ended, or has reported an id from another namespace.
+                return 0;
+            }
+        }
+    }
 
     /// <summary>
     /// Returns the process, starting it if necessary. The process keeps running until the caller
@@ -172,6 +217,7 @@ internal sealed class SharedInstance(
             var since = time.GetTimestamp();
             var instance = _running = await start(ct);
             var took = time.GetElapsedTime(since);
+            StartDuration = took;
             Log.Started(log, app, instance.Connection.Hello.Pid, took.TotalMilliseconds);
             WatchAsync(instance, ct).LogFailure(log, "a process");
             return instance;
@@ -233,6 +279,7 @@ internal sealed class SharedInstance(
             }
             else if (
                 instance.Connection.IdleDuration >= options.IdleTimeout
+                && !IsHeld
                 && instance.Users.TryClose()
             )
             {
@@ -273,7 +320,11 @@ internal sealed class SharedInstance(
                 return false;
             }
 
-            _ = Begin(TimeSpan.Zero, ct => source.OptimizeAsync(idle, ct), tells: false);
+            _optimization = Begin(
+                TimeSpan.Zero,
+                ct => source.OptimizeAsync(idle, ct),
+                tells: false
+            );
             return true;
         }
     }

@@ -1,6 +1,8 @@
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Processes.Instances;
 using Waverless.Runtime;
+using Waverless.Scheduling;
 
 namespace Waverless.Processes.Original;
 
@@ -13,7 +15,7 @@ namespace Waverless.Processes.Original;
 /// </remarks>
 /// <param name="app">App that runs the process.</param>
 /// <param name="time">Clock of the node.</param>
-internal sealed class OriginalApp(ILoadedApp app, TimeProvider time) : ILoadedApp
+internal sealed class OriginalApp(ProcessApp app, TimeProvider time) : ILoadedApp, IWarmableApp
 {
     public AppTraits Traits { get; } =
         app.Traits with
@@ -26,6 +28,14 @@ internal sealed class OriginalApp(ILoadedApp app, TimeProvider time) : ILoadedAp
     public ValueTask StartAsync(CancellationToken ct) => app.StartAsync(ct);
 
     public ValueTask WarmAsync(int instances, CancellationToken ct) => app.WarmAsync(instances, ct);
+
+    public bool IsWarm => app.IsWarm;
+
+    public long MemoryBytes => app.MemoryBytes;
+
+    public TimeSpan? StartDuration => app.StartDuration;
+
+    public void Hold(bool isHeld) => app.Hold(isHeld);
 
     public ValueTask TrimAsync(int instances, CancellationToken ct) => app.TrimAsync(instances, ct);
 

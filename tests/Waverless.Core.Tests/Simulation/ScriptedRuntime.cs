@@ -20,6 +20,9 @@ internal sealed class ScriptedRuntime : IFunctionRuntime
     /// <summary>Called when the number of warm instances of an app changes.</summary>
     public Action<string, int>? Warmed { get; set; }
 
+    /// <summary>Replaces a loaded app, given its name.</summary>
+    public Func<string, ILoadedApp, ILoadedApp>? Wrap { get; set; }
+
     /// <summary>Called for each invocation.</summary>
     public Action<Invocation>? Began { get; set; }
 
@@ -43,7 +46,8 @@ internal sealed class ScriptedRuntime : IFunctionRuntime
         var scripts = version.Package.Manifest.Functions.Select(function =>
             _apps[version.App].Scripts[function.Name]
         );
-        return new ValueTask<ILoadedApp>(new ScriptedApp(this, version.App, [.. scripts]));
+        var app = new ScriptedApp(this, version.App, [.. scripts]);
+        return new(Wrap?.Invoke(version.App, app) ?? app);
     }
 
     private sealed class ScriptedApp(ScriptedRuntime runtime, string app, Script[] scripts)

@@ -118,14 +118,23 @@ public sealed class FunctionGraph
         from trigger in function.Triggers
         select new Reader(trigger.Pattern.App ?? app.Name, Address(app, function), trigger);
 
-    private static GraphEdge? Edge(Writer from, Reader to)
+    private static GraphEdge? Edge(Writer from, Reader to) =>
+        CanTrigger(from.Grant, to.Trigger)
+            ? new GraphEdge(
+                from.Function,
+                from.Grant.Pattern,
+                to.Function,
+                to.Trigger.Pattern,
+                to.Trigger.Kind
+            )
+            : null;
+
+    /// <summary>Returns whether a grant allows a change that a trigger on the same app watches.</summary>
+    internal static bool CanTrigger(KeyPatternGrant grant, KeyTrigger trigger)
     {
         var needed =
-            to.Trigger.Kind == KeyTriggerKind.Delete ? KeyOperations.Delete : KeyOperations.Set;
-        var (change, trigger) = (from.Grant.Pattern, to.Trigger.Pattern);
-        return from.Grant.Operations.HasFlag(needed) && change.Intersects(trigger)
-            ? new GraphEdge(from.Function, change, to.Function, trigger, to.Trigger.Kind)
-            : null;
+            trigger.Kind == KeyTriggerKind.Delete ? KeyOperations.Delete : KeyOperations.Set;
+        return grant.Operations.HasFlag(needed) && grant.Pattern.Intersects(trigger.Pattern);
     }
 
     private sealed record Writer(string Owner, FunctionAddress Function, KeyPatternGrant Grant);

@@ -139,6 +139,8 @@ internal sealed class FunctionLane : IDisposable
     /// </summary>
     public bool HasTaken(EventPosition position) => _delays.HasTaken(position);
 
+    public long NextDelayedMs => _delays.NextMs;
+
     /// <summary>Adds delayed messages that have become ready.</summary>
     public void EnqueueDelayed(List<PendingEvent> due)
     {

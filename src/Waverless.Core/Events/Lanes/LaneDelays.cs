@@ -33,6 +33,9 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     private bool _isFull;
     private bool _disposed;
 
+    /// <summary>Due time of the next message. <see cref="long.MaxValue"/> if there is none.</summary>
+    public long NextMs => Volatile.Read(ref _nextMs);
+
     /// <summary>
     /// Number of due messages that were passed to the lane and are not completely processed yet.
     /// </summary>

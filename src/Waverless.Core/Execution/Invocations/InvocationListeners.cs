@@ -68,7 +68,7 @@ internal sealed class InvocationListeners(
             ShardMeter!.Began(call.Invocation.Home);
         }
 
-        var isCold = warming.OnStarted(function);
+        var isCold = warming.OnStarted(function, call.Invocation);
         activity = spans.Begin(call.Invocation, isCold);
         return isCold;
     }
@@ -88,6 +88,7 @@ internal sealed class InvocationListeners(
 
         end.Function.Statistics.Ended(end);
         warming.Statistics.RecordRun(end);
+        end.Function.Relations?.OnEnded(end.Micros);
         if (!end.IsConflict)
         {
             metrics.Ended(end);

@@ -1,11 +1,9 @@
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
-using Waverless.Scheduling.Characters;
 using Waverless.Timers;
 
 namespace Waverless.Kv;
@@ -454,19 +452,6 @@ internal sealed class CommitPipeline(
             retention,
             Jobs
         ).Append(messages);
-        if (origin.Function?.Profile is { } profile)
-        {
-            foreach (var message in messages)
-            {
-                var target = message.Resolve(app);
-                profile.RecordTrigger(
-                    FunctionStatisticsTable.HashOf(target),
-                    FrozenHash.Of(target.App),
-                    origin.AfterMicros
-                );
-            }
-        }
-
         return null;
     }
 

@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Scheduling.Characters;
+using Waverless.Scheduling.Warming;
 
 namespace Waverless.Kv;
 
@@ -105,6 +106,7 @@ internal readonly ref struct EventMatcher(
     {
         var function = target.Function;
         origin.Function?.Profile?.RecordTrigger(target.Hash, target.AppHash, origin.AfterMicros);
+        origin.Function?.Relations?.Record(target.Hash, function, WarmReason.Trigger);
         var isLocal = function.App == partition.App;
         Span<byte> name = stackalloc byte[NameBytesMax];
         var nameBytes = System.Text.Encoding.UTF8.GetBytes(function.Function, name);

@@ -105,6 +105,10 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
     /// <summary>Stops processing deadlines. The deadlines remain in the store.</summary>
     public void Stop() => _running = false;
 
+    /// <summary>Returns a lower bound of the partition's next deadline in Unix milliseconds.</summary>
+    public long NextDueMs(PartitionId partition) =>
+        _partitions.GetValueOrDefault(partition)?.NextDueMs ?? long.MaxValue;
+
     public void Dispose()
     {
         Stop();

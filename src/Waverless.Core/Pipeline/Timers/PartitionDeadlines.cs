@@ -48,6 +48,9 @@ internal sealed class PartitionDeadlines : IDisposable
         );
     }
 
+    /// <summary>The earliest deadline. 0 during a sweep, which has yet to find that deadline.</summary>
+    public long NextDueMs => Volatile.Read(ref _isSweeping) ? 0 : Volatile.Read(ref _dueMs);
+
     private bool IsRunning => _driver.IsRunningIn(_id);
 
     /// <summary>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Waverless.Apps;
 
 namespace Waverless.Scheduling.Characters;
@@ -52,11 +51,6 @@ internal sealed class FunctionProfile(ulong hash, ulong app)
         get => Volatile.Read(ref _current);
         set => Volatile.Write(ref _current, value);
     }
-
-    /// <summary>
-    /// Hashes of other apps that this function probably triggers. Empty for most functions.
-    /// </summary>
-    public ImmutableArray<ulong> NextApps { get; set; } = [];
 
     public ReadOnlySpan<Edge> Edges => Volatile.Read(ref _edges);
 

@@ -13,17 +13,6 @@ namespace Waverless.Scheduling.Characters;
 /// </summary>
 internal sealed class FunctionStatisticsTable(TimeProvider time)
 {
-    /// <summary>
-    /// Threshold for predicting which apps run after a function. An app is predicted if the function
-    /// triggers it in at least this fraction of its runs.
-    /// </summary>
-    public const double LikelyShare = 0.5;
-
-    /// <summary>
-    /// Number of runs that a function needs before this table predicts which apps it will trigger.
-    /// </summary>
-    private const float RunsMin = 3;
-
     private readonly ConcurrentDictionary<ulong, FunctionProfile> _profiles = new();
     private readonly FunctionStatisticsCodec _codec = new();
     private float _coldStartMs;
@@ -268,8 +257,6 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
                 Runs = runs.Total,
             };
         }
-
-        PublishNext(profile, runs.Total);
     }
 
     /// <summary>
@@ -277,24 +264,4 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
     /// </summary>
     private static float NonZeroMean(Histogram runs) =>
         runs.Total > 0 ? Math.Max(runs.Mean, 0.5f) : 0;
-
-    private static void PublishNext(FunctionProfile profile, float runs)
-    {
-        if (profile.Edges.IsEmpty)
-        {
-            return;
-        }
-
-        var next = new List<ulong>();
-        foreach (var edge in profile.Edges)
-        {
-            var isOther = edge.App != profile.App && !next.Contains(edge.App);
-            if (isOther && runs >= RunsMin && edge.Delay.All.Total >= LikelyShare * runs)
-            {
-                next.Add(edge.App);
-            }
-        }
-
-        profile.NextApps = [.. next];
-    }
 }

@@ -6,8 +6,8 @@ namespace Waverless.Scheduling.Loads;
 
 /// <summary>
 /// Periodically updates the function statistics, keeps apps warm, and reports the load. On a single
-/// node, this work is paused while no function runs and no app is warm. On a cluster node, it is
-/// never paused.
+/// node, this work is paused while no function runs and no app is warm or can be warmed.
+/// On a cluster node, it is never paused.
 /// </summary>
 internal sealed class LoadMonitor : IDisposable
 {
@@ -97,6 +97,11 @@ internal sealed class LoadMonitor : IDisposable
             var load = _gauge.Sample();
             Report?.Invoke(load);
             _isPaused = Report is null && !_keeper.HasWork && load is { Active: 0, Queued: 0 };
+            if (_keeper.HasWork)
+            {
+                // Work that arrived during the previous statement found the monitor still running.
+                _isPaused = false;
+            }
         }
         finally
         {

@@ -20,9 +20,6 @@ internal sealed class AppDemand
     /// </summary>
     public double Concurrency { get; private set; }
 
-    /// <summary>Number of seconds since the app was last used or expected to be used.</summary>
-    public double IdleSeconds { get; private set; }
-
     /// <summary>Updates the demand from the app's runs since the previous update.</summary>
     public void Update(DeployedApp app, double seconds)
     {
@@ -42,13 +39,5 @@ internal sealed class AppDemand
 
         var old = Math.Pow(0.5, seconds / HalfLifeSeconds);
         Concurrency = (Concurrency * old) + (busy * (1 - old));
-
-        // The run statistics cannot show whether the app is idle, because they omit requests that the
-        // app's own HTTP server handles.
-        var isUsed = app.Warmth.TakeUse() || app.Active > 0;
-        IdleSeconds = isUsed ? 0 : IdleSeconds + seconds;
     }
-
-    /// <summary>Resets the idle time because the app will probably run soon.</summary>
-    public void ResetIdle() => IdleSeconds = 0;
 }

@@ -11,14 +11,21 @@ internal sealed class AppWarmth
 {
     private int _instances;
     private int _used;
-    private long _prewarmedAt;
     private bool _isUsed;
+
+    /// <summary>Whether an invocation has run since the app was last cold.</summary>
+    public bool HasRun => Volatile.Read(ref _used) > 0;
 
     /// <summary>Number of warm instances.</summary>
     public int Instances => Volatile.Read(ref _instances);
 
-    /// <summary>Whether instances are being started in advance.</summary>
-    public bool IsWarming { get; set; }
+    /// <summary>
+    /// Number of references to the app that are held to start or stop instances, not by invocations.
+    /// </summary>
+    public int Changes { get; set; }
+
+    /// <summary>The app's measurements. Null if the node does not predict the app's calls.</summary>
+    public AppUsage? Usage { get; set; }
 
     /// <summary>
     /// Called when an invocation starts. <paramref name="active"/> is the number of running
@@ -31,7 +38,7 @@ internal sealed class AppWarmth
             Volatile.Write(ref _isUsed, true);
         }
 
-        active = Math.Min(active, WarmLimits.AppInstancesMax);
+        active = Math.Clamp(active - Changes, 1, WarmLimits.AppInstancesMax);
         if (active <= Volatile.Read(ref _used))
         {
             return WarmStart.Warm;
@@ -69,17 +76,6 @@ internal sealed class AppWarmth
             Volatile.Write(ref _instances, instances);
             Volatile.Write(ref _used, Math.Min(_used, instances));
         }
-    }
-
-    /// <summary>
-    /// Returns whether instances of the app may be started in advance now. Returns true at most once
-    /// every <paramref name="ticks"/> timestamp ticks, even for concurrent callers.
-    /// </summary>
-    public bool TryBeginPrewarm(long now, long ticks)
-    {
-        var before = Volatile.Read(ref _prewarmedAt);
-        return (before == 0 || now - before >= ticks)
-            && Interlocked.CompareExchange(ref _prewarmedAt, Math.Max(now, 1), before) == before;
     }
 }
 

@@ -1,221 +1,471 @@
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Runtime;
 using Waverless.Scheduling.Characters;
 
 namespace Waverless.Scheduling.Warming;
 
 /// <summary>
-/// Keeps apps warm according to their demand. Also warms an app in advance if a running function is
-/// likely to trigger it. Instances start in the background on the node's scheduler.
+/// Starts and stops instances according to the demand, the announced calls and the
+/// <see cref="WarmPolicy"/>. Instances start in the background on the node's scheduler. Thread-safe.
 /// </summary>
-/// <remarks>Calls to <see cref="Update"/> must not overlap.</remarks>
 internal sealed class WarmKeeper(
     AppCatalog catalog,
     FunctionStatisticsTable characters,
+    WarmSettings settings,
     TimeProvider time,
     TaskScheduler scheduler,
+    BackgroundHealth health,
     ILogger logger
 )
 {
-    private readonly ConditionalWeakTable<DeployedApp, AppDemand> _demands = [];
-    private long _updatedAt = time.GetTimestamp();
+    private const long SaveIntervalMs = 60_000;
+
+    /// <summary>Time for which a start is assumed to occupy a processor.</summary>
+    private const long BusyStartMs = 500;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, KeptApp> _apps = new(StringComparer.Ordinal);
+    private readonly long _createdAt = time.GetTimestamp();
+    private WarmPolicy? _policy;
+    private long _updatedAtMs;
+    private long _savedAtMs;
+    private bool _isPlanQueued;
     private int _warming;
 
-    /// <summary>
-    /// Whether any app is warm or in use. If true, <see cref="Update"/> must be called again.
-    /// </summary>
-    public bool HasWork { get; private set; }
+    /// <summary>The measurements of the apps. Null until the node has an app to warm.</summary>
+    public UsageTable? Usage { get; set; }
+
+    /// <summary>Raised when <see cref="Update"/> must be called again.</summary>
+    public event Action? WorkArrived;
+
+    /// <summary>Announces the timers and delayed messages that are due soon. Null during startup.</summary>
+    public Action? FindDue { get; set; }
+
+    /// <summary>Whether <see cref="Update"/> must be called again.</summary>
+    public bool HasWork => Planned.Apps > 0 || _warming > 0 || Usage is { HasWarmableApps: true };
 
     /// <summary>
     /// Number of apps and instances that should be warm according to the last plan.
     /// </summary>
     public (int Apps, int Instances) Planned { get; private set; }
 
+    /// <summary>Bytes of the memory budget that are in use.</summary>
+    public long PlannedBytes => _policy?.PlannedBytes ?? 0;
+
+    /// <summary>Number of times that an app was warmed because another function ran.</summary>
+    public long ChainStarts { get; private set; }
+
     /// <summary>Number of warm instances on the node.</summary>
     public int Instances => catalog.Current.Apps.Values.Sum(app => app.Warmth.Instances);
 
-    /// <summary>
-    /// Measures the demand for each app and plans how many instances it needs. Then starts missing
-    /// instances and stops idle ones.
-    /// </summary>
+    /// <summary>The node's monotonic clock in milliseconds.</summary>
+    public long NowMs => (long)time.GetElapsedTime(_createdAt).TotalMilliseconds;
+
+    /// <summary>Returns whether an app has instances to start, unlike .NET functions.</summary>
+    public static bool HasInstances(DeployedApp app) =>
+        app.Loaded.Traits.Kind != InstanceKind.Managed || app.Loaded is IWarmableApp;
+
+    /// <summary>Returns the last start in advance of each app.</summary>
+    public WarmReport[] Reports()
+    {
+        lock (_lock)
+        {
+            return [.. CurrentApps().Select(kept => kept.Report).OfType<WarmReport>()];
+        }
+    }
+
+    /// <summary>Measures the demand for each app, starts missing instances and stops idle ones.</summary>
     public void Update()
     {
-        var now = time.GetTimestamp();
-        var seconds = Math.Max(1e-3, time.GetElapsedTime(_updatedAt, now).TotalSeconds);
-        _updatedAt = now;
-        var apps = new List<(DeployedApp App, AppDemand Demand)>();
-        foreach (var app in catalog.Current.Apps.Values)
+        lock (_lock)
         {
-            var demand = _demands.GetOrCreateValue(app);
-            demand.Update(app, seconds);
-            apps.Add((app, demand));
+            var (apps, nowMs) = (CurrentApps(), NowMs);
+            foreach (var kept in apps)
+            {
+                kept.Demand.Update(kept.App, Math.Max(1, nowMs - _updatedAtMs) / 1000.0);
+            }
+
+            _updatedAtMs = nowMs;
+            FoldRelations(apps);
+            Plan(apps);
+            if (Usage is { HasChanged: true } usage && nowMs - _savedAtMs >= SaveIntervalMs)
+            {
+                _savedAtMs = nowMs;
+                Run(usage.Save);
+            }
         }
 
-        apps.Sort(static (a, b) => ByDemand(a, b));
-        var plan = new int[apps.Count];
+        if (Usage is { HasWarmableApps: true })
+        {
+            FindDue?.Invoke();
+        }
+    }
+
+    /// <summary>Stores the measurements, including those since the last update.</summary>
+    public void Save()
+    {
+        if (Usage is { } usage)
+        {
+            lock (_lock)
+            {
+                var apps = CurrentApps();
+                FoldRelations(apps);
+                Observe(apps, time.GetUtcNow().ToUnixTimeMilliseconds());
+            }
+
+            usage.Save();
+        }
+    }
+
+    /// <summary>Announces a call on this node. Does not wait for the keeper's lock.</summary>
+    public void Expect(DeployedFunction function, ExpectedCall call)
+    {
+        if (function.Relations is not { } relations || !HasInstances(function.App))
+        {
+            return;
+        }
+
+        var nowMs = NowMs;
+        var known = call.Hops == 0 ? relations.Due : relations.Related;
+        known = known?.IsPending(nowMs) == true ? known : null;
+        call = call with
+        {
+            SinceMs = known?.SinceMs ?? nowMs,
+            UntilMs = Math.Max(known?.UntilMs ?? 0, call.UntilMs),
+            Count = Math.Max(known?.Count ?? 0, call.Count),
+        };
+        if (call.Hops == 0)
+        {
+            relations.Due = call;
+        }
+        else
+        {
+            relations.Related = call;
+        }
+
+        if (
+            known is null
+            && (
+                function.App.Warmth.Instances < call.Instances
+                || function.App.Loaded is IWarmableApp { IsWarm: false }
+            )
+        )
+        {
+            QueuePlan();
+        }
+    }
+
+    /// <summary>Announces a call of any function of an app.</summary>
+    public void Prewarm(DeployedApp app)
+    {
+        if (settings.IsEnabled)
+        {
+            lock (_lock)
+            {
+                var untilMs = NowMs + (WarmLimits.IdleSeconds * 1000);
+                var call = new ExpectedCall(default, WarmReason.Call, untilMs)
+                {
+                    Hops = 1,
+                    SinceMs = NowMs,
+                };
+                CurrentApps().Find(kept => kept.App == app)?.Requested = call;
+            }
+
+            QueuePlan();
+        }
+    }
+
+    private static int ByUrgency(KeptApp one, KeptApp other)
+    {
+        var order = (one.Expected?.Hops ?? int.MaxValue).CompareTo(
+            other.Expected?.Hops ?? int.MaxValue
+        );
+        order = order != 0 ? order : other.Demand.Concurrency.CompareTo(one.Demand.Concurrency);
+        return order != 0
+            ? order
+            : string.CompareOrdinal(one.App.Manifest.Name, other.App.Manifest.Name);
+    }
+
+    private List<KeptApp> CurrentApps()
+    {
+        var current = catalog.Current.Apps;
+        foreach (var (name, kept) in _apps)
+        {
+            if (current.GetValueOrDefault(name) != kept.App)
+            {
+                kept.ForgetFailures();
+                _apps.Remove(name);
+            }
+        }
+
+        var apps = new List<KeptApp>(current.Count);
+        foreach (var (name, app) in current)
+        {
+            apps.Add(_apps.GetValueOrDefault(name) ?? (_apps[name] = new(app, health)));
+        }
+
+        return apps;
+    }
+
+    private void FoldRelations(List<KeptApp> apps)
+    {
+        if (Usage is { } usage)
+        {
+            foreach (var function in apps.SelectMany(kept => kept.App.Functions.Values))
+            {
+                if (function.Relations?.Fold() == true)
+                {
+                    usage.HasChanged = true;
+                }
+            }
+        }
+    }
+
+    /// <summary>Updates the state of each app. Returns the apps for the policy, or null.</summary>
+    private List<AppUsage>? Observe(List<KeptApp> apps, long unixMs)
+    {
+        var nowMs = NowMs;
+        List<AppUsage>? warmable = null;
+        foreach (var kept in apps)
+        {
+            // A deployment attaches the usage concurrently, so the same value must serve the whole plan.
+            kept.Usage = kept.App.Warmth.Usage;
+            var isUsed = kept.Observe(nowMs, unixMs);
+            if (kept.Usage is { } usage)
+            {
+                (warmable ??= []).Add(usage);
+                if (isUsed)
+                {
+                    Usage!.HasChanged = true;
+                }
+            }
+        }
+
+        return warmable;
+    }
+
+    private void QueuePlan()
+    {
+        if (!Interlocked.Exchange(ref _isPlanQueued, true))
+        {
+            Run(() =>
+            {
+                lock (_lock)
+                {
+                    Volatile.Write(ref _isPlanQueued, false);
+                    Plan(CurrentApps());
+                }
+
+                WorkArrived?.Invoke();
+            });
+        }
+    }
+
+    private void Plan(List<KeptApp> apps)
+    {
+        var (nowMs, unixMs) = (NowMs, time.GetUtcNow().ToUnixTimeMilliseconds());
+        if (Observe(apps, unixMs) is { } warmable)
+        {
+            (_policy ??= new(settings)).Plan(warmable, unixMs);
+        }
+        else
+        {
+            _policy = null;
+        }
+
+        apps.Sort(ByUrgency);
+        var (plan, processors) = (new int[apps.Count], settings.Processors);
         for (var i = 0; i < plan.Length; i++)
         {
-            var (app, demand) = apps[i];
-            var isUsed = app.Warmth.Instances > 0 || demand.Concurrency > 0;
-            var idleMax = app.Loaded.Traits.IdleTimeout?.TotalSeconds ?? WarmLimits.IdleSeconds;
-            plan[i] =
-                isUsed && demand.IdleSeconds < idleMax
-                    ? WarmPlan.InstancesOf(demand.Concurrency)
-                    : 0;
+            var kept = apps[i];
+            processors -= nowMs - kept.StartingSinceMs < BusyStartMs ? 1 : 0;
+            if (kept.Usage?.IsWanted ?? (kept.IsRecent(nowMs) || kept.Expected is not null))
+            {
+                plan[i] = Math.Max(
+                    WarmPlan.InstancesOf(kept.Demand.Concurrency),
+                    kept.ExpectedInstances
+                );
+            }
         }
 
         WarmPlan.TrimToLimit(plan);
         for (var i = 0; i < plan.Length; i++)
         {
-            ApplyPlan(apps[i].App, plan[i]);
+            // Later hops wait for a free processor, so that they do not slow down the earlier ones.
+            processors -= ApplyPlan(apps[i], plan[i], processors > 0) ? 1 : 0;
         }
 
         Planned = (plan.Count(instances => instances > 0), plan.Sum());
-        HasWork = Planned.Apps > 0;
     }
 
-    /// <summary>
-    /// Warms an app that a running function is likely to trigger, and keeps the app warm for a while.
-    /// </summary>
-    public void Prewarm(DeployedApp app)
+    /// <summary>Starts or stops instances. Returns whether a cold app is being started.</summary>
+    private bool ApplyPlan(KeptApp kept, int planned, bool hasProcessor)
     {
-        _demands.GetOrCreateValue(app).ResetIdle();
-        HasWork = true;
-        if (app.Warmth.Instances == 0)
+        var (app, warm, isCold) = (kept.App, kept.App.Warmth.Instances, kept.IsCold);
+        if (kept.Usage is { } usage)
         {
-            Warm(app, 1);
-        }
-    }
-
-    private static int ByDemand(
-        (DeployedApp App, AppDemand Demand) one,
-        (DeployedApp App, AppDemand Demand) other
-    )
-    {
-        var byDemand = other.Demand.Concurrency.CompareTo(one.Demand.Concurrency);
-        return byDemand != 0
-            ? byDemand
-            : string.CompareOrdinal(one.App.Manifest.Name, other.App.Manifest.Name);
-    }
-
-    private void ApplyPlan(DeployedApp app, int planned)
-    {
-        var warm = app.Warmth.Instances;
-        if (planned > warm)
-        {
-            Warm(app, planned);
-        }
-        else if (planned < warm && (planned == 0 || app.Active <= planned))
-        {
-            app.Warmth.TrimTo(planned);
-            if (app.TryEnter())
-            {
-                Start(app, () => app.Loaded.TrimAsync(planned, CancellationToken.None));
-            }
-        }
-    }
-
-    private void Warm(DeployedApp app, int instances)
-    {
-        if (
-            app.Warmth.IsWarming
-            || Volatile.Read(ref _warming) >= WarmLimits.WarmingsMax
-            || !app.TryEnter()
-        )
-        {
-            return;
-        }
-
-        app.Warmth.IsWarming = true;
-        Interlocked.Increment(ref _warming);
-        Start(app, () => WarmAsync(app, instances));
-    }
-
-    private async ValueTask WarmAsync(DeployedApp app, int instances)
-    {
-        try
-        {
-            var began = time.GetTimestamp();
-            var missing = Math.Max(1, instances - app.Warmth.Instances);
-            await app.Loaded.WarmAsync(instances, CancellationToken.None);
-            app.Warmth.OnPrewarmed(instances);
-            characters.RecordColdStart(
-                app.Manifest.Name,
-                time.GetElapsedTime(began).TotalMicroseconds / missing
+            kept.Warmable!.Hold(
+                planned > 0 && (usage.IdleTimeoutMs is null || kept.Expected is not null)
             );
         }
-        finally
+
+        if (kept.IsWarming || kept.IsTrimming)
         {
-            app.Warmth.IsWarming = false;
-            Interlocked.Decrement(ref _warming);
+            return false;
         }
+
+        if (planned < warm && kept.Active <= planned)
+        {
+            app.Warmth.TrimTo(planned);
+            kept.IsTrimming = TryChange(
+                kept,
+                () => app.Loaded.TrimAsync(planned, CancellationToken.None)
+            );
+            if (planned == 0)
+            {
+                kept.OnUnloading(NowMs);
+            }
+        }
+
+        // A call starts its own instance. An instance that has just ended is not replaced for past calls.
+        var hasEnded = kept is { Warmable: not null, Expected: null } && kept.IsRecent(NowMs);
+        if (!kept.CanStart(NowMs) || (isCold && (kept.Active > 0 || hasEnded)))
+        {
+            return false;
+        }
+
+        if (planned > warm && (hasProcessor || !isCold) && _warming < WarmLimits.WarmingsMax)
+        {
+            return TryWarm(kept, planned, isCold) && isCold;
+        }
+
+        if (planned == 0 && isCold && kept.Expected is { } call && kept.Report?.Call != call)
+        {
+            kept.Report = new(app.Manifest.Name, call, time.GetUtcNow(), WarmOutcome.OverBudget);
+        }
+
+        return false;
     }
 
-    /// <summary>
-    /// Runs work in the background. The caller must hold a reference to <paramref name="app"/>. This
-    /// method releases the reference when the work has ended.
-    /// </summary>
-    private void Start(DeployedApp app, Func<ValueTask> work) =>
-        _ = Task
-            .Factory.StartNew(
-                async () =>
-                {
-                    try
-                    {
-                        await work();
-                    }
-                    catch (Exception failure) when (failure is not OutOfMemoryException)
-                    {
-                        Log.WarmingFailed(logger, failure, app.Manifest.Name);
-                    }
-                    finally
-                    {
-                        app.Leave();
-                    }
-                },
-                CancellationToken.None,
-                TaskCreationOptions.DenyChildAttach,
-                scheduler
-            )
-            .Unwrap();
-}
-
-/// <summary>Computes how many instances of each app a node keeps warm.</summary>
-internal static class WarmPlan
-{
-    /// <summary>
-    /// Returns how many instances an app needs, given its mean concurrency. The result is the mean
-    /// plus one standard deviation, rounded up and limited to the range from 1 to
-    /// <c>WarmLimits.AppInstancesMax</c>. The method assumes a Poisson distribution.
-    /// </summary>
-    public static int InstancesOf(double concurrency)
+    private bool TryWarm(KeptApp kept, int instances, bool isCold)
     {
-        var wanted = Math.Ceiling(concurrency + Math.Sqrt(concurrency));
-        return (int)Math.Clamp(wanted, 1, WarmLimits.AppInstancesMax);
+        var app = kept.App;
+        var isPredicted = isCold
+            ? kept.Expected is not null || kept.Usage is not null
+            : app.Loaded.Traits.Kind == InstanceKind.Owned
+                && kept.ExpectedInstances > app.Warmth.Instances;
+
+        // Idle times must not start an app while the node itself is starting.
+        if (
+            (isPredicted && kept.Expected is null && FindDue is null)
+            || !TryChange(kept, () => WarmAsync(kept, instances, isCold))
+        )
+        {
+            return false;
+        }
+
+        _warming++;
+        (kept.IsWarming, kept.StartingSinceMs) = (true, isCold ? NowMs : null);
+        if (isPredicted)
+        {
+            kept.Report = new(
+                app.Manifest.Name,
+                kept.Expected,
+                time.GetUtcNow(),
+                WarmOutcome.Starting
+            );
+            ChainStarts += kept.Expected?.Hops > 0 ? 1 : 0;
+        }
+
+        return true;
     }
 
-    /// <summary>
-    /// Reduces the wanted instance counts to fit the node's limit for warm instances. Each app first gets
-    /// one instance, in the given order. The remaining instances are then distributed in the same order.
-    /// </summary>
-    /// <param name="wanted">
-    /// The number of instances of each app, highest demand first. It is changed in place.
-    /// </param>
-    public static void TrimToLimit(Span<int> wanted)
+    private async ValueTask WarmAsync(KeptApp kept, int instances, bool wasCold)
     {
-        var left = WarmLimits.NodeInstancesMax;
-        foreach (ref var app in wanted)
+        var (app, began) = (kept.App, time.GetTimestamp());
+        var missing = Math.Max(1, instances - app.Warmth.Instances);
+        await app.Loaded.WarmAsync(instances, app.Retired);
+        var took = time.GetElapsedTime(began);
+        lock (_lock)
         {
-            app = left > 0 ? app : 0;
-            left -= app > 0 ? 1 : 0;
+            if (kept.Warmable is { IsWarm: false })
+            {
+                kept.OnFailed("The app did not start. See the node's log for the reason", NowMs);
+                return;
+            }
+
+            app.Warmth.OnPrewarmed(instances);
+            kept.OnWarmed((long)took.TotalMilliseconds, wasCold);
         }
 
-        foreach (ref var app in wanted)
+        characters.RecordColdStart(app.Manifest.Name, took.TotalMicroseconds / missing);
+    }
+
+    /// <summary>Changes the instances in the background, unless the version has been retired.</summary>
+    private bool TryChange(KeptApp kept, Func<ValueTask> change)
+    {
+        var app = kept.App;
+        app.Warmth.Changes++;
+        if (app.Retired.IsCancellationRequested || !app.TryEnter())
         {
-            var more = Math.Min(Math.Max(0, app - 1), left);
-            app = app > 0 ? 1 + more : 0;
-            left -= more;
+            app.Warmth.Changes--;
+            return false;
+        }
+
+        scheduler.StartDetached(() => ChangeAsync(kept, change));
+        return true;
+    }
+
+    private async Task ChangeAsync(KeptApp kept, Func<ValueTask> change)
+    {
+        string? reason = null;
+        try
+        {
+            await change();
+        }
+        catch (OperationCanceledException) when (kept.App.Retired.IsCancellationRequested)
+        {
+            // The version has been replaced, or the node is stopping.
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            Log.WarmingFailed(logger, failure, kept.App.Manifest.Name);
+            reason = failure.Message;
+        }
+
+        lock (_lock)
+        {
+            if (reason is not null)
+            {
+                kept.OnFailed(reason, NowMs);
+            }
+
+            if (kept.IsWarming && kept.StartingSinceMs is not null)
+            {
+                QueuePlan();
+            }
+
+            _warming -= kept.IsWarming ? 1 : 0;
+            (kept.IsWarming, kept.IsTrimming, kept.StartingSinceMs) = (false, false, null);
+            kept.App.Leave();
+            kept.App.Warmth.Changes--;
         }
     }
+
+    private void Run(Action work) =>
+        scheduler.StartDetached(() =>
+        {
+            try
+            {
+                work();
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                health.Crash("warm instances", failure);
+            }
+
+            return Task.CompletedTask;
+        });
 }

@@ -28,7 +28,7 @@ internal sealed class WarmMetrics
         );
     }
 
-    public void Observe(WarmKeeper keeper, ChainWarmer chains, FunctionStatisticsTable characters)
+    public void Observe(WarmKeeper keeper, FunctionStatisticsTable characters)
     {
         _meter.CreateObservableGauge(
             WaverlessTelemetry.InstancesWarm,
@@ -42,9 +42,15 @@ internal sealed class WarmMetrics
             "{instance}",
             "Instances that the node plans to keep warm."
         );
+        _meter.CreateObservableGauge(
+            WaverlessTelemetry.WarmMemory,
+            () => keeper.PlannedBytes,
+            "By",
+            "Memory of the idle apps that count against the budget for warm apps."
+        );
         _meter.CreateObservableCounter(
             WaverlessTelemetry.ChainsAhead,
-            () => chains.RequestCount,
+            () => keeper.ChainStarts,
             "{app}",
             "Apps that were warmed before a chain of calls reached them."
         );

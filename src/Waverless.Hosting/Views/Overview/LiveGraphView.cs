@@ -1,9 +1,11 @@
+using System.Text.Json;
 using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.Events;
 using Waverless.Hosting.Api;
 using Waverless.Nodes;
 using Waverless.Scheduling.Characters;
+using Waverless.Scheduling.Warming;
 
 namespace Waverless.Hosting.Views;
 
@@ -42,7 +44,8 @@ internal sealed class LiveGraphView(Node node, TimeProvider time)
             .Select(edge =>
                 LoadOf(catalog, edge.From, edge.To, waiting.GetValueOrDefault(edge.To))
             );
-        return new(new GraphReport([.. functions], [.. edges.OfType<EdgeLoadInfo>()]));
+        var warmed = Array.ConvertAll(node.Warming.Keeper.Reports(), Describe);
+        return new(new GraphReport([.. functions], [.. edges.OfType<EdgeLoadInfo>()], warmed));
     }
 
     protected override GraphLive Merge(Reports<GraphReport> reports, ViewQuery query)
@@ -63,8 +66,25 @@ internal sealed class LiveGraphView(Node node, TimeProvider time)
                 same.Sum(edge => edge.Backlog),
                 same.Max(edge => edge.LagMs)
             ));
-        return new([.. functions], [.. edges]);
+        var warmed = reports
+            .SelectMany(report => report.Warmed ?? [])
+            .OrderByDescending(one => one.Time.Text, StringComparer.Ordinal);
+        return new([.. functions], [.. edges], [.. warmed]);
     }
+
+    private WarmedInfo Describe(WarmReport report) =>
+        new(
+            report.App,
+            report.Call is { Function.App: not null } call ? call.Function.ToString() : null,
+            node.Id.Value,
+            JsonNamingPolicy.CamelCase.ConvertName(
+                $"{report.Call?.Reason ?? WarmReason.IdleTimes}"
+            ),
+            report.Call?.Cause?.ToString(),
+            report.Call?.Instances ?? 1,
+            report.Time,
+            JsonNamingPolicy.CamelCase.ConvertName($"{report.Outcome}")
+        );
 
     /// <summary>Returns the load of an edge. Null if the edge has no activity.</summary>
     private EdgeLoadInfo? LoadOf(

@@ -45,7 +45,8 @@ public sealed class FunctionStatisticsCodecTests
         Assert.True(there.TryMergeReport(Told(here)));
         there.Fold();
 
-        Assert.Equal([78ul], there.Of(FunctionAddress.Parse("a/f"))!.NextApps);
+        var edge = Assert.Single(there.Of(FunctionAddress.Parse("a/f"))!.Edges.ToArray());
+        Assert.Equal((77ul, 78ul, 5f), (edge.Target, edge.App, edge.Delay.All.Total));
     }
 
     [Fact]

@@ -105,26 +105,6 @@ public sealed class FunctionStatisticsTableTests
     }
 
     [Fact]
-    public void NextApps_lists_only_other_apps_that_most_runs_trigger()
-    {
-        var table = new FunctionStatisticsTable(_time);
-        var profile = table.Of(Count)!;
-        for (var i = 0; i < 10; i++)
-        {
-            profile.Record(Measure.Run, 100);
-            profile.RecordTrigger(11, targetApp: 1, afterMicros: 50);
-            profile.RecordTrigger(12, targetApp: profile.App, afterMicros: 50);
-        }
-
-        profile.RecordTrigger(13, targetApp: 3, afterMicros: 50);
-        table.Fold();
-
-        // Excludes the function's own app, which is already loaded, and an app that only 10 % of
-        // the invocations trigger.
-        Assert.Equal([1ul], profile.NextApps);
-    }
-
-    [Fact]
     public void Recorded_times_are_scaled_by_the_node_speed()
     {
         var table = new FunctionStatisticsTable(_time) { Speed = 2 };

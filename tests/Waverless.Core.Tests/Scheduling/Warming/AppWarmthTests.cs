@@ -48,12 +48,4 @@ public sealed class AppWarmthTests
         Assert.Equal(WarmLimits.AppInstancesMax, _warmth.Instances);
         Assert.Equal(WarmStart.Warm, _warmth.OnStarted(WarmLimits.AppInstancesMax + 200));
     }
-
-    [Fact]
-    public void Prewarming_begins_at_most_once_per_interval()
-    {
-        Assert.True(_warmth.TryBeginPrewarm(1_000, 500));
-        Assert.False(_warmth.TryBeginPrewarm(1_400, 500));
-        Assert.True(_warmth.TryBeginPrewarm(1_500, 500));
-    }
 }

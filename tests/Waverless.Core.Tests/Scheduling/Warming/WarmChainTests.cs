@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Waverless.Diagnostics;
 using Waverless.Kv;
+using Waverless.Runtime;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 
@@ -91,6 +92,8 @@ public sealed class WarmChainTests
     /// </summary>
     private void Run(Func<Task> story)
     {
+        _sim.PrepareRuntime = (runtime, _) =>
+            runtime.Traits = runtime.Traits with { Kind = InstanceKind.Shared };
         var first = _sim.App("first");
         _next = Enumerable
             .Range(0, 100)

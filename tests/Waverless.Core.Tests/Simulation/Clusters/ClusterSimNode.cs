@@ -26,6 +26,7 @@ internal sealed class ClusterSimNode
         Id = id;
         sim.Loop.Meters.Add(Meters);
         Scheduler = new LoopScheduler(sim.Loop);
+        sim.PrepareRuntime?.Invoke(_runtime, id);
         _runtime.Began = call =>
             sim.Attempts.Add((id, call.Address.ToString(), Text(call.Payload.Bytes)));
         _runtime.BeganTooLate = call =>

@@ -9,6 +9,7 @@ using Waverless.Kv.Logs;
 using Waverless.Locks;
 using Waverless.Runtime;
 using Waverless.Scheduling.Characters;
+using Waverless.Scheduling.Warming;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;
@@ -174,8 +175,10 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     )
     {
         run.ThrowIfDryRun("calls another function");
+        var hash = FrozenHash.Of(function.App, function.Function);
+        run.Function.Relations?.RecordCall(hash, function, partitionKey, run.Call.PartitionKey);
         run.Function.Profile?.RecordTrigger(
-            FrozenHash.Of(function.App, function.Function),
+            hash,
             FrozenHash.Of(function.App),
             run.MicrosSinceBegin
         );

@@ -1,10 +1,13 @@
 using System.Security.Cryptography;
 using System.Text;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
+using Waverless.Scheduling.Characters;
+using Waverless.Scheduling.Warming;
 
 namespace Waverless.Kv.Messages;
 
@@ -35,6 +38,27 @@ internal readonly ref struct MessageAppender(
         return delayed;
     }
 
+    private void RecordRelation(FunctionAddress target, PartitionId home, bool isDelayed)
+    {
+        if (origin.Function is not { } sender)
+        {
+            return;
+        }
+
+        var hash = FunctionStatisticsTable.HashOf(target);
+        sender.Profile?.RecordTrigger(hash, FrozenHash.Of(target.App), origin.AfterMicros);
+
+        // The receiver of a delayed message is warmed by the due time.
+        if (
+            !isDelayed
+            && sender.Relations?.Record(hash, target, WarmReason.Message)
+                is { Layout: { } layout } relation
+        )
+        {
+            relation.RecordPartition(home.Number, layout.IdOfValue(origin.InheritedKey) == home);
+        }
+    }
+
     private void Append(Message message)
     {
         var options = message.Options;
@@ -46,6 +70,7 @@ internal readonly ref struct MessageAppender(
         var function = Encoding.UTF8.GetBytes(target.Function);
         var delayMs = (long)Math.Ceiling(options.Delay.TotalMilliseconds);
         var isDelayed = delayMs > 0;
+        RecordRelation(target, home, isDelayed);
         var isRoot = isDelayed || message.LeavesCascade;
         var step =
             message.IsReply ? -1

@@ -1,0 +1,201 @@
+using System.Buffers.Binary;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Concurrency;
+
+namespace Waverless.Scheduling.Warming;
+
+/// <summary>Stores the idle times and relations of a node's apps.</summary>
+internal interface IUsageStore
+{
+    /// <summary>Where the content is stored, for messages.</summary>
+    string Location { get; }
+
+    /// <summary>Returns the stored content. Null if there is none.</summary>
+    byte[]? Read();
+
+    /// <summary>Replaces the content atomically.</summary>
+    void Write(byte[] content);
+}
+
+/// <summary>
+/// Keeps the idle times and relations of the deployed apps across versions and restarts. Thread-safe.
+/// </summary>
+/// <remarks>The stored content is a format byte, the apps, and a hash of both.</remarks>
+internal sealed class UsageTable(
+    AppCatalog catalog,
+    IUsageStore? store,
+    BackgroundHealth health,
+    ILogger logger
+)
+{
+    private const byte Format = 1;
+
+    private readonly Lock _lock = new();
+    private readonly Lock _saving = new();
+    private Dictionary<string, Entry>? _entries;
+    private bool _isWorthSaving;
+
+    /// <summary>Whether a deployed app implements <see cref="IWarmableApp"/>.</summary>
+    public bool HasWarmableApps { get; private set; }
+
+    /// <summary>Whether the measurements differ from the stored ones.</summary>
+    public bool HasChanged { get; set; }
+
+    /// <summary>Attaches the measurements to new versions, and drops those of removed apps.</summary>
+    public void OnCatalogChanged()
+    {
+        lock (_lock)
+        {
+            var apps = catalog.Current.Apps;
+            _entries ??= Load();
+            foreach (var (name, entry) in _entries)
+            {
+                if (entry.App is not null && !apps.ContainsKey(name))
+                {
+                    HasChanged = _entries.Remove(name);
+                }
+            }
+
+            var hasWarmable = false;
+            foreach (var (name, app) in apps)
+            {
+                hasWarmable |= app.Loaded is IWarmableApp;
+                var entry = _entries.GetValueOrDefault(name);
+                if (entry?.App != app)
+                {
+                    _entries[name] = Attach(app, entry);
+                }
+            }
+
+            _isWorthSaving |= HasWarmableApps = hasWarmable;
+        }
+    }
+
+    /// <summary>Stores the measurements if they have changed. Reports failures to the health.</summary>
+    public void Save()
+    {
+        lock (_saving)
+        {
+            if (store is null || !HasChanged || !_isWorthSaving)
+            {
+                return;
+            }
+
+            try
+            {
+                HasChanged = false;
+                store.Write(Encode());
+                health.Clear(WorkKind.UsageSave, store.Location);
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                HasChanged = true;
+                health.Fail(WorkKind.UsageSave, store.Location, failure.Message);
+            }
+        }
+    }
+
+    private Entry Attach(DeployedApp app, Entry? before)
+    {
+        var entry = new Entry(app, app.Loaded is IWarmableApp ? before?.Usage ?? new() : null);
+        app.Warmth.Usage = entry.Usage;
+        foreach (var (name, function) in app.Functions)
+        {
+            var relations = before?.Functions.GetValueOrDefault(name) ?? new(catalog);
+            entry.Functions[name] = relations;
+            function.Relations = relations;
+        }
+
+        return entry;
+    }
+
+    private byte[] Encode()
+    {
+        using var content = new MemoryStream();
+        using var writer = new BinaryWriter(content);
+        writer.Write(Format);
+        lock (_lock)
+        {
+            foreach (var (name, entry) in _entries!.Where(pair => pair.Value.App is not null))
+            {
+                writer.Write(name);
+                writer.Write(entry.Usage is not null);
+                if (entry.Usage is { } usage)
+                {
+                    writer.Write(usage.LastUsedMs);
+                    writer.Write(usage.Bytes);
+                    writer.Write(usage.StartMs);
+                    usage.IdleTimes.Write(writer);
+                }
+
+                writer.Write(entry.Functions.Count);
+                foreach (var (function, relations) in entry.Functions)
+                {
+                    writer.Write(function);
+                    relations.Write(writer);
+                }
+            }
+        }
+
+        writer.Write(FrozenHash.Of(content.ToArray()));
+        return content.ToArray();
+    }
+
+    private Dictionary<string, Entry> Load()
+    {
+        try
+        {
+            return store?.Read() is { } content ? Decode(content) : [];
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            Log.UsageUnreadable(logger, store!.Location, failure.Message);
+            HasChanged = _isWorthSaving = true;
+            return [];
+        }
+    }
+
+    private Dictionary<string, Entry> Decode(byte[] content)
+    {
+        var end = content.Length - sizeof(ulong);
+        if (
+            end < 1
+            || content[0] != Format
+            || BinaryPrimitives.ReadUInt64LittleEndian(content.AsSpan(end))
+                != FrozenHash.Of(content.AsSpan(0, end))
+        )
+        {
+            throw new InvalidDataException("The content is damaged or has a newer format.");
+        }
+
+        var entries = new Dictionary<string, Entry>();
+        using var reader = new BinaryReader(new MemoryStream(content, 1, end - 1));
+        while (reader.BaseStream.Position < reader.BaseStream.Length)
+        {
+            var name = reader.ReadString();
+            var entry = entries[name] = new(null, reader.ReadBoolean() ? new() : null);
+            if (entry.Usage is { } usage)
+            {
+                usage.LastUsedMs = reader.ReadInt64();
+                usage.Bytes = reader.ReadInt64();
+                usage.StartMs = reader.ReadInt64();
+                usage.IdleTimes.Read(reader);
+            }
+
+            for (var left = reader.ReadInt32(); left > 0; left--)
+            {
+                (entry.Functions[reader.ReadString()] = new(catalog)).Read(reader);
+            }
+        }
+
+        return entries;
+    }
+
+    /// <summary>The measurements of an app. <c>App</c> is null until the app is deployed.</summary>
+    private sealed record Entry(DeployedApp? App, AppUsage? Usage)
+    {
+        public Dictionary<string, FunctionRelations> Functions { get; } = [];
+    }
+}
