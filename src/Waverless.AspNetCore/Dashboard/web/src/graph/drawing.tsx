@@ -11,6 +11,7 @@ import {
   type PlacedNode,
 } from './layout';
 import { flowOf, type Flow } from './model';
+import { reasonOf, warmedFor } from './warmed';
 
 /**
  * The state of a replay: the outcome of each function that has run, and the function that runs now.
@@ -180,6 +181,7 @@ function Node({
   const now = live?.functions.find((item) => item.function === node.id);
   const ran = replay?.ran.get(node.id);
   const isNow = replay?.now === node.id;
+  const warmed = replay ? undefined : warmedFor(live, node.id);
   const state = replay === null ? '' : isNow ? 'now' : ran ? 'done' : 'later';
   const failing = replay === null ? (now?.failures ?? 0) > 0 : ran?.failed;
   const start = node.starts.join(' ') || (node.isCyclic ? 'starts itself' : '');
@@ -196,6 +198,11 @@ function Node({
     >
       <title>{[node.id, start].filter(Boolean).join(': ')}</title>
       <rect {...box} rx="7" />
+      {warmed && (
+        <circle class="warmed" cx={left + node.width - 2} cy={top + 2} r="5">
+          <title>Warmed for {reasonOf(warmed)}</title>
+        </circle>
+      )}
       <text class="name" x={left + 12} y={top + 19}>
         {shortened(node.text)}
       </text>

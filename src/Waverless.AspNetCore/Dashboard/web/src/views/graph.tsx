@@ -7,6 +7,7 @@ import { GraphDrawing, type Shown } from '../graph/drawing';
 import { draw } from '../graph/layout';
 import { groupsOf } from '../graph/model';
 import { Replay } from '../graph/replay';
+import { WarmedApps } from '../graph/warmed';
 import { useLoad } from '../load';
 import { filter, functionHref, query } from '../router';
 import { Button, Code, Empty, Missing, Panel } from '../ui/basics';
@@ -87,6 +88,7 @@ export default function GraphView() {
           </p>
         )}
       </Panel>
+      <WarmedApps live={live.data} app={app} />
       {graph.data && <Connections graph={graph.data} live={live.data} app={app} />}
     </>
   );
