@@ -1,6 +1,14 @@
 using System.Globalization;
 using Scheduling;
+using Scheduling.Days;
 using Waverless.Scheduling;
+
+// dotnet run -c Release --project benchmarks/Scheduling -- day [seed ...]
+if (args is ["day", .. var given])
+{
+    var seeds = Array.ConvertAll(given, seed => int.Parse(seed, CultureInfo.InvariantCulture));
+    return DayReport.Print(seeds.Length > 0 ? seeds : [1, 2, 3, 4, 5]) ? 0 : 1;
+}
 
 // dotnet run -c Release --project benchmarks/Scheduling [-- workload ...]
 string[] schedulers =
