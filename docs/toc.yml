@@ -60,6 +60,7 @@
         - { name: "Rolling updates", href: guides/updates.md }
         - { name: "Cluster without a database", href: guides/cluster.md }
         - { name: "Scheduling", href: guides/scheduling.md }
+        - { name: "Cold starts", href: guides/warming.md }
     - name: Operate
       items:
         - { name: "Dashboard", href: guides/dashboard.md }
@@ -91,6 +92,7 @@
     - { name: "Membership", href: internals/membership.md }
     - { name: "Transport", href: internals/transport.md }
     - { name: "Schedulers", href: internals/schedulers.md }
+    - { name: "Warming", href: internals/warming.md }
     - { name: "Scaling", href: internals/scaling.md }
     - { name: "Load tests", href: internals/experiments.md }
     - { name: "Tests of the limits", href: internals/limits-tests.md }
