@@ -8,7 +8,6 @@ var log = new LogCheck(1520, 1540, 1541, 1546, 1549, 1702, 3002, 3005);
 
 var web = Configure(WebApplication.CreateSlimBuilder(), node: 1);
 web.WebHost.UseUrls("http://127.0.0.1:0");
-web.Configuration["Waverless:Http:LoopbackRole"] = "deploy";
 await using var master = web.Build();
 master.MapWaverless();
 

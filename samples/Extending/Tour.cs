@@ -1,7 +1,10 @@
-using System.IO.Compression;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Options;
+using Waverless.Apps;
+using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Testing.Contracts;
 
 namespace Extending;
 
@@ -13,7 +16,11 @@ internal sealed class Tour(HttpClient master, IHost[] hosts)
     public async Task<bool> RunAsync()
     {
         await WaitForAsync("cluster", "Healthy", ReadHealthAsync);
-        await DeployAsync("numbers");
+        await CheckContractsAsync();
+        var worker = hosts[^1].Services;
+        var apps = worker.GetRequiredService<IApps>();
+        var folder = Path.Combine(AppContext.BaseDirectory, "apps", "numbers");
+        await apps.DeployAsync("numbers", AppSource.FromFolder(folder));
 
         // The master can need a moment to see both workers.
         var many = string.Join(' ', Enumerable.Repeat(1, 50_000));
@@ -22,7 +29,6 @@ internal sealed class Tour(HttpClient master, IHost[] hosts)
         await WaitForAsync("query string", "4 on node 2", () => PostAsync("sum?round", "1.2 2.7"));
         Expect("invalid input", "status 400", await PostAsync("add", "one"));
 
-        var worker = hosts[^1].Services;
         await Task.WhenAll(Enumerable.Range(1, 10).Select(number => PostAsync("add", $"{number}")));
         var total = await worker
             .GetRequiredService<IFunctionInvoker>()
@@ -35,26 +41,27 @@ internal sealed class Tour(HttpClient master, IHost[] hosts)
             "200",
             async () => await store.GetTextAsync("doubled") ?? ""
         );
+
+        await apps.RemoveAsync("numbers", AppDataPolicy.Delete);
+        Expect("after the removal", "status 404", await PostAsync("sum", "1"));
+        await apps.DeployAsync("numbers", AppSource.FromFolder(folder));
+        Expect(
+            "data after a new deployment",
+            "none",
+            await store.GetTextAsync("doubled") ?? "none"
+        );
         return _passed;
     }
 
-    private async Task DeployAsync(string app)
+    /// <summary>Throws if a contract is broken. Applications run this in their test projects.</summary>
+    private static async Task CheckContractsAsync()
     {
-        using var zip = new MemoryStream();
-        await ZipFile.CreateFromDirectoryAsync(
-            Path.Combine(AppContext.BaseDirectory, "apps", app),
-            zip
-        );
-        using var form = new MultipartFormDataContent
-        {
-            { new ByteArrayContent(zip.ToArray()), app, $"{app}.zip" },
-        };
-        using var response = await master.PostAsync("appmgmt/upload_app", form);
-        Expect(
-            "deployed",
-            app,
-            response.IsSuccessStatusCode ? app : await response.Content.ReadAsStringAsync()
-        );
+        var code = "echo = input\nfail = 1 0 /\ncopy = @from !to"u8;
+        var app = FunctionRuntimeContract.CreatePackage("app.calc", code, ["echo", "fail", "copy"]);
+        var options = Options.Create(new WaverlessOptions());
+        await new FunctionRuntimeContract(() => new CalcRuntime(options), app).RunAllAsync();
+        await new SchedulerContract(() => new SizeScheduler()).RunAllAsync();
+        Console.WriteLine("contracts: kept");
     }
 
     private async Task<string> ReadHealthAsync()

@@ -38,6 +38,7 @@ public sealed class ExtendingSampleTests(Feed feed)
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="Waverless.AspNetCore" Version="{feed.Version}" />
+                <PackageReference Include="Waverless.Testing.Contracts" Version="{feed.Version}" />
                 <None Update="apps/**" CopyToOutputDirectory="PreserveNewest" />
               </ItemGroup>
             </Project>

@@ -43,7 +43,7 @@ internal sealed class ColdStartRow : IRow
             var result = await node.Invoker.InvokeAsync(request);
             var micros = Stopwatch.GetElapsedTime(began).TotalMicroseconds;
             errors += Guest.IsRight(result) ? 0 : 1;
-            deployer.Remove(app);
+            await deployer.RemoveAsync(app);
             return micros;
         }
 

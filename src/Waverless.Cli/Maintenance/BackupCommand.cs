@@ -34,10 +34,7 @@ internal static class BackupCommand
         }.WithAction(
             async (run, ct) =>
             {
-                var query = QueryText.Of(
-                    ("name", run.GetOptional(name)),
-                    ("node", run.GetOptional(Node))
-                );
+                var query = QueryText.Of(("name", run.GetOptional(name)), ("node", run.Get(Node)));
                 var response = await run.Node.PostAsync<BackupInfo>("backups", query, null, ct);
                 run.Output.PrintResponse(
                     response,

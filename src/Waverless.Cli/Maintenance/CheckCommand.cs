@@ -28,7 +28,7 @@ internal static class CheckCommand
             {
                 var response = await run.Node.PostAsync<IntegrityInfo>(
                     "integrity-check",
-                    QueryText.Of(("node", run.GetOptional(Node))),
+                    QueryText.Of(("node", run.Get(Node))),
                     null,
                     ct
                 );
