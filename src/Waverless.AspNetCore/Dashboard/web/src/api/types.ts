@@ -45,9 +45,20 @@ export interface NodeInfo {
   diskFreeBytes?: number;
   load?: Load;
   warmInstances?: number;
+  /** Open connections to other nodes. Absent in the overview. */
+  connections?: PeerConnection[];
 }
 
 export interface Load { active: number; queued: number; slots: number }
+
+/** A connection to another node, and the reason for its protocol. */
+export interface PeerConnection {
+  node: number;
+  protocol: 'quic' | 'tcp';
+  reason: 'preferred' | 'configured' | 'quic_unavailable' | 'peer_tcp_only' | 'quic_pending' | 'quic_failed';
+  /** The reason as a sentence. */
+  text: string;
+}
 
 export interface Window {
   seconds: number;
@@ -218,6 +229,19 @@ export interface VersionList { app: string; active: string | null; versions: Ver
 /** The version of an app that was activated. */
 export interface Deployment { app: string; version: string }
 
+/** The outcome of an app's removal. */
+export interface RemovalResult { app: string; dataDeleted: boolean }
+
+export interface RemovedAppList { apps: RemovedApp[] }
+
+/** A removed app that still has data. */
+export interface RemovedApp {
+  /** Name of the app. */
+  app: string;
+  /** Whether the removal is unfinished. */
+  pending: boolean;
+}
+
 export interface FunctionList {
   functions: FunctionInfo[];
   /** Value of the parameter `after` for the next page. Absent on the last page. */
@@ -258,6 +282,8 @@ export interface GraphMessage { from: string; to: string }
 export interface GraphLive {
   functions: FunctionLoad[];
   edges: EdgeLoad[];
+  /** The last start in advance of each app on each node, newest first. */
+  warmed?: Warmed[];
   /** Nodes whose data is missing, because they did not respond. */
   silent?: number[];
 }
@@ -282,6 +308,23 @@ export interface EdgeLoad {
   backlog: number;
   /** Time for which the oldest event has been waiting. */
   lagMs: number;
+}
+
+/** A start of an app before a predicted call. */
+export interface Warmed {
+  app: string;
+  /** The expected function. Missing if any function of the app may be called. */
+  function?: string;
+  node: number;
+  /** One of trigger, message, call, timer, delayedMessage and idleTimes. */
+  reason: string;
+  /** The function that was expected to start this function. */
+  cause?: string;
+  /** Number of concurrent invocations that were expected. */
+  instances: number;
+  time: string;
+  /** One of starting, ready, used, unused, failed and overBudget. */
+  outcome: string;
 }
 
 export interface TimerList {
