@@ -5,10 +5,8 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
-using Waverless.Hosting.Logs;
 using Waverless.Invocations;
 
 namespace Waverless.AspNetCore;

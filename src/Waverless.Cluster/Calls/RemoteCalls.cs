@@ -215,7 +215,7 @@ internal sealed class RemoteCalls(
         }
         finally
         {
-            await ending.CancelAsync();
+            ending.Cancel();
             await sending;
         }
 

@@ -1,23 +1,18 @@
-using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
+using Waverless.Concurrency;
 using Waverless.Invocations;
 
 namespace Waverless.Cluster.Calls;
 
 /// <summary>Sends the parts of a response to the node that has forwarded the request. Thread-safe.</summary>
-[SuppressMessage(
-    "Design",
-    "CA1001",
-    Justification = "An overdue function can still use the semaphore, which has no handle."
-)]
 internal sealed class RemoteSink(PipeWriter output, TimeProvider time) : IResponseSink
 {
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
 
-    private readonly SemaphoreSlim _writing = new(1);
+    private readonly Gate _writing = new(concurrency: 1, queueMax: int.MaxValue);
     private CancellationTokenSource? _lost;
     private bool _isBroken;
     private bool _isClosed;
@@ -51,9 +46,9 @@ internal sealed class RemoteSink(PipeWriter output, TimeProvider time) : IRespon
         }
 
         var result = await running;
-        await _writing.WaitAsync(CancellationToken.None);
+        await _writing.EnterAsync(CancellationToken.None);
         _isClosed = true;
-        _writing.Release();
+        _writing.Exit();
         return _isBroken ? null : result;
     }
 
@@ -83,7 +78,7 @@ internal sealed class RemoteSink(PipeWriter output, TimeProvider time) : IRespon
 
     private async ValueTask SendAsync(CallReply reply, CancellationToken ct)
     {
-        await _writing.WaitAsync(ct);
+        await _writing.EnterAsync(ct);
         try
         {
             if (_isClosed || _isBroken)
@@ -99,12 +94,12 @@ internal sealed class RemoteSink(PipeWriter output, TimeProvider time) : IRespon
         }
         catch (IOException failure)
         {
-            await _lost!.CancelAsync();
+            _lost!.Cancel();
             throw new OperationCanceledException("The caller has disconnected.", failure, ct);
         }
         finally
         {
-            _writing.Release();
+            _writing.Exit();
         }
     }
 }

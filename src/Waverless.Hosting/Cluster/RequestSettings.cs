@@ -6,7 +6,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Cluster.Calls;
 using Waverless.Hosting.Logs;
-using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.Hosting.Cluster;
@@ -58,7 +57,14 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
             var http = services.GetService<IConfiguration>()?.GetSection("Waverless:Http");
             Use(
                 services.GetService<IWebFramework>(),
-                http?.GetValue<bool>("StrictBinding") ?? false,
+                http?["StrictBinding"] is { Length: > 0 } text
+                    && (
+                        bool.TryParse(text, out var isStrict)
+                            ? isStrict
+                            : throw new ClusterSetupException(
+                                $"'Waverless:Http:StrictBinding' is '{text}'; expected true or false."
+                            )
+                    ),
                 http?["BackupFolder"]
             );
         }

@@ -7,7 +7,6 @@ using Microsoft.Extensions.Logging;
 using Waverless.Cluster;
 using Waverless.Hosting;
 using Waverless.Nodes;
-using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.AspNetCore.Hosts;

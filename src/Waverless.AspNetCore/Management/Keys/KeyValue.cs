@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Http;
 using Waverless.Entities.Maintenance;
 using Waverless.Kv;
 

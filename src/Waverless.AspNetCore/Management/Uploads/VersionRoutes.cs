@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.AspNetCore.Problems;
-using Waverless.Hosting;
 using Waverless.Hosting.Api;
 
 namespace Waverless.AspNetCore.Management;

@@ -1,6 +1,5 @@
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
-using Waverless.Kv;
 using Waverless.Maintenance;
 
 namespace Waverless.Hosting.Views;

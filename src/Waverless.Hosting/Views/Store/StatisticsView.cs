@@ -2,7 +2,6 @@ using System.Text.Json;
 using Waverless.Cluster.Views;
 using Waverless.Events;
 using Waverless.Hosting.Api;
-using Waverless.Kv;
 using Waverless.Maintenance;
 
 namespace Waverless.Hosting.Views;

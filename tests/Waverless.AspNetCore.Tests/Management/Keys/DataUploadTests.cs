@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.AspNetCore.Hosts;
-using Waverless.Nodes;
 using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Management.Keys;
