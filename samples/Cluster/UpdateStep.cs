@@ -33,6 +33,11 @@ internal static class UpdateStep
 
                 // As in Kubernetes, a host gets no requests for a moment before it is stopped.
                 await users[host].StopAsync();
+                if (host == old[^1])
+                {
+                    await DrainAsync();
+                }
+
                 await Task.Delay(Overlap);
                 await host.StopAsync();
                 await cluster.RemoveAsync(host);
@@ -43,17 +48,31 @@ internal static class UpdateStep
             await Task.WhenAll(users.Values.Select(user => user.StopAsync()));
         }
 
-        await Check.UntilAsync(
-            cluster.Http,
-            "/news/counts",
-            $"{before[0] + posts} {before[1] + posts}"
-        );
+        await UntilCountedAsync();
         using var letters = JsonDocument.Parse(
             await cluster.Http.GetStringAsync("/_waverless/api/v1/dead-letters?app=news")
         );
         var dead = letters.RootElement.GetProperty("deadLetters").GetArrayLength();
         Check.Demand(dead == 0, $"{dead} events became dead letters");
         return $"{old.Count} hosts replaced, {posts} requests, each message ran once, no dead letters";
+
+        Task UntilCountedAsync() =>
+            Check.UntilAsync(
+                cluster.Http,
+                "/news/counts",
+                $"{before[0] + posts} {before[1] + posts}"
+            );
+
+        // Messages for the removed function can run only while a host with version 1 is left.
+        async Task DrainAsync()
+        {
+            await Task.WhenAll(users.Values.Select(user => user.StopAsync()));
+            await UntilCountedAsync();
+            foreach (var host in users.Keys.Except(old).ToList())
+            {
+                users[host] = Use(host, version: 2);
+            }
+        }
 
         Load Use(ChildNode host, int version) =>
             new(async () =>
