@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Direct;
 using Waverless.AspNetCore.Endpoints;
-using Waverless.AspNetCore.Management.Keys;
 using Waverless.AspNetCore.Problems;
 using Waverless.Invocations;
 
@@ -49,10 +48,7 @@ internal static class FunctionRoutes
 
         var segmented = new RouteValueDictionary { [Rest] = new RouteSegmentConstraint(node) };
         MapShared(Pattern, known);
-        MapShared(
-            $"/{{{App}}}",
-            options.OwnsRoot ? new() { [App] = new NoUploadConstraint() } : known
-        );
+        MapShared($"/{{{App}}}", known);
         MapShared($"{Pattern}/{{**{Rest}}}", segmented);
         OwnRoutes.Map(routes, own, endpoint, details, options);
         new JobStatusRoute(node, callers, own).Map(routes, details);
@@ -148,16 +144,4 @@ internal sealed class RouteSegmentConstraint(NodeAccess node) : IRouteConstraint
         && values[FunctionRoutes.Function] is string name
         && node.Catalog.TryFind(app, name, out var function)
         && (function.Manifest.Home?.RouteSegment is not null || function.IsDirect);
-}
-
-/// <summary>Leaves <c>/upload_data</c> to its endpoint, which has a lower priority.</summary>
-internal sealed class NoUploadConstraint : IRouteConstraint
-{
-    public bool Match(
-        HttpContext? httpContext,
-        IRouter? route,
-        string routeKey,
-        RouteValueDictionary values,
-        RouteDirection routeDirection
-    ) => values[routeKey] is not DataUploadRoute.Name;
 }

@@ -61,7 +61,7 @@ internal static class ManagementRoutes
         DocumentRoute.Map(routes, guard);
         new SessionRoute(node).Map(routes, guard);
         new TryRoute(node, time).Map(routes, guard);
-        new DataUploadRoute(node, time).Map(routes, guard);
+        new DataUploadRoute(node, time).Map(routes, guard, options.OwnsRoot);
         MapKeys(routes, guard, node, streams);
         new LogStreamRoute(node, streams, time).Map(routes, guard);
         new EventStreamRoute(streams, new LiveFeed(node, time)).Map(routes, guard);

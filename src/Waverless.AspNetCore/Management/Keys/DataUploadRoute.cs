@@ -1,6 +1,8 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Routing.Matching;
+using Microsoft.AspNetCore.Routing.Patterns;
 using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
@@ -17,13 +19,24 @@ namespace Waverless.AspNetCore.Management.Keys;
 /// </summary>
 internal sealed class DataUploadRoute(NodeAccess node, TimeProvider time)
 {
-    public const string Name = "upload_data";
-
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(3);
 
-    // The order lets an endpoint of the host keep the path.
-    public void Map(IEndpointRouteBuilder routes, ManagementGuard guard) =>
-        routes.MapMethods("/" + Name, [HttpMethods.Post], guard.Protect(HandleAsync)).WithOrder(1);
+    // A parameter lets an endpoint of the host keep the path. With OwnsRoot, /{app} must not come first.
+    public void Map(IEndpointRouteBuilder routes, ManagementGuard guard, bool ownsRoot) =>
+        routes
+            .Map(
+                RoutePatternFactory.Parse(
+                    "/{upload}",
+                    defaults: null,
+                    parameterPolicies: new RouteValueDictionary
+                    {
+                        ["upload"] = new UploadConstraint(),
+                    }
+                ),
+                guard.Protect(HandleAsync)
+            )
+            .WithDisplayName(FunctionRoutes.NameOf("upload_data"))
+            .WithOrder(ownsRoot ? 0 : 1);
 
     private async Task HandleAsync(HttpContext context)
     {
@@ -133,5 +146,22 @@ internal sealed class DataUploadRoute(NodeAccess node, TimeProvider time)
                 )
             );
         }
+    }
+
+    private sealed class UploadConstraint : IRouteConstraint, IParameterLiteralNodeMatchingPolicy
+    {
+        public bool Match(
+            HttpContext? httpContext,
+            IRouter? route,
+            string routeKey,
+            RouteValueDictionary values,
+            RouteDirection routeDirection
+        ) =>
+            httpContext?.Request.Method == HttpMethods.Post
+            && values[routeKey] is string text
+            && MatchesLiteral(routeKey, text);
+
+        public bool MatchesLiteral(string parameterName, string literal) =>
+            literal == "upload_data";
     }
 }

@@ -58,7 +58,7 @@ internal sealed class CascadeRegistry(
                 ? result
                 : InvocationResult.Fail(
                     InvocationStatus.Failed,
-                    $"The function has completed, but its response exceeds {AwaitedWrite.ResponseBytesMax} bytes."
+                    $"The function ran, but its response exceeds {AwaitedWrite.ResponseBytesMax} bytes."
                 );
         if (IsRemote(of))
         {
