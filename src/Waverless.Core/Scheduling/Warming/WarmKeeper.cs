@@ -408,7 +408,7 @@ internal sealed class WarmKeeper(
     {
         var app = kept.App;
         app.Warmth.Changes++;
-        if (app.Retired.IsCancellationRequested || !app.TryEnter())
+        if (app.Retired.IsCancellationRequested || !app.TryAdmit())
         {
             app.Warmth.Changes--;
             return false;
