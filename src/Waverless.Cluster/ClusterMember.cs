@@ -274,6 +274,7 @@ internal sealed class ClusterMember : IClusterMember
         var recovery = new CatalogRecovery(
             store,
             depot,
+            _services.Catalog.Removals,
             () => Moves?.Follower.HasRestoredMap == true,
             _time,
             logger

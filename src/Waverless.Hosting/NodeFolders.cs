@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Waverless.Apps;
 using Waverless.Hosting.Packages;
 using Waverless.Storage.Native;
 
@@ -42,8 +44,7 @@ internal sealed class NodeFolders : IDisposable
                 : dataFolder;
         Files = new AppFiles(() => Path.Combine(Root, "files"));
         Packages = new PackageFolder(UploadsOf(_root), logger, problems, time);
-        // No app name begins with an underscore.
-        Removals = new RemovalFiles(_isTemporary ? null : Path.Combine(Uploads, "_removed"));
+        Removals = _isTemporary ? new(null) : RemovalsOf(_root);
     }
 
     /// <summary>
@@ -95,13 +96,56 @@ internal sealed class NodeFolders : IDisposable
 
     private static string UploadsOf(string root) => Path.Combine(root, "packages");
 
+    /// <summary>Returns the removals in a data folder. No app name begins with an underscore.</summary>
+    public static RemovalFiles RemovalsOf(string dataFolder) =>
+        new(Path.Combine(UploadsOf(dataFolder), "_removed"));
+
+    /// <summary>Returns the removed apps that still have data in a data folder.</summary>
+    public static IEnumerable<string> RemovedIn(string dataFolder) =>
+        from found in RemovalsOf(dataFolder).Load(NullLogger.Instance)
+        let current = Path.Combine(UploadsOf(dataFolder), found.App, PackageFolder.CurrentFile)
+        where
+            found.Removal.Phase == RemovalPhase.Deleting
+            || (found.Removal.Phase == RemovalPhase.Kept && !File.Exists(current))
+        select found.App;
+
+    /// <summary>Rejects an app whose folder would be a file of the node or another app's folder.</summary>
+    /// <exception cref="AppRejectedException">The name cannot be used.</exception>
+    public void ThrowIfTaken(string app)
+    {
+        var isReserved = app.StartsWith(
+            PartitionLayoutFile.Name,
+            StringComparison.OrdinalIgnoreCase
+        );
+        foreach (var parent in new[] { Uploads, Path.Combine(_root, "files") })
+        {
+            if (
+                (isReserved || Directory.Exists(Path.Combine(parent, app)))
+                && !HasFolder(parent, app)
+            )
+            {
+                throw new AppRejectedException(
+                    app,
+                    AppRejectionCode.PackageInvalid,
+                    [
+                        $"The node or another app uses '{Path.Combine(parent, app)}'. Choose another app name.",
+                    ]
+                );
+            }
+        }
+    }
+
     /// <summary>Deletes the packages and the unpacked programs of an app.</summary>
     /// <param name="app">Name of the app.</param>
     /// <param name="withFiles">Whether to also delete the files that the app's functions read.</param>
     /// <exception cref="IOException">The disk has failed.</exception>
     public void Delete(string app, bool withFiles)
     {
-        Packages.Retire(app);
+        if (HasFolder(Uploads, app))
+        {
+            Packages.Retire(app);
+        }
+
         DeleteIn(Uploads);
         if (withFiles)
         {
@@ -112,9 +156,9 @@ internal sealed class NodeFolders : IDisposable
 
         void DeleteIn(string parent)
         {
-            if (new DirectoryInfo(Path.Combine(parent, app)) is { Exists: true } folder)
+            if (HasFolder(parent, app))
             {
-                folder.Delete(recursive: true);
+                Directory.Delete(Path.Combine(parent, app), recursive: true);
                 FolderSync.Flush(parent);
             }
         }
@@ -136,6 +180,11 @@ internal sealed class NodeFolders : IDisposable
             Log.TemporaryLeft(_logger, e, _root);
         }
     }
+
+    // Some file systems ignore case or trailing dots, so a path can lead to the folder of another app.
+    private static bool HasFolder(string parent, string app) =>
+        Directory.Exists(Path.Combine(parent, app))
+        && Directory.EnumerateDirectories(parent, app).Any(path => Path.GetFileName(path) == app);
 
     private void MakeTemporary()
     {

@@ -38,6 +38,7 @@ internal static class LogId
     public const int CatalogUnreachable = 1520;
     public const int DeploymentFailed = 1521;
     public const int DeploymentRestored = 1527;
+    public const int RemovalRestored = 1528;
     public const int MapUnreachable = 1540;
     public const int PartitionsNotOpened = 1541;
     public const int MoveFailed = 1545;

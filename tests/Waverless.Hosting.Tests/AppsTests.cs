@@ -182,6 +182,57 @@ public sealed class AppsTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionMissing)]
+    public async Task The_data_of_an_app_that_was_taken_out_of_the_host_can_be_deleted()
+    {
+        await using (
+            var first = await TestNode.StartAsync(
+                waverless =>
+                    waverless.AddFunction(
+                        "acme/tick",
+                        () => { },
+                        f => f.Timer(FunctionTimer.Every(TimeSpan.FromDays(1)))
+                    ),
+                TestNode.Settings(("DataFolder", _folder["data"]))
+            )
+        )
+        {
+            await first.Store("acme").SetTextAsync("key", "x");
+            await first.Store("Acme").SetTextAsync("key", "y");
+        }
+
+        await using var node = await StartAsync();
+        await Eventually.HoldsAsync(() => node.Node.Missing.Functions.Count == 1);
+        Assert.False(await AppsOf(node).RemoveAsync("acme"));
+        Assert.True(await AppsOf(node).RemoveAsync("acme", AppDataPolicy.Delete));
+
+        Assert.False(await AppsOf(node).RemoveAsync("acme", AppDataPolicy.Delete));
+        Assert.Null(await node.Store("acme").GetTextAsync("key"));
+        Assert.Equal("y", await node.Store("Acme").GetTextAsync("key"));
+        Assert.Empty(node.Node.Missing.Functions);
+    }
+
+    [Fact]
+    public async Task App_names_collide_neither_with_each_other_nor_with_the_files_of_the_node()
+    {
+        var removals = new RemovalFiles(_folder["removed"]);
+        removals.Save("acme", new(RemovalPhase.Kept, 0));
+        removals.Save("Acme", new(RemovalPhase.Deleting, 1));
+        Assert.Equal(
+            2,
+            Directory
+                .GetFiles(_folder["removed"])
+                .Distinct(StringComparer.OrdinalIgnoreCase)
+                .Count()
+        );
+
+        await using var node = await StartAsync();
+        await Assert.ThrowsAsync<AppRejectedException>(() =>
+            AppsOf(node).DeployAsync("partitions.json", Source())
+        );
+    }
+
+    [Fact]
     public async Task A_removed_app_is_released_from_memory()
     {
         await using var node = await StartAsync();

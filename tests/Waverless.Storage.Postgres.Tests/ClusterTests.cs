@@ -262,6 +262,28 @@ public sealed class ClusterTests
             Assert.True(await AppsOf(first).RemoveAsync("kept", ct: Ct));
         }
 
+        var folder = Directory.CreateTempSubdirectory("waverless-detach-");
+        try
+        {
+            await WaverlessPostgres.DetachAsync(database, folder.FullName, Ct);
+            var other = SharedServer.NewSchema();
+            var refused = await Assert.ThrowsAsync<StorageException>(() =>
+                WaverlessPostgres.AttachAsync(folder.FullName, other, Ct)
+            );
+            Assert.Contains("removed app 'kept'", refused.Message, StringComparison.Ordinal);
+            await using (var single = await PostgresHost.StartSingleAsync(folder.FullName))
+            {
+                Assert.Equal(AppState.Removed, (await AppsOf(single).FindAsync("kept", Ct))!.State);
+                await AppsOf(single).DeployAsync("kept", source, Ct);
+            }
+
+            await WaverlessPostgres.AttachAsync(folder.FullName, other, Ct);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+
         await using var third = await PostgresHost.StartAsync(database);
         Assert.Equal(
             [("kept", AppState.Removed)],

@@ -47,7 +47,9 @@ internal sealed class ClusterRemovals(
             if (
                 isKept
                     ? data == AppDataPolicy.Keep
-                    : record.Active.Length == 0 && depot.ActiveHash(app).Length == 0
+                    : record.Active.Length == 0
+                        && depot.ActiveHash(app).Length == 0
+                        && !(data == AppDataPolicy.Delete && await Remover.HasDataAsync(app))
             )
             {
                 return isKept;
@@ -103,10 +105,15 @@ internal sealed class ClusterRemovals(
     /// <summary>Unloads an app if its record requires that. Returns false if the disk has failed.</summary>
     public async Task<bool> TryUnloadAsync(AppRecord record)
     {
-        var (known, wanted) = (
-            Remover.Find(record.App),
-            new AppRemoval(record.DataPhase, record.DeletedMicros)
-        );
+        var known = Remover.Find(record.App);
+        // A restored record can lack a deletion, whose history must stay hidden.
+        var wanted = new AppRemoval(
+            record.DataPhase,
+            Math.Max(record.DeletedMicros, known.DeletedMicros)
+        )
+        {
+            Number = record.DataPhase == RemovalPhase.None ? known.Number : record.Removal.Number,
+        };
         if (wanted.Phase == RemovalPhase.None)
         {
             if (wanted.DeletedMicros <= known.DeletedMicros && known.Phase != RemovalPhase.Deleting)

@@ -7,6 +7,14 @@ namespace Waverless.Cluster.Deployment;
 internal static partial class Log
 {
     [LoggerMessage(
+        1528,
+        LogLevel.Warning,
+        "The removal of '{App}' was missing from the cluster's metadata, and was restored. Any remaining "
+            + "data is kept. To delete the data, run 'waverless remove --delete-data'."
+    )]
+    public static partial void RemovalRestored(ILogger logger, string app);
+
+    [LoggerMessage(
         1527,
         LogLevel.Warning,
         "The deployment of '{App}' was missing from the cluster's metadata. Version {Hash} was restored."

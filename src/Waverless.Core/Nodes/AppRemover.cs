@@ -51,6 +51,33 @@ internal sealed class AppRemover(
                 / TimeSpan.TicksPerMicrosecond
         );
 
+    /// <summary>Returns whether any node stores keys, events or other records of an app.</summary>
+    /// <exception cref="StorageException">A partition is unavailable.</exception>
+    public async Task<bool> HasDataAsync(string app)
+    {
+        var store = new LayoutStore(app, Engine, Tasks, node.Stopping);
+        var all = PartitionsOf(app);
+        foreach (var partition in node.Connection is null ? all.Intersect(Engine.Partitions) : all)
+        {
+            var records = await store.ScanAsync(
+                partition.Number,
+                KeyArea.System,
+                KvRange.Prefix(default, 2)
+            );
+            if (
+                records.Entries.Any(entry => !entry.Key.Span.SequenceEqual(PartitionFence.Key))
+                || await store.HasAsync(partition.Number, KeyArea.Data, default)
+                // Only the owner can read events.
+                || (node.IsLocal(partition) && await HasEventsAsync(partition))
+            )
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Rejects the new calls of an app and holds its events, or undoes this.</summary>
     public void SetDraining(string app, bool isDraining)
     {
@@ -90,7 +117,11 @@ internal sealed class AppRemover(
     /// <summary>Unloads an app, frees its state in memory, and records the state of its data.</summary>
     public async Task UnloadAsync(string app, AppRemoval removal)
     {
-        node.Catalog.SetRemoval(app, Find(app) with { Phase = RemovalPhase.Kept });
+        if (Find(app) is { Phase: not RemovalPhase.Deleting } known)
+        {
+            node.Catalog.SetRemoval(app, known with { Phase = RemovalPhase.Kept });
+        }
+
         await Deployer.RemoveAsync(app);
         await Layouts.RemoveAsync(app);
         if (
@@ -114,6 +145,7 @@ internal sealed class AppRemover(
         Runner.Remove(app);
         node.Warming.Statistics.Remove(app);
         node.Backlog.Remove(app);
+        timers.Missing.Remove(app);
         node.Health.Clear(WorkKind.Repartition, app);
         node.Health.Clear(WorkKind.DeadLetterPurge, app);
         node.Catalog.SetRemoval(app, removal);
@@ -239,6 +271,10 @@ internal sealed class AppRemover(
             );
         }
     }
+
+    private async Task<bool> HasEventsAsync(PartitionId partition) =>
+        await HasWorkAsync(partition)
+        || await Engine.ReadEventFunctionsAsync(partition, EventState.Dead, default) is not [];
 
     private async Task<bool> HasWorkAsync(PartitionId partition)
     {

@@ -51,7 +51,7 @@ internal sealed class NodeTimers
         // yet as missing.
         if (_readiness.IsReady)
         {
-            Missing.Check();
+            Missing.Check(app);
         }
     }
 }

@@ -32,6 +32,7 @@ internal sealed class AppInstaller(
     /// <exception cref="Kv.StorageException">The cluster's metadata is unavailable.</exception>
     public async Task InstallAsync(AppPackage package, CancellationToken ct)
     {
+        folders.ThrowIfTaken(package.Manifest.Name);
         if (node.Cluster?.Deployer is not { } cluster)
         {
             await LoadAndInstallAsync(package, ct);
@@ -143,18 +144,24 @@ internal sealed class AppInstaller(
             if (removal.Phase != RemovalPhase.Deleting && startup.BuiltInOf(app) is { } own)
             {
                 // The app was added to the host after the removal.
-                folders.Removals.Save(app, removal);
+                var ended = new AppRemoval(RemovalPhase.None, removal.DeletedMicros);
+                folders.Removals.Save(app, ended);
                 await DeployAsync(own, CancellationToken.None);
                 folders.Packages.Retire(app);
-                node.Catalog.SetRemoval(app, removal with { Phase = RemovalPhase.None });
+                node.Catalog.SetRemoval(app, ended);
                 return;
             }
 
             var known = node.Remover.Find(app);
             var deletes =
                 removal.DeletedMicros > known.DeletedMicros || known.Phase == RemovalPhase.Deleting;
-            // After a crash, this phase makes the node delete the files again.
-            var first = deletes ? removal with { Phase = RemovalPhase.Deleting } : removal;
+            // After a crash, this phase makes the node delete the files again. The number is stored last,
+            // because a package next to the number counts as a later deployment.
+            var first = removal with
+            {
+                Phase = deletes ? RemovalPhase.Deleting : removal.Phase,
+                Number = known.Number,
+            };
             if (first != known)
             {
                 folders.Removals.Save(app, first);

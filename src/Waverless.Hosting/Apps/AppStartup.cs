@@ -58,6 +58,10 @@ internal sealed class AppStartup(
         foreach (var (app, removal) in folders.Removals.Load(logger))
         {
             catalog.SetRemoval(app, removal);
+            if (removal.Phase == RemovalPhase.Kept && _builtIn.ContainsKey(app))
+            {
+                folders.Removals.End(app, removal, logger);
+            }
         }
 
         var uploaded = FindUploaded();

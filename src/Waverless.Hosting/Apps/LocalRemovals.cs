@@ -83,6 +83,7 @@ internal sealed class LocalRemovals(Node node, AppInstaller installer, AppProble
             known.Phase != RemovalPhase.Kept
             && !node.Catalog.Current.Apps.ContainsKey(app)
             && !problems.Contains(app)
+            && !(data == AppDataPolicy.Delete && await Remover.HasDataAsync(app))
         )
         {
             return false;
@@ -100,7 +101,7 @@ internal sealed class LocalRemovals(Node node, AppInstaller installer, AppProble
                 );
             }
 
-            await installer.RemoveLocalAsync(app, known with { Phase = RemovalPhase.Kept });
+            await installer.RemoveLocalAsync(app, new(RemovalPhase.Kept, known.DeletedMicros));
             return true;
         }
         finally

@@ -19,7 +19,7 @@ internal sealed class PackageFolder(
     /// <summary>Maximum number of stored versions of an app, including the current one.</summary>
     public const int VersionsMax = DeployLimits.VersionsMax;
 
-    private const string CurrentFile = "current.json";
+    public const string CurrentFile = "current.json";
     private const string SupersededFile = "superseded.json";
     private const string TemporarySuffix = ".new";
 

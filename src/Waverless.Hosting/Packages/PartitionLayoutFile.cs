@@ -14,8 +14,10 @@ namespace Waverless.Hosting.Packages;
 /// <param name="logger">The logger.</param>
 internal sealed class PartitionLayoutFile(string folder, ILogger logger) : IPartitionLayouts
 {
+    public const string Name = "partitions.json";
+
     private readonly Lock _lock = new();
-    private readonly string _file = Path.Combine(folder, "partitions.json");
+    private readonly string _file = Path.Combine(folder, Name);
     private Dictionary<string, StoredLayout>? _apps;
 
     /// <inheritdoc/>

@@ -1,7 +1,9 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Binary;
 
 namespace Waverless.Hosting.Packages;
 
@@ -12,6 +14,9 @@ namespace Waverless.Hosting.Packages;
 /// <param name="folder">Folder of the files. Null if the node keeps no files across restarts.</param>
 internal sealed class RemovalFiles(string? folder)
 {
+    // A file name begins with a hash of the app's name, because some file systems ignore case.
+    private const int PrefixLength = 17;
+
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     public void Save(string app, AppRemoval removal)
     {
@@ -19,16 +24,36 @@ internal sealed class RemovalFiles(string? folder)
         {
             Directory.CreateDirectory(folder);
             AtomicFile.Write(
-                Path.Combine(folder, app + ".json"),
+                Path.Combine(
+                    folder,
+                    $"{FrozenHash.Of(Encoding.UTF8.GetBytes(app)):x16}-{app}.json"
+                ),
                 JsonSerializer.SerializeToUtf8Bytes(removal, AppRemovalJson.Default.AppRemoval)
             );
+        }
+    }
+
+    /// <summary>Records that the host provides an app again. A failure is only logged.</summary>
+    public void End(string app, AppRemoval removal, ILogger logger)
+    {
+        try
+        {
+            Save(app, removal with { Phase = RemovalPhase.None });
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            Log.PackageFileFailed(logger, e, folder!);
         }
     }
 
     /// <summary>Reads all removals. A damaged file is reported, and the app's data counts as kept.</summary>
     public IEnumerable<(string App, AppRemoval Removal)> Load(ILogger logger)
     {
-        foreach (var file in Directory.Exists(folder) ? Directory.GetFiles(folder, "*.json") : [])
+        foreach (
+            var file in Directory.Exists(folder)
+                ? Directory.GetFiles(folder, "????????????????-*.json")
+                : []
+        )
         {
             var removal = new AppRemoval(RemovalPhase.Kept, 0);
             try
@@ -44,7 +69,7 @@ internal sealed class RemovalFiles(string? folder)
                 Log.PackageFileFailed(logger, e, file);
             }
 
-            yield return (Path.GetFileNameWithoutExtension(file), removal);
+            yield return (Path.GetFileNameWithoutExtension(file)[PrefixLength..], removal);
         }
     }
 }

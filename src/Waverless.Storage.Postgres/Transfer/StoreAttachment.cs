@@ -38,6 +38,16 @@ internal static class StoreAttachment
             );
         }
 
+        if (NodeFolders.RemovedIn(dataFolder).Min(StringComparer.Ordinal) is { } app)
+        {
+            // Without the removal, the cluster would run the kept events or serve partly deleted data.
+            throw new StorageException(
+                StorageError.FolderUnusable,
+                $"{dataFolder} contains data of the removed app '{app}'. Start the node, and deploy or "
+                    + "delete each app that 'waverless apps --removed' lists."
+            );
+        }
+
         await using var cluster = await StoppedCluster.OpenAsync(
             connectionString,
             mayCreate: true,

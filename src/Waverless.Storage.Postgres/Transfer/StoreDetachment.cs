@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Waverless.Apps;
 using Waverless.Cluster;
+using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Leases;
 using Waverless.Hosting;
 using Waverless.Kv;
@@ -45,11 +47,50 @@ internal static class StoreDetachment
         try
         {
             Directory.CreateDirectory(dataFolder);
-            return await CopyAsync(cluster, store, ct);
+            return await CopyAsync(cluster, dataFolder, ct);
         }
         finally
         {
             await SetOwnerAsync(connections, 0, CancellationToken.None);
+        }
+    }
+
+    /// <summary>Copies the removals, so that kept events wait and unfinished deletions continue.</summary>
+    private static async Task CopyRemovalsAsync(
+        PostgresLog log,
+        LogHead metadata,
+        string dataFolder,
+        CancellationToken ct
+    )
+    {
+        await using var engine = new MemoryStorageEngine();
+        ILoggedEngine logged = engine;
+        logged.UseLog(new LogSource { Log = log });
+        await engine.OpenAsync(new NoListener(), TimeProvider.System, ct);
+        await logged.LoadAsync(metadata, ct);
+        var range = KvRange.Prefix(CatalogKeys.AppPrefix);
+        for (KvKey? next = range.From; next is { } from; )
+        {
+            var page = await engine.ScanAsync(
+                metadata.Partition,
+                range.ContinueAt(from),
+                default,
+                ct
+            );
+            foreach (var entry in page.Entries)
+            {
+                if (
+                    CatalogStore.Parse(entry.Value) is { } record
+                    && record.DataPhase is RemovalPhase.Kept or RemovalPhase.Deleting
+                )
+                {
+                    NodeFolders
+                        .RemovalsOf(dataFolder)
+                        .Save(record.App, new(record.DataPhase, record.DeletedMicros));
+                }
+            }
+
+            next = page.Next;
         }
     }
 
@@ -66,7 +107,7 @@ internal static class StoreDetachment
 
     private static async Task<PostgresTransferReport> CopyAsync(
         StoppedCluster cluster,
-        string store,
+        string dataFolder,
         CancellationToken ct
     )
     {
@@ -81,16 +122,20 @@ internal static class StoreDetachment
             new NodeId(Self),
             cluster.Tables.Format
         );
+        int[] shards = [.. Enumerable.Range(0, IClusterRegistry.ShardCount)];
+        var all = await log.FindAsync(shards, ct);
+        foreach (var metadata in all.Where(head => head.Partition == CatalogKeys.Partition))
+        {
+            await CopyRemovalsAsync(log, metadata, dataFolder, ct);
+        }
+
+        var heads = all.Where(head => head.Partition.App != PartitionId.MetadataApp).ToList();
         await using var engine = new RocksDbStorageEngine(
-            new RocksDbStorageOptions { Folder = store }
+            new RocksDbStorageOptions { Folder = NodeFolders.StoreOf(dataFolder) }
         );
         ILoggedEngine logged = engine;
         logged.UseLog(new LogSource { Log = log });
         await engine.OpenAsync(new NoListener(), TimeProvider.System, ct);
-        int[] shards = [.. Enumerable.Range(0, IClusterRegistry.ShardCount)];
-        var heads = (await log.FindAsync(shards, ct))
-            .Where(head => head.Partition.App != PartitionId.MetadataApp)
-            .ToList();
         foreach (var head in heads)
         {
             await logged.LoadAsync(head, ct);

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
 using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Messages.Wire;
@@ -260,6 +261,99 @@ public sealed class ClusterRemovalTests
             );
             await AssertKeysAsync(sim, "old");
             Assert.Null((await node.CallAsync("shop/slow", "0")).Error);
+        });
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Data_without_an_app_can_be_deleted_on_any_node(bool hasDatabase)
+    {
+        var sim = Create(1, hasDatabase);
+        sim.Run(async () =>
+        {
+            await sim.ConvergedAsync();
+            await sim.Loop.DelayAsync(3);
+            foreach (var node in sim.Nodes.Values)
+            {
+                Assert.False(await RemoveAsync(node, AppDataPolicy.Delete));
+                await WriteAsync(sim, "old");
+                Assert.True(await RemoveAsync(node, AppDataPolicy.Delete));
+                await sim.Loop.DelayAsync(1);
+                await AssertKeysAsync(sim, null);
+            }
+        });
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Old_metadata_neither_returns_a_removed_app_nor_deletes_a_later_deployment(
+        bool isDeployedAgain
+    )
+    {
+        var sim = Create(1, hasDatabase: false);
+        sim.Run(async () =>
+        {
+            await FillAsync(sim, 4, "old");
+            var (node, old) = (sim.Nodes[2], await RecordAsync(sim.Nodes[1]));
+            await RemoveAsync(node, AppDataPolicy.Delete);
+            if (isDeployedAgain)
+            {
+                old = await RecordAsync(node);
+                old.Removal.Step = RemovalStep.Erase;
+                await sim.DeployAsync(node, Shop(sim, 4));
+            }
+
+            var restored = await node.On(async () =>
+            {
+                // The node has restarted, so only its removals tell that the record is old.
+                var store = new CatalogStore(node.Node.Store("backup"));
+                await store.ReplaceAsync(old, null, default);
+                await new CatalogRecovery(
+                    store,
+                    node.Node.Cluster!.Catalog!.Depot,
+                    node.Node.Catalog.Removals,
+                    () => false,
+                    node.Node.Remover.Delays,
+                    NullLogger.Instance
+                ).RestoreAsync([old], new Dictionary<string, ulong>(), default);
+                return (await store.AllAsync(default))[0];
+            });
+
+            Assert.Equal(
+                isDeployedAgain ? RemovalPhase.None : RemovalPhase.Kept,
+                restored.DataPhase
+            );
+            Assert.Equal(isDeployedAgain, restored.Active.Length > 0);
+        });
+    }
+
+    [Fact]
+    [ExpectsLog(Faults.Peers | Faults.Store)]
+    [ExpectsLog(LogId.RemovalRestored)]
+    public void An_app_stays_removed_when_the_metadata_node_starts_from_a_backup()
+    {
+        var sim = Create(1, hasDatabase: false);
+        sim.Run(async () =>
+        {
+            await FillAsync(sim, 4, "old");
+            var (backup, witness) = (sim.CopyDisk(1), sim.Nodes[2]);
+            // A copy keeps its incarnation, so only a missing registration shows that the copy is old.
+            await witness.On(async () =>
+            {
+                await witness.Node.Cluster!.Moves!.Follower.RegisterAsync(default);
+                return true;
+            });
+            await RemoveAsync(sim.Nodes[2], AppDataPolicy.Keep);
+            sim.Crash(1);
+            sim.SetDisk(1, backup);
+            await sim.BootAsync(1);
+            await sim.Loop.DelayAsync(20);
+
+            Assert.All(sim.Nodes.Values, node => Assert.True(node.Node.Catalog.IsRemoved("shop")));
+            await sim.DeployAsync(sim.Nodes[3], Shop(sim, 4));
+            await AssertKeysAsync(sim, "old");
         });
     }
 

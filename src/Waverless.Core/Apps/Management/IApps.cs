@@ -39,12 +39,13 @@ public interface IApps
     /// <summary>Removes an app and its stored versions from all nodes.</summary>
     /// <remarks>
     /// New calls are rejected. Running calls get the node's <c>DrainTimeout</c> to end, and cannot write
-    /// afterwards. To delete data that was kept, call the method again.
+    /// afterwards. To delete data that was kept, call the method again. The data of a name without an app,
+    /// such as an app that was taken out of the host, can be deleted too.
     /// </remarks>
     /// <param name="app">Name of the app.</param>
     /// <param name="data">Whether to keep or delete the app's data.</param>
     /// <param name="ct">Cancels the wait.</param>
-    /// <returns>False if neither the app nor its kept data existed.</returns>
+    /// <returns>False if there was no app, no kept data and no data to delete.</returns>
     /// <exception cref="AppOperationException">The removal was rejected or is unfinished.</exception>
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     Task<bool> RemoveAsync(

@@ -12,8 +12,12 @@ internal sealed class MissingFunctions(DeadlineParts parts)
 {
     private static readonly EventState[] Waiting = [EventState.Delayed, EventState.Due];
 
+    private readonly Lock _lock = new();
     private volatile IReadOnlyList<FunctionAddress> _found = [];
-    private int _isChecking;
+
+    // The apps to check next. Null stands for all apps.
+    private HashSet<string?> _changed = [];
+    private bool _isChecking;
 
     /// <summary>
     /// Functions that do not exist but are the target of timers or events, sorted by address.
@@ -21,20 +25,51 @@ internal sealed class MissingFunctions(DeadlineParts parts)
     public IReadOnlyList<FunctionAddress> Functions => [.. _found.Where(IsMissing)];
 
     /// <summary>Starts a background check of this node's partitions for missing functions.</summary>
-    public void Check()
+    /// <param name="app">The app that has changed. Null to check all apps.</param>
+    public void Check(string? app = null)
     {
-        if (Interlocked.Exchange(ref _isChecking, 1) == 0)
+        lock (_lock)
         {
-            parts.Tasks.Start(CheckAsync);
+            _changed.Add(app);
+            if (_isChecking)
+            {
+                return;
+            }
+
+            _isChecking = true;
+        }
+
+        parts.Tasks.Start(async () =>
+        {
+            while (TakeChanged() is { Count: > 0 } apps)
+            {
+                await CheckAsync(apps);
+            }
+        });
+    }
+
+    /// <summary>Drops the missing functions of an app that is removed.</summary>
+    public void Remove(string app) => _found = [.. _found.Where(function => function.App != app)];
+
+    private HashSet<string?> TakeChanged()
+    {
+        lock (_lock)
+        {
+            _isChecking = _changed.Count > 0;
+            return Interlocked.Exchange(ref _changed, []);
         }
     }
 
-    private async Task CheckAsync()
+    private async Task CheckAsync(HashSet<string?> apps)
     {
-        // Reset _isChecking first, so that a deployment during this check starts another check.
-        Interlocked.Exchange(ref _isChecking, 0);
-        var found = new HashSet<FunctionAddress>();
-        foreach (var partition in parts.Engine.Partitions.Where(parts.IsLocal))
+        // Earlier findings end when their partitions move or their timers are deleted.
+        apps.UnionWith(_found.Select(function => function.App));
+        var (found, isAll) = (new HashSet<FunctionAddress>(), apps.Contains(null));
+        foreach (
+            var partition in parts.Engine.Partitions.Where(id =>
+                (isAll || apps.Contains(id.App)) && parts.IsLocal(id)
+            )
+        )
         {
             try
             {
