@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Hosting.Cluster;
 using Waverless.Kv;
+using Waverless.Nodes;
 using Waverless.Storage.Logs;
 using Waverless.Storage.Postgres.Transfer;
 
@@ -298,6 +299,35 @@ public sealed class ClusterTests
         );
 
         static IApps AppsOf(PostgresHost host) => host.Services.GetRequiredService<IApps>();
+    }
+
+    [Fact]
+    public async Task A_rollback_returns_all_nodes_from_an_upload_to_the_app_of_their_hosts()
+    {
+        var database = SharedServer.NewSchema();
+        await using var first = await StartAsync();
+        await using var second = await StartAsync();
+        var (apps, own) = (first.Services.GetRequiredService<IApps>(), HashOn(first));
+        var source = AppSource.FromFolder(Path.Combine(AppContext.BaseDirectory, "fn2"));
+        var uploaded = await apps.DeployAsync("hello", source, Ct);
+
+        Assert.Equal(own, await apps.RollBackAsync("hello", ct: Ct));
+
+        await using var third = await StartAsync();
+        await Eventually.HoldsAsync(() =>
+            new[] { first, second, third }.All(host => HashOn(host) == own)
+        );
+        Assert.Equal(uploaded, await apps.RollBackAsync("hello", ct: Ct));
+        Assert.Equal(own, await apps.RollBackAsync("hello", ct: Ct));
+
+        Task<PostgresHost> StartAsync() =>
+            PostgresHost.StartAsync(
+                database,
+                waverless => waverless.AddFunction("hello/greet", () => "hi")
+            );
+
+        static string HashOn(PostgresHost host) =>
+            host.Services.GetRequiredService<Node>().Catalog.Current.Apps["hello"].Version.Hash;
     }
 
     private static async Task WriteAsync(PostgresHost host, string value)

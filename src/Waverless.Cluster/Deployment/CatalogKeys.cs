@@ -7,6 +7,9 @@ internal static class CatalogKeys
 {
     public const string AppPrefix = "app/";
 
+    /// <summary>Stands in place of a hash for the version that each node's own host provides.</summary>
+    public const string HostVersion = "host";
+
     /// <summary>
     /// Returns the key of an app's record: its versions, and which of them is active.
     /// </summary>

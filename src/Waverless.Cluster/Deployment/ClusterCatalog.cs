@@ -242,7 +242,21 @@ internal sealed class ClusterCatalog(
         }
 
         var isOn = true;
-        if (record.Active.Length > 0)
+        if (record.Active == CatalogKeys.HostVersion)
+        {
+            _active.TryRemove(app, out _);
+            _deployed.TryRemove(app, out _);
+            isOn = await RunStepAsync(
+                record,
+                record.Active,
+                record.ActiveDeployment,
+                DeployPhase.On,
+                depot.ActiveHash(app) == (depot.BuiltInOf(app)?.ContentHash ?? ""),
+                depot.RevertAsync,
+                ct
+            );
+        }
+        else if (record.Active.Length > 0)
         {
             _active[app] = record.Active;
             if (record.Versions.FirstOrDefault(one => one.Hash == record.Active) is { } version)
@@ -386,6 +400,17 @@ internal sealed class ClusterCatalog(
     {
         try
         {
+            if (hash == CatalogKeys.HostVersion)
+            {
+                if (depot.BuiltInOf(app) is not { } own)
+                {
+                    return "its host does not provide the app";
+                }
+
+                await work(own, ct);
+                return "";
+            }
+
             if (await catalog.FetchAsync(hash, ct) is not { } packed)
             {
                 return "its package was deleted";

@@ -49,7 +49,7 @@ internal sealed class ClusterDeployer(
     public async Task<AppRecord?> FindAsync(string app, CancellationToken ct) =>
         (await Store.FindAsync(app, ct))?.Record;
 
-    /// <summary>Activates a stored version again.</summary>
+    /// <summary>Activates a stored version again, or the version of the nodes' hosts.</summary>
     /// <exception cref="DeployException">
     /// The version is not stored, or a node cannot run it. Nothing has changed.
     /// </exception>
@@ -57,7 +57,8 @@ internal sealed class ClusterDeployer(
     public async Task RollBackAsync(string app, string hash, CancellationToken ct)
     {
         var record = await FindAsync(app, ct);
-        if (record?.Versions.Any(version => version.Hash == hash) != true)
+        var isStored = record?.Versions.Any(version => version.Hash == hash) == true;
+        if (!isStored && catalog.Depot.BuiltInOf(app)?.ContentHash != hash)
         {
             var kept = string.Join(", ", record?.Versions.Select(version => version.Hash) ?? []);
             throw new DeployException(
@@ -65,7 +66,7 @@ internal sealed class ClusterDeployer(
             );
         }
 
-        await SwitchAsync(app, hash, ct);
+        await SwitchAsync(app, isStored ? hash : CatalogKeys.HostVersion, ct);
     }
 
     private async Task SwitchAsync(string app, string hash, CancellationToken ct)

@@ -50,6 +50,12 @@ internal interface IPackageDepot
     /// <summary>Returns whether the host's code or folders provide an app.</summary>
     bool IsBuiltIn(string app);
 
+    /// <summary>Returns the host's own package of an app. Null if the host does not provide the app.</summary>
+    AppPackage? BuiltInOf(string app);
+
+    /// <summary>Replaces an uploaded version with the host's own package.</summary>
+    Task RevertAsync(AppPackage own, CancellationToken ct);
+
     /// <summary>Unloads an app, deletes its packages, and stores the state of its data.</summary>
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     Task RemoveAsync(string app, AppRemoval removal);

@@ -135,6 +135,9 @@ internal sealed class AppInstaller(
     /// <inheritdoc cref="IPackageDepot.IsBuiltIn"/>
     public bool IsBuiltIn(string app) => startup.BuiltInOf(app) is not null;
 
+    /// <inheritdoc cref="IPackageDepot.BuiltInOf"/>
+    public AppPackage? BuiltInOf(string app) => startup.BuiltInOf(app);
+
     /// <inheritdoc cref="IPackageDepot.RemoveAsync"/>
     public async Task RemoveLocalAsync(string app, AppRemoval removal)
     {

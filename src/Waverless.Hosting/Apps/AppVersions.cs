@@ -33,14 +33,15 @@ internal sealed class AppVersions(
     {
         if (record is { Versions.Count: > 0 })
         {
-            return
-            [
-                .. record.Versions.Select(version => new StoredVersion(
-                    version.Hash,
-                    version.Hash == record.Active,
-                    DateTimeOffset.FromUnixTimeMilliseconds(version.DeployedMs)
-                )),
-            ];
+            var own = startup.BuiltInHashOf(app);
+            var stored = record.Versions.Select(version => new StoredVersion(
+                version.Hash == CatalogKeys.HostVersion ? own ?? version.Hash : version.Hash,
+                version.Hash == record.Active,
+                DateTimeOffset.FromUnixTimeMilliseconds(version.DeployedMs)
+            ));
+            return own is null
+                ? [.. stored]
+                : [.. stored.Append(new(own, false, null)).DistinctBy(version => version.Hash)];
         }
 
         var active = node.Catalog.Current.Apps.GetValueOrDefault(app)?.Version.Hash;

@@ -39,6 +39,11 @@ internal sealed class NodePackageDepot(
 
     public bool IsBuiltIn(string app) => installer().IsBuiltIn(app);
 
+    public AppPackage? BuiltInOf(string app) => installer().BuiltInOf(app);
+
+    public Task RevertAsync(AppPackage own, CancellationToken ct) =>
+        installer().RevertToBuiltInAsync(own, ct);
+
     public Task RemoveAsync(string app, AppRemoval removal) =>
         installer().RemoveLocalAsync(app, removal);
 }

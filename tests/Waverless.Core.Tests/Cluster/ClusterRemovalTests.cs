@@ -61,7 +61,7 @@ public sealed class ClusterRemovalTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.RemovalNotDrained, LogId.DrainTimedOut)]
+    [ExpectsLog(LogId.RemovalNotDrained)]
     public void A_call_that_outlasts_the_drain_cannot_write_to_the_next_deployment()
     {
         var sim = Create(1, hasDatabase: false);

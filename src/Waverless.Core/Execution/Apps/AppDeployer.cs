@@ -371,7 +371,12 @@ internal sealed class AppDeployer(
         }
         catch (TimeoutException)
         {
-            Log.DrainTimedOut(logger, app.Manifest.Name, app.Version.Hash, drainTimeout);
+            // A removal logs its own warning.
+            if (!app.IsRemoved)
+            {
+                Log.DrainTimedOut(logger, app.Manifest.Name, app.Version.Hash, drainTimeout);
+            }
+
             await app.Drained;
         }
 

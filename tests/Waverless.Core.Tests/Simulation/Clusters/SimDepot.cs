@@ -70,9 +70,19 @@ internal sealed class SimDepot(ClusterSim sim, ClusterSimNode node) : IPackageDe
                 ct
             );
 
-    public bool IsBuiltIn(string app) =>
-        (sim.OwnApps.GetValueOrDefault(node.Id) ?? [.. sim.Apps]).Any(own => own.Name == app);
+    public bool IsBuiltIn(string app) => OwnOf(app) is not null;
+
+    public AppPackage? BuiltInOf(string app) =>
+        OwnOf(app) is { } own ? AppPackage.Create(own.Manifest) : null;
+
+    public Task RevertAsync(AppPackage own, CancellationToken ct) =>
+        node.Node.Deployer.DeployAsync(node.Runtime.Version(OwnOf(own.Manifest.Name)!), ct);
 
     public Task RemoveAsync(string app, AppRemoval removal) =>
         node.Node.Remover.UnloadAsync(app, removal);
+
+    private TestApp? OwnOf(string app) =>
+        (sim.OwnApps.GetValueOrDefault(node.Id) ?? [.. sim.Apps]).FirstOrDefault(own =>
+            own.Name == app
+        );
 }
