@@ -20,6 +20,7 @@ namespace Waverless.AspNetCore.Management.Keys;
 internal sealed class DataUploadRoute(NodeAccess node, TimeProvider time)
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan RemovalPollInterval = TimeSpan.FromMilliseconds(250);
 
     // A parameter lets an endpoint of the host keep the path. With OwnsRoot, /{app} must not come first.
     public void Map(IEndpointRouteBuilder routes, ManagementGuard guard, bool ownsRoot) =>
@@ -49,13 +50,15 @@ internal sealed class DataUploadRoute(NodeAccess node, TimeProvider time)
         try
         {
             int events;
+            string app;
             await using (var upload = await DataUpload.ReadAsync(node, context.Request))
             {
                 AuditRecorder.SetTarget(context, $"{upload.App}/{upload.Key}");
+                app = upload.App;
                 events = await CommitAsync(upload, write, context.RequestAborted);
             }
 
-            var result = await WaitAsync(write, events, context.RequestAborted);
+            var result = await WaitAsync(app, write, events, context.RequestAborted);
             await FunctionResponder.WriteAsync(
                 context,
                 ResultTimes.SetArrival(result.Body, arrivedMs),
@@ -122,6 +125,7 @@ internal sealed class DataUploadRoute(NodeAccess node, TimeProvider time)
     }
 
     private async Task<InvocationResult> WaitAsync(
+        string app,
         AwaitedWrite write,
         int events,
         CancellationToken ct
@@ -130,7 +134,27 @@ internal sealed class DataUploadRoute(NodeAccess node, TimeProvider time)
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct, node.Stopping);
         try
         {
-            var result = await write.WaitAsync(events).WaitAsync(WaitTimeout, time, ending.Token);
+            var waiting = write.WaitAsync(events).WaitAsync(WaitTimeout, time, ending.Token);
+            while (!waiting.IsCompleted)
+            {
+                // The events of a removed app are held or deleted, so no result arrives.
+                if (!node.Catalog.Apps.ContainsKey(app))
+                {
+                    await ending.CancelAsync();
+                    throw new UploadException(
+                        new Problem(
+                            StatusTable.NotFound,
+                            $"The key was written, but the app '{app}' was removed."
+                        )
+                    );
+                }
+
+                await ((Task)waiting)
+                    .WaitAsync(RemovalPollInterval, time, CancellationToken.None)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            var result = await waiting;
             return result.IsCompleted
                 ? result
                 : throw new UploadException(

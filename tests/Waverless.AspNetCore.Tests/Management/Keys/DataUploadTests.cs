@@ -4,7 +4,9 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Nodes;
 using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Management.Keys;
@@ -42,6 +44,23 @@ public sealed class DataUploadTests
             json.EnumerateObject().Select(member => member.Name)
         );
         Assert.Equal("hello", json.GetProperty("text").GetString());
+    }
+
+    [Fact]
+    public async Task A_waiting_upload_fails_when_its_app_is_removed()
+    {
+        await using var web = await WebNode.StartAsync(waverless =>
+            waverless.AddFunction("app/greet", () => "set", f => f.OnSet("in_{}"))
+        );
+        var node = web.Services.GetRequiredService<Node>();
+        node.Remover.SetDraining("app", isDraining: true);
+        var posting = PostAsync(web.Client, "in_1", "a");
+        await Eventually.HoldsAsync(() => node.Backlog.Of("app") == 1);
+
+        await node.Remover.UnloadAsync("app", new(RemovalPhase.Kept, 0));
+
+        using var response = await posting;
+        Assert.Equal(HttpStatusCode.NotFound, response.StatusCode);
     }
 
     [Theory]
