@@ -127,9 +127,7 @@ internal sealed class NodeFolders : IDisposable
                 throw new AppRejectedException(
                     app,
                     AppRejectionCode.PackageInvalid,
-                    [
-                        $"The node or another app uses '{Path.Combine(parent, app)}'. Choose another app name.",
-                    ]
+                    [$"The node or another app uses '{Path.Combine(parent, app)}'. Rename the app."]
                 );
             }
         }

@@ -62,11 +62,13 @@ public sealed class AppsTests : IDisposable
     {
         await using var node = await TestNode.StartAsync(
             waverless =>
-                waverless.AddFunction(
-                    "admin/remove",
-                    (string name, IApps apps) => apps.RemoveAsync(name, AppDataPolicy.Delete),
-                    f => f.Rpc()
-                ),
+                waverless
+                    .UseMemory()
+                    .AddFunction(
+                        "admin/remove",
+                        (string name, IApps apps) => apps.RemoveAsync(name, AppDataPolicy.Delete),
+                        f => f.Rpc()
+                    ),
             builder =>
                 builder.Services.AddHostedService(services => new Deploying(
                     services.GetRequiredService<IApps>()
@@ -257,10 +259,12 @@ public sealed class AppsTests : IDisposable
     public async Task A_workflow_whose_call_is_deleted_with_an_app_fails_with_the_reason()
     {
         await using var node = await TestNode.StartAsync(waverless =>
-            waverless.AddWorkflow(
-                "host/flow",
-                (WorkflowContext flow, string input) => flow.Call<string>("acme/fn2", input)
-            )
+            waverless
+                .UseMemory()
+                .AddWorkflow(
+                    "host/flow",
+                    (WorkflowContext flow, string input) => flow.Call<string>("acme/fn2", input)
+                )
         );
         await AppsOf(node).DeployAsync("acme", Source());
         node.Node.Remover.SetDraining("acme", isDraining: true);

@@ -50,7 +50,7 @@ internal interface IPackageDepot
     /// <summary>Returns whether the host's code or folders provide an app.</summary>
     bool IsBuiltIn(string app);
 
-    /// <summary>Returns the host's own package of an app. Null if the host does not provide the app.</summary>
+    /// <summary>Returns the host's own package of an app. Null if there is none.</summary>
     AppPackage? BuiltInOf(string app);
 
     /// <summary>Replaces an uploaded version with the host's own package.</summary>
