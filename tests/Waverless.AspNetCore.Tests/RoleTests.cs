@@ -1,11 +1,14 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.ServerSentEvents;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
+using Waverless.AspNetCore.Extending;
 using Waverless.AspNetCore.Hosts;
 using Waverless.Invocations;
 
@@ -130,6 +133,70 @@ public sealed class RoleTests
         using var response = await cluster.Client.PostAsync("/app/echo", content);
 
         Assert.Equal(data, await response.Content.ReadAsByteArrayAsync());
+    }
+
+    [Fact]
+    public async Task A_result_on_a_worker_includes_the_path_base()
+    {
+        await using var cluster = await HeadlessCluster.StartAsync(
+            (waverless, _) =>
+                waverless.AddFunction(
+                    "app/go",
+                    () => Results.LocalRedirect("~/next"),
+                    f => f.Http(HttpVerb.Get)
+                ),
+            hasWebPackage: true
+        );
+
+        using var response = await cluster.Client.GetAsync("/base/app/go");
+
+        Assert.Equal("/base/next", response.RequestMessage!.RequestUri!.AbsolutePath);
+    }
+
+    [Fact]
+    public async Task A_quiet_direct_response_ends_when_the_client_leaves_the_master()
+    {
+        var ended = new TaskCompletionSource();
+        await using var web = await WebNode.StartAsync(
+            _ => { },
+            host: app =>
+                app.MapGet(
+                    "/app/f",
+                    async (HttpResponse response, CancellationToken ct) =>
+                    {
+                        await using var registration = ct.Register(ended.SetResult);
+                        await response.WriteAsync("first\n", ct);
+                        await ended.Task;
+                    }
+                )
+        );
+        using var server = new AppServer(async ct =>
+        {
+            var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            await socket.ConnectAsync(IPAddress.Loopback, web.Address.Port, ct);
+            return new NetworkStream(socket, ownsSocket: true);
+        });
+        var runtime = new OwnRuntime
+        {
+            Traits = OwnRuntime.Usual with { ServesHttp = true },
+            Run = (call, host) => host.ForwardHttpAsync(server, call.Id, default),
+        };
+        await using var cluster = await HeadlessCluster.StartAsync(
+            (waverless, _) => waverless.AddRuntime(runtime)
+        );
+        Assert.Null(
+            await OwnRuntime.UploadAsync(
+                cluster.Client,
+                OwnRuntime.Package("fns: {f: {http.get: {call: direct}}}")
+            )
+        );
+
+        using (var reader = new StreamReader(await cluster.Client.GetStreamAsync("/app/f")))
+        {
+            Assert.Equal("first", await reader.ReadLineAsync());
+        }
+
+        await Eventually.HoldsAsync(() => ended.Task.IsCompleted);
     }
 
     [Fact]

@@ -195,6 +195,7 @@ internal sealed class FunctionCalls(
             Trace = TraceHeaders.Incoming(context),
             HttpMethod = context.Request.Method,
             HttpPath = context.Request.Path.Value,
+            PathBase = context.Request.PathBase.Value,
             StreamBytes =
                 payload.Reader is null || context.Request.Headers.ContentEncoding.Count > 0
                     ? null

@@ -36,6 +36,7 @@ internal sealed class WebFramework : IWebFramework
             RequestServices = context.Services,
             RequestAborted = ct,
         };
+        http.Request.PathBase = new PathString(context.Call.Request?.PathBase);
         var response = http.Response;
         var inner = (result as INestedHttpResult)?.Result ?? result;
         if (
@@ -75,6 +76,10 @@ internal sealed class WebFramework : IWebFramework
         services
             .GetService<IOptions<Microsoft.AspNetCore.Http.Json.JsonOptions>>()
             ?.Value.SerializerOptions;
+
+    public bool CustomizesProblems(IServiceProvider services) =>
+        services.GetService<IOptions<ProblemDetailsOptions>>()?.Value.CustomizeProblemDetails
+            is not null;
 
     public (object? Value, bool IsJson) ContentOf(object result) =>
         result switch

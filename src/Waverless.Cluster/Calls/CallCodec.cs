@@ -64,6 +64,7 @@ internal static class CallCodec
         if (request is { HttpMethod: { } method, HttpPath: { } path })
         {
             (wire.HttpMethod, wire.HttpPath) = (method, path);
+            wire.PathBase = request.PathBase ?? "";
         }
 
         if (request.HttpHead is { } head)
@@ -118,6 +119,7 @@ internal static class CallCodec
             Sink = sink,
             HttpMethod = wire.HasHttpMethod ? wire.HttpMethod : null,
             HttpPath = wire.HasHttpPath ? wire.HttpPath : null,
+            PathBase = wire.PathBase,
             HttpHead = wire.HasHttpQuery
                 ? new HttpHead(wire.HttpQuery, Decode(wire.HttpHeaders))
                 : null,

@@ -49,4 +49,11 @@ internal sealed class TunnelStream(IDuplexPipe pipe) : Stream
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 
     public override void SetLength(long value) => throw new NotSupportedException();
+
+    protected override void Dispose(bool disposing)
+    {
+        // An HTTP client cancels its reads by disposing their stream.
+        pipe.Input.CancelPendingRead();
+        base.Dispose(disposing);
+    }
 }

@@ -156,6 +156,19 @@ public sealed class InvocationRequest
         init => _rare = value is null ? _rare : (_rare ?? new()) with { StreamBytes = value };
     }
 
+    /// <summary>Prefix before <see cref="HttpPath"/>, for links and cookies. Null if there is none.</summary>
+    internal string? PathBase
+    {
+        get => _rare?.PathBase;
+        init =>
+            _rare = string.IsNullOrEmpty(value)
+                ? _rare
+                : (_rare ?? new()) with
+                {
+                    PathBase = value,
+                };
+    }
+
     /// <summary>Number of times the call was forwarded between nodes.</summary>
     internal int Hops { get; init; }
 
@@ -191,6 +204,7 @@ public sealed class InvocationRequest
         string? FormerPrincipal = null,
         string? Carried = null,
         IResponseSink? Sink = null,
-        long? StreamBytes = null
+        long? StreamBytes = null,
+        string? PathBase = null
     );
 }

@@ -16,9 +16,12 @@ namespace Waverless.Hosting.Cluster;
 /// </summary>
 internal sealed class RequestSettings(IServiceProvider services) : IRequestSettings
 {
+    private const string Problems = "CustomizeProblemDetails";
+
     private readonly HostJson _json = services.GetRequiredService<HostJson>();
     private bool _isMapped;
     private string? _summary;
+    private string? _compared;
     private int _hasWarned;
 
     /// <summary>Null if backups through the management API are disabled.</summary>
@@ -30,6 +33,11 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
             Describe(_json.Options)
                 .Except(Describe(new(JsonSerializerDefaults.Web)))
                 .Concat(_json.IsStrict ? ["StrictBinding"] : [])
+                .Concat(
+                    services.GetService<IWebFramework>()?.CustomizesProblems(services) == true
+                        ? [Problems]
+                        : []
+                )
                 .Order(StringComparer.Ordinal)
         );
 
@@ -75,19 +83,26 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
     // Hosts with endpoints differ for a while when a rolling update changes a setting.
     public void Compare(string sender)
     {
-        if (
-            !_isMapped
-            && sender.Length > 0
-            && sender != Summary
-            && Interlocked.Exchange(ref _hasWarned, 1) == 0
-        )
+        if (_isMapped || sender.Length == 0 || _hasWarned != 0 || sender == _compared)
+        {
+            return;
+        }
+
+        // Without the package, no function writes problem details.
+        _compared = sender;
+        var hasResults = services.GetService<IWebFramework>() is not null;
+        var needed = string.Join(
+            ", ",
+            sender.Split(", ").Where(one => hasResults || one != Problems)
+        );
+        if (needed != Summary && Interlocked.Exchange(ref _hasWarned, 1) == 0)
         {
             var logger = services
                 .GetRequiredService<NodeLoggers>()
                 .CreateLogger("Waverless.Cluster");
             Log.RequestSettingsDiffer(
                 logger,
-                sender,
+                needed,
                 Summary.Length > 0 ? Summary : "the defaults"
             );
         }

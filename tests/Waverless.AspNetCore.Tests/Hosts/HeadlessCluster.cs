@@ -57,6 +57,7 @@ internal sealed class HeadlessCluster : IAsyncDisposable
         var web = WebApplication.CreateSlimBuilder();
         Configure(web, 1);
         var master = web.Build();
+        master.UsePathBase("/base");
         master.MapWaverless();
         cluster._hosts.Add(master);
         for (var id = 2; id <= 3; id++)

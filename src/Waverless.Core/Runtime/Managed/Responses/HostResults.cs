@@ -16,6 +16,9 @@ internal interface IWebFramework
     /// <summary>Returns the JSON options of the host's endpoints.</summary>
     JsonSerializerOptions? JsonOptionsOf(IServiceProvider services);
 
+    /// <summary>Returns whether the host changes the problem details that results write.</summary>
+    bool CustomizesProblems(IServiceProvider services);
+
     /// <summary>Runs an <c>IResult</c> with the services of the invocation.</summary>
     ValueTask<InvocationResult> RunAsync(FunctionContext context, object result);
 
