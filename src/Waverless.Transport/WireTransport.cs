@@ -161,7 +161,13 @@ internal sealed class WireTransport : ITransport
         try
         {
             ct.ThrowIfCancellationRequested();
-            return await peer.ConnectAsync().WaitAsync(timeout, _node.Options.Time, ct);
+            if (peer.ConnectAsync() is { } connecting)
+            {
+                return await connecting.WaitAsync(timeout, _node.Options.Time, ct);
+            }
+
+            _peers.TryRemove(new(to.Id, peer));
+            return await LinkAsync(to, timeout, ct);
         }
         catch (OperationCanceledException)
         {
@@ -184,7 +190,7 @@ internal sealed class WireTransport : ITransport
         {
             if (!_peers.TryGetValue(to.Id, out var known))
             {
-                if (_peers.Count >= _node.Limits.PeersMax)
+                if (_peers.Count >= _node.Limits.PeersMax && !TryMakeRoom())
                 {
                     return null;
                 }
@@ -209,6 +215,20 @@ internal sealed class WireTransport : ITransport
                 return moved;
             }
         }
+    }
+
+    /// <summary>Evicts the nodes without a connection. With PostgreSQL, each start has a new id.</summary>
+    private bool TryMakeRoom()
+    {
+        foreach (var entry in _peers)
+        {
+            if (entry.Value.TryEvict())
+            {
+                _peers.TryRemove(entry);
+            }
+        }
+
+        return _peers.Count < _node.Limits.PeersMax;
     }
 
     /// <summary>

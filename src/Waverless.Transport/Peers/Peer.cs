@@ -46,6 +46,7 @@ internal sealed class Peer(TransportNode node, WireSet wires, NodeAddress addres
     private bool _hasWarned;
     private TimeSpan _retryDelay;
     private int _links;
+    private bool _isEvicted;
 
     public NodeAddress Address => address;
 
@@ -59,12 +60,17 @@ internal sealed class Peer(TransportNode node, WireSet wires, NodeAddress addres
 
     /// <summary>
     /// Returns the open link, and connects first if there is none. After a failed attempt, returns
-    /// the same error until the retry delay has elapsed.
+    /// the same error until the retry delay has elapsed. Null if the peer is evicted.
     /// </summary>
-    public Task<LinkOrError> ConnectAsync()
+    public Task<LinkOrError>? ConnectAsync()
     {
         lock (_gate)
         {
+            if (_isEvicted)
+            {
+                return null;
+            }
+
             if (_link is { } link)
             {
                 return Task.FromResult(new LinkOrError(link, null));
@@ -76,6 +82,15 @@ internal sealed class Peer(TransportNode node, WireSet wires, NodeAddress addres
             }
 
             return _connecting ??= Task.Run(AttemptAsync);
+        }
+    }
+
+    /// <summary>Prevents further connections. Returns false if a link is open or being opened.</summary>
+    public bool TryEvict()
+    {
+        lock (_gate)
+        {
+            return _isEvicted = _link is null && _connecting is null && _retired.Length == 0;
         }
     }
 

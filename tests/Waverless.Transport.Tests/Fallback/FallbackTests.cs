@@ -318,6 +318,21 @@ public sealed class FallbackTests : IAsyncDisposable
         );
     }
 
+    [Fact]
+    public async Task Only_connected_nodes_count_towards_the_limit_of_nodes()
+    {
+        var one = await StartAsync(1, TransportKind.Tcp, limits: Limits with { PeersMax = 1 });
+        var (two, three) = (await StartAsync(2), await StartAsync(3));
+        await AskAsync(one, two);
+        Assert.Equal(TransportErrorCode.Overloaded, (await FailAsync(one, three)).Code);
+        await AskAsync(one, two);
+
+        await two.DisposeAsync();
+        await Eventually.HoldsAsync(() => !one.Connections.Any());
+
+        await AskAsync(one, three);
+    }
+
     private static Task UntilAsync(WireTransport node, string expected) =>
         Eventually.HoldsAsync(
             () =>
@@ -369,7 +384,8 @@ public sealed class FallbackTests : IAsyncDisposable
         uint id,
         TransportKind kind = TransportKind.Automatic,
         ClusterAuthority? authority = null,
-        IPAddress? address = null
+        IPAddress? address = null,
+        TransportLimits? limits = null
     )
     {
         var options = new TransportOptions
@@ -377,7 +393,7 @@ public sealed class FallbackTests : IAsyncDisposable
             Identity = (authority ?? _authority).Issue("test", new(id)),
             Listen = new(address ?? IPAddress.Loopback, 0),
             AdvertisedHost = "127.0.0.1",
-            Limits = Limits,
+            Limits = limits ?? Limits,
             Meters = id == 1 ? _board : null,
         };
         WireSet wires = kind switch
