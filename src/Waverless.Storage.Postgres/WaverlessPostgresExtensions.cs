@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Npgsql;
 using Waverless.Apps.Reading;
+using Waverless.Cluster;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Logs;
@@ -131,6 +132,35 @@ public static class WaverlessPostgresExtensions
         }
 
         section.Bind(options);
+
+        // The binder skips a list in place of an enum, and a single value in place of a list.
+        if (
+            section.GetSection(nameof(options.Roles)).GetChildren().ToList() is [_, ..] roles
+            && string.IsNullOrEmpty(section[nameof(options.Roles)])
+        )
+        {
+            options.Roles = roles.Aggregate(
+                NodeRoles.None,
+                (all, role) =>
+                    Enum.TryParse<NodeRoles>(role.Value, ignoreCase: true, out var one)
+                        ? all | one
+                        : throw new InvalidOperationException(
+                            $"'{role.Path}' is '{role.Value}'; expected master, worker or meta."
+                        )
+            );
+        }
+
+        var tags = section[nameof(options.Tags)] ?? "";
+        foreach (
+            var tag in tags.Split(
+                ',',
+                StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries
+            )
+        )
+        {
+            options.Tags.Add(tag);
+        }
+
         options.UnknownKeys.AddRange(
             from child in section.GetChildren()
             where !Keys.Contains(child.Key, StringComparer.OrdinalIgnoreCase)

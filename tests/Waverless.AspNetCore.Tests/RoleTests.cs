@@ -44,13 +44,15 @@ public sealed class RoleTests
         Assert.Equal("utf-8", response.Content.Headers.ContentType?.CharSet);
     }
 
-    [Fact, ExpectsLog(LogId.RequestSettingsDiffer)]
-    public async Task A_worker_with_other_JSON_options_warns()
+    [Theory, ExpectsLog(LogId.RequestSettingsDiffer)]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_worker_with_other_JSON_options_warns(bool isOnMaster)
     {
         await using var cluster = await HeadlessCluster.StartAsync(
             (waverless, id) =>
                 waverless
-                    .ConfigureHttpJson(json => json.IncludeFields = id == 1)
+                    .ConfigureHttpJson(json => json.IncludeFields = (id == 1) == isOnMaster)
                     .AddFunction("app/echo", (Person person) => person, f => f.Http(HttpVerb.Post))
         );
 

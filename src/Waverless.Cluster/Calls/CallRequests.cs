@@ -191,7 +191,11 @@ internal sealed class CallRequests(
         CancellationToken ct
     )
     {
-        settings?.Compare(wire.HttpSettings);
+        if (wire.HasHttpSettings)
+        {
+            settings?.Compare(wire.HttpSettings);
+        }
+
         if (CallCodec.Decode(wire, payload, timeout, sink: sink) is not { } request)
         {
             return new ValueTask<InvocationResult>(

@@ -31,6 +31,9 @@ internal sealed class CascadeUpdates(
     /// </summary>
     public const int WaitingMax = 100_000;
 
+    /// <summary>Maximum size of the responses that are queued for one node. Further ones fail.</summary>
+    private const long WaitingBytesMax = 64 << 20;
+
     private const int ItemsMax = 512;
     private const int TriesMax = 10;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
@@ -64,6 +67,20 @@ internal sealed class CascadeUpdates(
         if (line.Waiting.Count >= WaitingMax)
         {
             return;
+        }
+
+        if (
+            item.Response is { } response
+            && Interlocked.Add(ref line.Bytes, response.Body.Length) > WaitingBytesMax
+        )
+        {
+            Interlocked.Add(ref line.Bytes, -response.Body.Length);
+            item.Response = CallCodec.Encode(
+                InvocationResult.Fail(
+                    InvocationStatus.Overloaded,
+                    "The function ran, but too many responses wait to be sent."
+                )
+            );
         }
 
         line.Waiting.Enqueue(item);
@@ -118,6 +135,8 @@ internal sealed class CascadeUpdates(
         // 0: idle, 1: sending, 2: sending, and there are new updates.
         public int State;
 
+        public long Bytes;
+
         private ulong _sequence;
 
         public Waverless.Cluster.Messages.Wire.CascadeNews Take()
@@ -134,6 +153,7 @@ internal sealed class CascadeUpdates(
                 bytes += item.Response?.Body.Length ?? 0;
             }
 
+            Interlocked.Add(ref Bytes, -bytes);
             return news;
         }
     }

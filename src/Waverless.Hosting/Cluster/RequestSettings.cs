@@ -83,7 +83,7 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
     // Hosts with endpoints differ for a while when a rolling update changes a setting.
     public void Compare(string sender)
     {
-        if (_isMapped || sender.Length == 0 || _hasWarned != 0 || sender == _compared)
+        if (_isMapped || _hasWarned != 0 || sender == _compared)
         {
             return;
         }
@@ -102,7 +102,7 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
                 .CreateLogger("Waverless.Cluster");
             Log.RequestSettingsDiffer(
                 logger,
-                needed,
+                needed.Length > 0 ? needed : "the defaults",
                 Summary.Length > 0 ? Summary : "the defaults"
             );
         }

@@ -268,7 +268,11 @@ internal sealed class RuntimeContract : CaseGroup
     /// <summary>Starts an invocation and waits until the function runs.</summary>
     private async Task<Task<InvocationResult>> BeginSpinAsync(CancellationToken ct)
     {
-        var (host, isReported) = (new ContractHost(), await ReportsStartAsync());
+        // A runtime may report only its cold starts, so the second call decides.
+        var (host, isReported) = (
+            new ContractHost(),
+            await ReportsStartAsync() && await ReportsStartAsync()
+        );
         var running = Task
             .Factory.StartNew(
                 () => InvokeAsync("spin", host: host, ct: ct),

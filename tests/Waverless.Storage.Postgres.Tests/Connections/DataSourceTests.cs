@@ -1,8 +1,10 @@
 using System.Transactions;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Npgsql;
 using NpgsqlTypes;
+using Waverless.Cluster;
 using Waverless.Hosting;
 using Waverless.Kv;
 
@@ -307,6 +309,24 @@ public sealed class DataSourceTests
             host.Log,
             line => line.Contains("Did you mean 'Address'?", StringComparison.Ordinal)
         );
+    }
+
+    [Theory]
+    [InlineData("Roles:0=master Roles:1=meta Tags:0=a Tags:1=b")]
+    [InlineData("Roles=master,meta Tags=a,b")]
+    public void Roles_and_tags_are_read_from_a_list_or_from_one_value(string settings)
+    {
+        var configuration = new ConfigurationBuilder()
+            .AddCommandLine([.. settings.Split(' ').Select(one => $"Waverless:Postgres:{one}")])
+            .Build();
+        var services = new ServiceCollection().AddSingleton<IConfiguration>(configuration);
+        services.AddWaverless(waverless => waverless.UsePostgres());
+        using var provider = services.BuildServiceProvider();
+
+        var options = provider.GetRequiredService<IOptions<PostgresOptions>>().Value;
+
+        Assert.Equal(NodeRoles.Master | NodeRoles.Meta, options.Roles);
+        Assert.Equal(["a", "b"], options.Tags);
     }
 
     private static async Task<List<NpgsqlConnection>> OpenAsync(NpgsqlDataSource source, int count)

@@ -33,6 +33,7 @@ internal sealed class WordRuntime(string? fault = null) : IFunctionRuntime
         private readonly byte[] _buffer = new byte[3];
         private IInvocationHost? _firstHost;
         private int _running;
+        private int _calls;
 
         public AppTraits Traits { get; } =
             new(InstanceKind.Shared, false, CommitMode.Atomic)
@@ -47,7 +48,11 @@ internal sealed class WordRuntime(string? fault = null) : IFunctionRuntime
         )
         {
             Interlocked.Increment(ref _running);
-            host.InstanceReady();
+            if (fault is not null || Interlocked.Increment(ref _calls) == 1)
+            {
+                host.InstanceReady();
+            }
+
             try
             {
                 return await RunAsync(call, fault == "keeps host" ? _firstHost ??= host : host, ct);

@@ -6,6 +6,7 @@ using Waverless.Apps;
 using Waverless.AspNetCore.Problems;
 using Waverless.Kv;
 using Waverless.Processes.Original;
+using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Management.Keys;
 
@@ -43,6 +44,21 @@ internal sealed record DataUpload(string App, KvKey Key, KeyValue Value) : IAsyn
                 request.ContentLength,
                 ct
             );
+            if (
+                first.IsBlob
+                && node.Catalog.Apps.GetValueOrDefault(app)?.Loaded.Traits.Kind
+                    != InstanceKind.Managed
+            )
+            {
+                throw new UploadException(
+                    new Problem(
+                        StatusTable.PayloadTooLarge,
+                        $"The value of '{key}' exceeds {ValueBytesMax} bytes, so '{app}' could not read it. "
+                            + "Split the data into several keys."
+                    )
+                );
+            }
+
             var values = await ReadValuesAsync(first, reader, ct);
             var value = first.IsBlob ? first : KeyValue.Of(key, ValueList.Join(values).Memory);
             first = null;
@@ -98,7 +114,7 @@ internal sealed record DataUpload(string App, KvKey Key, KeyValue Value) : IAsyn
                     new Problem(
                         StatusTable.PayloadTooLarge,
                         $"A key can have {ValueList.ValuesMax} parts with {ValueBytesMax} bytes in total. "
-                            + "Send a larger value as the only part."
+                            + "Split the data into several keys."
                     )
                 );
             }

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.AspNetCore.Extending;
 using Waverless.AspNetCore.Hosts;
 using Waverless.Nodes;
 using Waverless.Runtime;
@@ -78,6 +79,16 @@ public sealed class DataUploadTests
         Assert.Equal("new", await first.Content.ReadAsStringAsync());
         Assert.Equal("", await second.Content.ReadAsStringAsync());
         Assert.Equal(new string('b', length), await ReadAsync(node, "in_1"));
+    }
+
+    [Fact]
+    public async Task A_large_value_is_refused_for_an_app_that_may_not_read_blobs()
+    {
+        await using var node = await new OwnRuntime().ServeAsync();
+
+        using var response = await PostAsync(node.Client, "k", new string('x', 1_500_000));
+
+        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, response.StatusCode);
     }
 
     [Fact]
