@@ -13,7 +13,9 @@ internal sealed class GuardedRuntime(IFunctionRuntime inner, GuardParts parts, i
         IOverdueSource
 {
     /// <summary>Time limit for loading, starting, warming or trimming an app.</summary>
-    public TimeSpan LoadTimeout { get; init; } = TimeSpan.FromMinutes(2);
+    /// <remarks>A runtime that claims no files can be from 1.0.0, which has no limit.</remarks>
+    public TimeSpan LoadTimeout { get; init; } =
+        inner.ArtifactFiles.Count > 0 ? TimeSpan.FromMinutes(2) : TimeSpan.FromDays(1);
 
     /// <summary>Time limit for draining an app after its last invocation, and for disposing it.</summary>
     public TimeSpan UnloadTimeout { get; init; } = TimeSpan.FromSeconds(5);
@@ -48,6 +50,12 @@ internal sealed class GuardedRuntime(IFunctionRuntime inner, GuardParts parts, i
 
     public async ValueTask<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct)
     {
+        // A wrapper of the runtime for .NET functions. These supervise themselves, and need the node's host.
+        if (version.Package.Files.Count == 0)
+        {
+            return await inner.LoadAsync(version, ct);
+        }
+
         var result = new TaskCompletionSource<ILoadedApp>(
             TaskCreationOptions.RunContinuationsAsynchronously
         );

@@ -9,9 +9,8 @@ internal static class GuestSettings
     /// <param name="package">Package of the app.</param>
     /// <param name="traits">Traits of the runtime that runs the app.</param>
     /// <param name="warn">
-    /// Receives a warning for each setting that has no effect. Called only if
-    /// <see cref="AppPackage.IsRestored"/> is true. Otherwise, these settings cause the app to be
-    /// rejected.
+    /// Receives a warning for each setting that has no effect. Most such settings cause the app to be
+    /// rejected instead, unless <see cref="AppPackage.IsRestored"/> is true.
     /// </param>
     /// <exception cref="AppRejectedException">
     /// The app uses unsupported settings. The exception gives a reason for each one.
@@ -27,6 +26,14 @@ internal static class GuestSettings
                 + "invocation. Remove 'batch'."
             )
             .ToList();
+
+        // 1.0.0 accepted 'batch' for these runtimes. Their events run one by one.
+        if (traits.Kind != InstanceKind.Owned)
+        {
+            reasons.ForEach(warn);
+            reasons.Clear();
+        }
+
         var ineffective = functions
             .SelectMany(function => FindIneffective(function, lacking))
             .ToList();

@@ -37,7 +37,7 @@ public enum RuntimeSettings
     /// <summary><c>batch</c>: the runtime processes all events of <c>Invocation.BeginEvents</c>.</summary>
     Batch = 8,
 
-    /// <summary>All of the settings.</summary>
+    /// <summary>These four settings. Later versions add none to this value.</summary>
     All = Config | Sends | ValueAtEvent | Batch,
 }
 

@@ -65,6 +65,8 @@ internal sealed class DeployedApp
 
     public ILoadedApp Loaded { get; }
 
+    public AppTraits Traits => Loaded.Traits;
+
     public ref Attachments Attachments => ref _attachments;
 
     public TimeProvider Time { get; }

@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Kv.Messages;
+using Waverless.Runtime;
 
 namespace Waverless.Events;
 
@@ -57,9 +58,11 @@ internal sealed class LaneBatch(FunctionLane lane, EventParts parts, LaneQueue q
             if (_catalogVersion != current.Version)
             {
                 _catalogVersion = current.Version;
-                _batch = current.TryFind(lane.Inbox.Id.App, lane.Function, out var function)
-                    ? function.Manifest.Batch
-                    : null;
+                _batch =
+                    current.TryFind(lane.Inbox.Id.App, lane.Function, out var function)
+                    && function.App.Traits.SupportedSettings.HasFlag(RuntimeSettings.Batch)
+                        ? function.Manifest.Batch
+                        : null;
                 _keyed = function is { App.Manifest.IsKeyed: true } ? function : null;
             }
 
