@@ -29,6 +29,9 @@ internal sealed class IdleHistogram
 
     public float Count { get; private set; }
 
+    /// <summary>Mean of the idle times at the last call of <see cref="HitsPerHour"/>.</summary>
+    public double MeanHours { get; private set; }
+
     /// <summary>Counts an idle time.</summary>
     /// <param name="idleMs">Time between two uses of the app.</param>
     /// <param name="isAnnounced">
@@ -61,6 +64,14 @@ internal sealed class IdleHistogram
             var kernel = Kernels.MaxBy(Likelihood)!;
             Smooth(_all, kernel, _allFrom);
             Smooth(_unannounced, kernel, _unannouncedFrom);
+            MeanHours =
+                _all.Select(
+                        (count, bucket) => count * Math.Pow(2, (double)bucket / BucketsPerDoubling)
+                    )
+                    .Sum()
+                * WarmLimits.IdleMsMin
+                / TimeSpan.MillisecondsPerHour
+                / Math.Max(1, Count);
             _isSmoothed = true;
         }
 

@@ -86,6 +86,8 @@ internal sealed class WarmPolicy(WarmSettings settings)
             hits = WarmBonus * Math.Max(hits, times.HitsPerHour(idleMs, WarmLimits.UnloadMsMin));
         }
 
+        // One cold start is a large share of the calls of a rarely called app.
+        hits *= Math.Sqrt(Math.Max(1, times.MeanHours));
         return hits >= HitsPerHourMin ? hits : 0;
     }
 }
