@@ -2,10 +2,8 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
-using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
-using Waverless.Workflows;
 
 namespace Waverless.AspNetCore.Extending;
 

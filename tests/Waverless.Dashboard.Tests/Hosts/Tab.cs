@@ -33,7 +33,8 @@ internal sealed class Tab : IAsyncDisposable
     public Task GoAsync(Uri address) => Page.GotoAsync(address.ToString());
 
     /// <summary>Waits until a text is visible.</summary>
-    public Task SeeAsync(string text) => Page.GetByText(text).First.WaitForAsync();
+    public Task SeeAsync(string text) =>
+        Page.GetByText(text).Filter(new() { Visible = true }).First.WaitForAsync();
 
     /// <summary>Finds a button of the open dialog.</summary>
     public ILocator Answer(string name) =>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Microsoft.Playwright;
 using Waverless.Dashboard.Hosts;
 
@@ -55,6 +56,36 @@ public sealed class ManyTests(Site site)
 
         await tab.SeeAsync("large-019");
         Assert.Equal(20, await tab.Page.Locator("tbody tr").CountAsync());
+        tab.AssertCalm();
+    }
+
+    [FullRunFact]
+    public async Task The_graph_shows_what_was_warmed_and_why()
+    {
+        const string Warmed = """
+            [{"app": "shop", "function": "shop/bill", "node": 1, "reason": "message", "cause": "shop/buy",
+              "instances": 3, "time": "2026-01-01T00:00:00Z", "outcome": "used"}]
+            """;
+        await using var tab = await site.OpenAsync("apps");
+        var live = JsonNode.Parse(
+            await tab.Page.EvaluateAsync<string>(
+                "fetch('/_waverless/api/v1/graph/live').then(r => r.text())"
+            )
+        )!;
+        live["warmed"] = JsonNode.Parse(Warmed);
+        await tab.Page.RouteAsync(
+            "**/api/v1/graph/live*",
+            route =>
+                route.FulfillAsync(new() { Body = live.ToJsonString(), ContentType = "text/json" })
+        );
+
+        await tab.Link("Graph").ClickAsync();
+
+        await tab.Page.Locator("tbody").GetByText("a message from shop/buy").WaitForAsync();
+        Assert.Equal(
+            "Warmed for a message from shop/buy",
+            await tab.Page.Locator(".graph .warmed title").TextContentAsync()
+        );
         tab.AssertCalm();
     }
 
