@@ -26,7 +26,8 @@ public sealed class WarmProcessTests
         {
             var node = host.Services.GetRequiredService<Node>();
             var app = (IWarmableApp)node.Catalog.Current.Apps["tested"].Loaded;
-            var due = FunctionTimer.Once(DateTimeOffset.UtcNow.AddSeconds(13));
+            node.Catalog.Current.Apps["tested"].Warmth.Usage!.StartMs = 20_000;
+            var due = FunctionTimer.Once(DateTimeOffset.UtcNow.AddSeconds(59));
             await node.Timers("tested").SetAsync(new NamedTimer("one", "pid", due));
             await Eventually.HoldsAsync(() => Task.FromResult(app.MemoryBytes > 0));
             Assert.Equal(

@@ -117,6 +117,10 @@ internal sealed class NodePicker(
     public bool HasOwnScheduler(DeployedFunction function) =>
         schedulers is not null && function.App.Manifest.Scheduler is not null;
 
+    /// <summary>Returns whether the function's scheduler is the host's own code.</summary>
+    public bool HasCustomScheduler(DeployedFunction function) =>
+        SchedulerOf(function).GetType().Assembly != typeof(IScheduler).Assembly;
+
     private IScheduler SchedulerOf(DeployedFunction function) =>
         function.App.Manifest.Scheduler is { } name && schedulers is { } known
             ? known.Find(name)

@@ -91,6 +91,12 @@ internal sealed class WarmRequests(ChainWarmer chains, PeerClient peers, NodePic
             return preferred;
         }
 
+        // A prediction would advance a scheduler that keeps state, such as a round robin.
+        if (picker.HasCustomScheduler(function))
+        {
+            return choice.Cluster.IndexOf(preferred) >= 0 ? preferred : choice.Cluster.Nodes[0].Id;
+        }
+
         var trigger = reason == WarmReason.Call ? TriggerKind.Rpc : TriggerKind.KeySet;
         return picker.Pick(function, trigger, home, null, choice.Cluster);
     }

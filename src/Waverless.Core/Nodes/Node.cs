@@ -313,6 +313,7 @@ internal sealed class Node : IAsyncDisposable
         _writes.Collector.Dispose();
         _node.Tasks.Stop();
         Cascades.Stop();
+        Warming.Keeper.Save();
         var retiring = Deployer.RetireAllAsync();
         try
         {
@@ -327,7 +328,6 @@ internal sealed class Node : IAsyncDisposable
         // CancelAsync would run the callbacks on the thread pool and not on the node's scheduler.
         _stopping.Cancel();
         await Events.FlushAsync();
-        Warming.Keeper.Save();
         if (Member is not null)
         {
             await Member.StopAsync();

@@ -12,11 +12,14 @@ namespace Waverless.Timers;
 internal sealed class DueWarmer(DeadlineDriver deadlines, ChainWarmer chains)
 {
     /// <summary>Time after the due time for which the app stays warm without the call.</summary>
-    private const long LateMs = 1_000;
+    private const long LateMs = 3_000;
 
     private const long ReadIntervalMs = 1_000;
 
     private readonly DeadlineParts _parts = deadlines.Parts;
+
+    // Gives the default lead time to the successors of an app that needs no start itself.
+    private readonly AppUsage _withoutStart = new() { IsWarm = true };
     private Dictionary<PartitionId, TimerPage> _pages = [];
     private bool _isSearching;
 
@@ -36,7 +39,9 @@ internal sealed class DueWarmer(DeadlineDriver deadlines, ChainWarmer chains)
             var (due, pages) = (new List<DueCall>(), new Dictionary<PartitionId, TimerPage>());
             foreach (var app in _parts.Catalog.Current.Apps.Values)
             {
-                for (var i = 0; app.Warmth.Usage is not null && i < app.Partitions.Count; i++)
+                var count =
+                    app.Warmth.Usage is not null || StartsOtherApps(app) ? app.Partitions.Count : 0;
+                for (var i = 0; i < count; i++)
                 {
                     var partition = new PartitionId(app.Manifest.Name, i);
                     if (_parts.IsLocal(partition) && deadlines.IsRunningIn(partition))
@@ -59,17 +64,26 @@ internal sealed class DueWarmer(DeadlineDriver deadlines, ChainWarmer chains)
         }
     }
 
+    private static bool StartsOtherApps(DeployedApp app) =>
+        app.Functions.Values.Any(function =>
+            function.Relations?.Of(function).Any(next => next.Target.App != app.Manifest.Name)
+            == true
+        );
+
     private void Announce(List<DueCall> due)
     {
         // Apps that are due together share the processors, so each cold app adds to the lead time.
-        var queueMs = due.Select(call => call.Function.App.Warmth.Usage!)
+        var queueMs = due.Select(call => call.Function.App.Warmth.Usage ?? _withoutStart)
             .Distinct()
             .Sum(usage => usage.IsWarm ? 0 : usage.StartMs);
         var nowMs = _parts.NowMs;
         foreach (var (function, reason, partition, dueMs, key) in due)
         {
             var leftMs = dueMs - nowMs;
-            if (leftMs > 0 && leftMs <= function.App.Warmth.Usage!.LeadMs + queueMs)
+            if (
+                leftMs > 0
+                && leftMs <= (function.App.Warmth.Usage ?? _withoutStart).LeadMs + queueMs
+            )
             {
                 var untilMs = chains.NowMs + leftMs + LateMs;
                 chains.OnDue(
@@ -177,6 +191,13 @@ internal sealed class DueWarmer(DeadlineDriver deadlines, ChainWarmer chains)
             keys.Count == WarmLimits.DeadlinesMax
             && due.Count == 0
             && app.Functions.Values.MaxBy(one => one.Manifest.Timer is not null) is { } any
+            && await _parts.Engine.ScanAsync(
+                partition,
+                KvRange.Prefix(new KvKey(TimerKeys.All.ToArray()), 1),
+                ReadOptions.System,
+                CancellationToken.None
+            )
+                is { Entries.Count: > 0 }
         )
         {
             due.Add(new(any, WarmReason.Timer, partition.Number, keys[^1].DeadlineMs));

@@ -86,7 +86,7 @@ internal sealed class KeptApp(DeployedApp app, BackgroundHealth health)
 
         if (Warmable is not null && !IsWarming && !IsTrimming)
         {
-            Reconcile(isUsed, nowMs);
+            Reconcile(nowMs);
         }
 
         if (usage is not null)
@@ -190,7 +190,7 @@ internal sealed class KeptApp(DeployedApp app, BackgroundHealth health)
     }
 
     /// <summary>Handles instances that have started or ended without the keeper's request.</summary>
-    private void Reconcile(bool isUsed, long nowMs)
+    private void Reconcile(long nowMs)
     {
         var isWarm = !IsCold;
         StartingSinceMs = !isWarm && Active > 0 ? StartingSinceMs ?? nowMs : null;
@@ -200,9 +200,15 @@ internal sealed class KeptApp(DeployedApp app, BackgroundHealth health)
             if (nowMs >= _recountAtMs)
             {
                 app.Warmth.OnPrewarmed(1);
+                if (!_wasWarm && _usedAtMs is null)
+                {
+                    // The start has outlasted its call or deployment, and the caller may try again.
+                    _usedAtMs = nowMs;
+                    Usage?.IsNew = true;
+                }
             }
 
-            if (isUsed && !_wasWarm)
+            if (_usedAtMs is not null && !_wasWarm)
             {
                 ForgetFailures();
             }

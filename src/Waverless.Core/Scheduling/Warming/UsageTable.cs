@@ -118,7 +118,14 @@ internal sealed class UsageTable(
         writer.Write(Format);
         lock (_lock)
         {
-            foreach (var (name, entry) in _entries!.Where(pair => pair.Value.App is not null))
+            // An app can be deployed long after the node has started.
+            var oldestMs =
+                _entries!.Values.Max(entry => entry.Usage?.LastUsedMs)
+                - (7 * TimeSpan.MillisecondsPerDay);
+            var kept = _entries.Where(pair =>
+                pair.Value.App is not null || pair.Value.Usage?.LastUsedMs > oldestMs
+            );
+            foreach (var (name, entry) in kept)
             {
                 writer.Write(name);
                 writer.Write(entry.Usage is not null);

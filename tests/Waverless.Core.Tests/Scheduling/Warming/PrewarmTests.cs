@@ -322,6 +322,56 @@ public sealed class PrewarmTests
         });
     }
 
+    [Fact]
+    public void An_instance_whose_start_has_outlasted_its_call_stays_warm()
+    {
+        _apps.Step(_sim.App("a"));
+        Run(async () =>
+        {
+            await _sim.DelayAsync(5_000);
+            _apps.Running.Add((1, "a"));
+            await _sim.DelayAsync(60_000);
+            Assert.Single(_apps.Running);
+            await _sim.DelayAsync(300_000);
+            Assert.Empty(_apps.Running);
+        });
+    }
+
+    [Fact]
+    public void The_timer_of_a_dotnet_function_warms_the_next_app()
+    {
+        var slow = _sim.Runtime.Wrap!;
+        _sim.Runtime.Wrap = (name, inner) => name == "a" ? inner : slow(name, inner);
+        _apps
+            .Step(_sim.App("a"), "b")
+            .With("run", f => f with { Timer = new() { Interval = TimeSpan.FromSeconds(100) } });
+        _apps.Step(_sim.App("b"));
+        Run(async () =>
+        {
+            await _sim.DelayAsync(99_000);
+            Assert.Empty(_apps.Ran);
+            Assert.Equal([(1u, "b")], _apps.Running);
+        });
+    }
+
+    [Fact]
+    public void Expiring_keys_do_not_warm_an_app_without_timers()
+    {
+        _apps.Step(_sim.App("a"));
+        Run(async () =>
+        {
+            var batch = new Kv.KvBatch();
+            for (var i = 0; i < 2 * WarmLimits.DeadlinesMax; i++)
+            {
+                batch.Set($"k{i}", "x"u8, TimeSpan.FromSeconds(30));
+            }
+
+            Assert.True((await _node.Store("a").CommitAsync(batch)).IsCommitted);
+            await _sim.DelayAsync(40_000);
+            Assert.Empty(_apps.Warmed);
+        });
+    }
+
     private void Run(Func<Task> story) =>
         _sim.Loop.Run(
             async () =>
