@@ -327,7 +327,8 @@ internal sealed class JobRecords(
 
     /// <summary>Replaces a partition that the app has lost. The reply is forwarded from there.</summary>
     public ReplyAddress Reachable(ReplyAddress caller) =>
-        catalog.Current.Apps.GetValueOrDefault(caller.Workflow.App)?.Partitions is { } layout
+        catalog.Current.Apps.GetValueOrDefault(caller.Workflow.App)
+            is { LayoutGate.Epoch: > 0, Partitions: var layout }
         && caller.Partition >= layout.Count
             ? caller with
             {

@@ -255,9 +255,14 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
 
             _applied = app;
             var usable = plan ?? Assume(app);
-            app.Partitions = (usable ?? LayoutPlan.First(PartitionLayout.Single)).ToPartitioner(
-                store.App
-            );
+
+            // The closed gate does not stop every message of other apps, so they need the likeliest layout.
+            var routing =
+                usable
+                ?? LayoutPlan.First(
+                    parts.Known.Find(store.App) ?? PartitionLayout.Of(app.Manifest)
+                );
+            app.Partitions = routing.ToPartitioner(store.App);
             app.LayoutGate.Epoch = plan?.Epoch ?? 0;
             app.LayoutGate.Involved = plan?.Involved ?? 0;
             parts.Events.Catalog.SetChanging(app.LayoutGate, plan is null || !IsSettled(plan, app));
