@@ -53,6 +53,11 @@ internal sealed class IndexBuilder(
 
             return true;
         }
+        catch (ObjectDisposedException gone) when (gone.ObjectName == nameof(IServiceProvider))
+        {
+            // A host that is disposed without a stop closes its services before it cancels the build.
+            return false;
+        }
         catch (Exception failure)
         {
             if (!stopping.IsCancellationRequested)
