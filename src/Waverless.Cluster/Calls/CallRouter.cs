@@ -339,11 +339,15 @@ internal sealed class CallRouter(
         // - An RPC that is not bound to a partition. The function must use the default scheduler and
         //   have no waiting calls on this node.
         // - Such a call from outside, if this node leaves the scheduling to the masters.
-        var isNearest =
-            (route.Trigger == TriggerKind.Rpc || picker.KeepsRequests)
-            && !picker.HasOwnScheduler(function)
-            && function.Gate.Waiting == 0;
-        if (mayRunHere && (route.Hops > 0 || (isNearest && !isBound)))
+        var staysHere =
+            route.Hops > 0
+            || (
+                !isBound
+                && (route.Trigger == TriggerKind.Rpc || picker.KeepsRequests)
+                && !picker.HasOwnScheduler(function)
+                && function.Gate.Waiting == 0
+            );
+        if (mayRunHere && staysHere)
         {
             return CallPlace.Local;
         }
