@@ -60,6 +60,10 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     public bool ServesHttp { get; init; }
 
     /// <summary>Settings that the app's manifest may use. Others cause the app to be rejected.</summary>
+    /// <remarks>
+    /// Unless the kind is <see cref="InstanceKind.Owned"/>, an unsupported <c>batch</c> causes only a
+    /// warning, and its events run one by one.
+    /// </remarks>
     /// <value>Default: all except <see cref="RuntimeSettings.Batch"/>.</value>
     public RuntimeSettings SupportedSettings { get; init; } =
         RuntimeSettings.All & ~RuntimeSettings.Batch;
