@@ -38,6 +38,9 @@ public sealed class Invocation
     /// <summary>Partition key of the invocation, as it appears in keys. Null if it has none.</summary>
     public string? PartitionKey { get; internal set; }
 
+    /// <summary>Key for fairness and per-key limits. Null if there is none.</summary>
+    internal string? FairnessKey => Trace.FairnessKey ?? PartitionKey;
+
     /// <summary>Trigger that started the function.</summary>
     public required TriggerKind Trigger { get; init; }
 

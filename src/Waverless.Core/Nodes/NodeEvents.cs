@@ -30,6 +30,8 @@ internal sealed class NodeEvents
                 mayHaveRun: node.Connection is not null
             ),
             Backlog = node.Backlog,
+            Rules = node.Rules,
+            Limiter = node.Limiter,
             Cascades = node.Cascades,
             Time = parts.Time,
             Tasks = node.Tasks,

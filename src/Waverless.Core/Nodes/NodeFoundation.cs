@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Scheduling.Loads;
@@ -19,6 +20,7 @@ internal sealed class NodeFoundation
         Readiness = new NodeReadiness { Open = local.OpenOnDemand };
         var bootId = BootId = (ulong)local.Random.NextInt64(1, long.MaxValue);
         Backlog = new Backlog(settings.BacklogSoftMax, settings.BacklogHardMax);
+        Limits = new LimitCatalog(settings.Limits);
         Health =
             local.Health
             ?? new BackgroundHealth(delays, local.Loggers.CreateLogger("Waverless.Events"));
@@ -45,6 +47,7 @@ internal sealed class NodeFoundation
         );
         Parts = local with { Engine = connection?.Engine ?? local.Engine };
         Cascades = new CascadeRegistry(settings.NodeId, bootId, local.Time, connection?.Cascades);
+        Limiter = new Limiter(Limits, Rules);
     }
 
     /// <summary>Dependencies of the node. In a cluster, their engine covers all nodes.</summary>
@@ -62,6 +65,12 @@ internal sealed class NodeFoundation
     public ulong BootId { get; }
 
     public Backlog Backlog { get; }
+
+    public FlowRules Rules { get; } = new();
+
+    public LimitCatalog Limits { get; }
+
+    public Limiter Limiter { get; }
 
     public BackgroundHealth Health { get; }
 

@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -61,4 +63,8 @@ internal sealed record NodeSettings
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     public WarmSettings Warming { get; init; } = new();
+
+    /// <summary>Named limits that the host declares.</summary>
+    public ImmutableDictionary<string, LimitSettings> Limits { get; init; } =
+        ImmutableDictionary<string, LimitSettings>.Empty;
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Waverless.Flow;
 
 namespace Waverless.Apps;
 
@@ -69,6 +70,9 @@ public sealed record FunctionManifest
 
     /// <summary>Resource limits of the function, including the defaults set by the app.</summary>
     public FunctionLimits Limits { get; init; } = FunctionLimits.Default;
+
+    /// <summary>Named limits against which each run counts. Default: none.</summary>
+    public ImmutableArray<LimitUse> LimitedBy { get; init; } = [];
 
     /// <summary>
     /// Whether each invocation gets a new instance. Default: <see cref="InstanceMode.Fresh"/>.

@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Flow;
 using Waverless.Jobs;
 using Waverless.Kv;
 
@@ -102,6 +103,9 @@ internal sealed class PendingEvent
 
     /// <summary>The current attempt of the job that the event runs. Null if there is none.</summary>
     public JobRun? Run { get; set; }
+
+    /// <summary>Permit of the current run or batch. Null if the function has no named limits.</summary>
+    public LimitPermit? Permit { get; set; }
 
     /// <summary>
     /// Whether the event holds its ordering key. If so, the event can run, and later events with the

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
@@ -21,6 +22,12 @@ internal sealed record EventParts
     public required EventRecords Records { get; init; }
 
     public required Backlog Backlog { get; init; }
+
+    public required FlowRules Rules { get; init; }
+
+    public required Limiter Limiter { get; init; }
+
+    public FunctionQueues Functions { get; } = new();
 
     public required CascadeRegistry Cascades { get; init; }
 

@@ -84,6 +84,9 @@ public sealed record EventRecord
     /// <summary>Partition key of a message or timer event. Null if it has none.</summary>
     internal string? PartitionKey { get; init; }
 
+    /// <summary>Key for fairness and per-key limits. Null if there is none. Depends only on the record.</summary>
+    internal string? FairnessKey => Trace.FairnessKey ?? PartitionKey;
+
     /// <summary>Error of the last attempt. Null if no attempt has failed.</summary>
     public string? LastError { get; init; }
 

@@ -56,6 +56,9 @@ public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Sp
     /// </summary>
     internal string? Text { get; init; }
 
+    /// <summary>Fairness key that was named or inherited. Null if there is none.</summary>
+    internal string? FairnessKey => null;
+
     /// <summary>Whether the event has a trace context.</summary>
     public bool IsPresent => (TraceHigh | TraceLow) != 0;
 
