@@ -70,7 +70,7 @@ internal static class FollowUp
             PartitionKey = place.Key,
             Payload = payload,
             Cascade = cause.Cascade with { Depth = depth },
-            Trace = cause.Trace,
+            Trace = cause.Inherited.For(place.Key),
             CreatedMs = nowMs,
             LastError = isTooDeep ? CascadeLimits.DepthExceeded : null,
         };
@@ -81,7 +81,7 @@ internal static class FollowUp
             Encoding.UTF8.GetBytes(target.Function),
             isTooDeep ? EventState.Dead : EventState.Ready,
             dueMs: 0,
-            EventPosition.NormalPriority,
+            record.Trace.Priority,
             record
         );
         return record;

@@ -2,6 +2,7 @@ using System.Security.Claims;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -39,7 +40,7 @@ public sealed class Invocation
     public string? PartitionKey { get; internal set; }
 
     /// <summary>Key for fairness and per-key limits. Null if there is none.</summary>
-    internal string? FairnessKey => Trace.FairnessKey ?? PartitionKey;
+    internal string? FairnessKey => Trace.FairnessKey ?? FairnessKeys.Of(PartitionKey);
 
     /// <summary>Trigger that started the function.</summary>
     public required TriggerKind Trigger { get; init; }

@@ -10,8 +10,12 @@ public sealed record JobOptions
     public TimeSpan Delay { get; init; }
 
     /// <summary>Priority among the ready messages of the function.</summary>
-    /// <value>Default: normal.</value>
-    public MessagePriority Priority { get; init; } = MessagePriority.Normal;
+    /// <value>If it is not set, the priority of the sending function applies, or else normal.</value>
+    public MessagePriority Priority
+    {
+        get => NamedPriority ?? MessagePriority.Normal;
+        init => NamedPriority = value;
+    }
 
     /// <summary>
     /// Function that runs as a separate job after this job has succeeded. The function receives this job's
@@ -47,6 +51,12 @@ public sealed record JobOptions
     /// <inheritdoc cref="MessageOptions.PartitionKey"/>
     public string? PartitionKey { get; init; }
 
+    /// <inheritdoc cref="MessageOptions.FairnessKey"/>
+    public string? FairnessKey { get; init; }
+
+    /// <summary>Priority that the sender has set. Null to inherit the priority.</summary>
+    internal MessagePriority? NamedPriority { get; init; }
+
     /// <inheritdoc cref="MessageOptions.IsJson"/>
     internal bool IsJson { get; init; }
 
@@ -66,7 +76,8 @@ public sealed record JobOptions
         new()
         {
             Delay = Delay,
-            Priority = Priority,
+            NamedPriority = NamedPriority,
+            FairnessKey = FairnessKey,
             IdempotencyKey = IdempotencyKey,
             OrderingKey = OrderingKey,
             PartitionKey = PartitionKey,

@@ -107,7 +107,13 @@ internal sealed class InvocationSpans(uint node) : IDisposable
     /// </remarks>
     private static ActivityContext ParentOf(in TraceRef trace) =>
         Activity.Current is { IdFormat: ActivityIdFormat.W3C } around
-        && TraceRef.From(around.Context) == trace with { Carried = null }
+        && TraceRef.From(around.Context)
+            == trace with
+            {
+                Carried = null,
+                FairnessKey = null,
+                Priority = EventPosition.NormalPriority,
+            }
             ? around.Context
             : trace.ToContext();
 

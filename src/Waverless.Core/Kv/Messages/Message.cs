@@ -1,6 +1,7 @@
 using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
 
@@ -90,6 +91,7 @@ internal sealed record Message(
         CheckKey(options.IdempotencyKey, nameof(options.IdempotencyKey));
         CheckKey(options.OrderingKey, nameof(options.OrderingKey));
         CheckKey(options.PartitionKey, nameof(options.PartitionKey));
+        FairnessKeys.Checked(options.FairnessKey);
         if (options.Delay < TimeSpan.Zero || options.Delay > MessageLimits.DelayMax)
         {
             throw new ArgumentOutOfRangeException(
@@ -117,6 +119,11 @@ internal sealed record Message(
             Flags = isText ? EventFlags.JsonRequest : EventFlags.None,
         };
     }
+
+    /// <summary>Returns the fairness key of a bound message. Null if it has none.</summary>
+    /// <param name="inherited">Fairness key of the sender. Null if it has none.</param>
+    public string? FairnessKeyWith(string? inherited) =>
+        Options.FairnessKey ?? inherited ?? FairnessKeys.Of(PartitionKey ?? Options.PartitionKey);
 
     /// <summary>Returns the full address of the target function.</summary>
     public FunctionAddress Resolve(string sender) =>

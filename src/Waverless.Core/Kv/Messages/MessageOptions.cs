@@ -3,7 +3,7 @@ namespace Waverless.Kv;
 /// <summary>Delay, priority and keys of a message. Immutable.</summary>
 public sealed record MessageOptions
 {
-    /// <summary>Options with normal priority, without a delay and without keys.</summary>
+    /// <summary>Options that set no priority, delay or keys.</summary>
     public static MessageOptions Default { get; } = new();
 
     /// <summary>
@@ -14,8 +14,12 @@ public sealed record MessageOptions
     public TimeSpan Delay { get; init; }
 
     /// <summary>Priority among the ready messages of the function.</summary>
-    /// <value>Default: normal.</value>
-    public MessagePriority Priority { get; init; } = MessagePriority.Normal;
+    /// <value>If it is not set, the priority of the sending function applies, or else normal.</value>
+    public MessagePriority Priority
+    {
+        get => NamedPriority ?? MessagePriority.Normal;
+        init => NamedPriority = value;
+    }
 
     /// <summary>
     /// Key that prevents duplicates: a second message with the same key from the same app to the
@@ -42,6 +46,19 @@ public sealed record MessageOptions
     /// ordering key, or partition 0 if there is no ordering key.
     /// </value>
     public string? PartitionKey { get; init; }
+
+    /// <summary>
+    /// Tenant or other group to which the work belongs. A function shares its run time fairly between keys,
+    /// and limits and backlog quotas can apply per key. Everything that the work starts inherits the key.
+    /// </summary>
+    /// <value>
+    /// 1 to 255 bytes in UTF-8, without control characters. Default: null, which selects the key of the
+    /// sending function, or else the partition key.
+    /// </value>
+    public string? FairnessKey { get; init; }
+
+    /// <summary>Priority that the sender has set. Null to inherit the priority.</summary>
+    internal MessagePriority? NamedPriority { get; init; }
 
     /// <summary>
     /// Whether the payload is JSON. A function with a <c>string</c> parameter then gets a JSON string

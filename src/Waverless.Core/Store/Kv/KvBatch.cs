@@ -219,7 +219,10 @@ public sealed class KvBatch
     /// </param>
     /// <param name="payload">Payload of the message. The bytes are copied.</param>
     /// <param name="delay">Minimum time between the commit and the run of the function.</param>
-    /// <param name="priority">Priority among the ready messages of the function.</param>
+    /// <param name="priority">
+    /// Priority among the ready messages of the function. With normal, the sending function's priority
+    /// applies. To override that priority with normal, pass <see cref="MessageOptions"/>.
+    /// </param>
     /// <param name="idempotencyKey">
     /// Key that prevents duplicates: a second message with the same key is dropped.
     /// </param>
@@ -241,7 +244,7 @@ public sealed class KvBatch
             new MessageOptions
             {
                 Delay = delay,
-                Priority = priority,
+                NamedPriority = priority == MessagePriority.Normal ? null : priority,
                 IdempotencyKey = idempotencyKey,
                 OrderingKey = orderingKey,
             }

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Text;
 using Waverless.Binary;
+using Waverless.Flow;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -26,7 +27,7 @@ namespace Waverless.Events;
 /// appends the trace state. Each record uses the lowest version that supports its content.
 /// </para>
 /// <para>
-/// With the flag 128, the trace state begins with <c>wvl=KEY,</c>, the escaped partition key. Earlier
+/// With the flag 128, the trace state begins with the keys and the priority (<c>KeyEntry</c>). Earlier
 /// releases reject further fields, but keep this entry. They also copy it to new events, without the flag.
 /// </para>
 /// </remarks>
@@ -37,8 +38,7 @@ public sealed record EventRecord
     internal const byte VersionWithTraceState = 3;
     private const int FixedBytes = 72;
     private const int FlagsOffset = 3;
-    private const EventFlags HasPartitionKey = (EventFlags)128;
-    private const string KeyEntry = "wvl=";
+    private const EventFlags KeyEntryFlag = (EventFlags)128;
 
     /// <summary>Maximum size in bytes of a key's value that is stored in an event.</summary>
     internal const int ValueBytesMax = 16 * 1024;
@@ -81,11 +81,14 @@ public sealed record EventRecord
     /// </summary>
     public ReadOnlyMemory<byte> OrderingKey { get; init; }
 
-    /// <summary>Partition key of a message or timer event. Null if it has none.</summary>
+    /// <summary>Partition key of the event. Null if it has none.</summary>
     internal string? PartitionKey { get; init; }
 
     /// <summary>Key for fairness and per-key limits. Null if there is none. Depends only on the record.</summary>
-    internal string? FairnessKey => Trace.FairnessKey ?? PartitionKey;
+    internal string? FairnessKey => Trace.FairnessKey ?? FairnessKeys.Of(PartitionKey);
+
+    /// <summary>The trace, fairness key and priority of the events that follow this event.</summary>
+    internal TraceRef Inherited => Trace with { FairnessKey = FairnessKey };
 
     /// <summary>Error of the last attempt. Null if no attempt has failed.</summary>
     public string? LastError { get; init; }
@@ -110,13 +113,13 @@ public sealed record EventRecord
     /// </summary>
     internal string? StackTrace { get; init; }
 
-    private string? StoredTraceState =>
-        PartitionKey is { } key
-            ? $"{KeyEntry}{Uri.EscapeDataString(key)},{Trace.Text}"
-            : Trace.Text;
+    private bool HasKeyEntry => PartitionKey is not null || Trace.HasFlow;
+
+    private int TraceStateBytes =>
+        (HasKeyEntry ? KeyEntry.Bytes(PartitionKey, Trace) : 0) + Utf8Bytes(Trace.Text);
 
     private byte VersionNeeded =>
-        Trace.Text is not null || PartitionKey is not null ? VersionWithTraceState
+        Trace.Text is not null || HasKeyEntry ? VersionWithTraceState
         : Flags != EventFlags.None || !Errors.IsEmpty ? VersionWithErrors
         : Version;
 
@@ -153,7 +156,9 @@ public sealed record EventRecord
             }
 
             bytes += VersionNeeded > Version ? EventErrors.Bytes(Errors, StackTrace) : 0;
-            return StoredTraceState is { } state ? bytes + PrefixedBytes(Utf8Bytes(state)) : bytes;
+            return VersionNeeded == VersionWithTraceState
+                ? bytes + PrefixedBytes(TraceStateBytes)
+                : bytes;
         }
     }
 
@@ -163,7 +168,7 @@ public sealed record EventRecord
         to[0] = VersionNeeded;
         to[1] = (byte)Kind;
         to[2] = Trace.Flags;
-        to[FlagsOffset] = (byte)(PartitionKey is null ? Flags : Flags | HasPartitionKey);
+        to[FlagsOffset] = (byte)(HasKeyEntry ? Flags | KeyEntryFlag : Flags);
         BinaryPrimitives.WriteInt32LittleEndian(to[4..], Attempt);
         BinaryPrimitives.WriteInt32LittleEndian(to[8..], Cascade.Depth);
         BinaryPrimitives.WriteUInt32LittleEndian(to[12..], Cascade.RootNode);
@@ -193,9 +198,11 @@ public sealed record EventRecord
             rest = rest[EventErrors.Bytes(Errors, StackTrace)..];
         }
 
-        if (StoredTraceState is { } state)
+        if (to[0] == VersionWithTraceState)
         {
-            AppendText(ref rest, state);
+            rest = rest[Leb128.Write(rest, (ulong)TraceStateBytes)..];
+            rest = rest[(HasKeyEntry ? KeyEntry.Write(rest, PartitionKey, Trace) : 0)..];
+            Encoding.UTF8.GetBytes(Trace.Text.AsSpan(), rest);
         }
     }
 
@@ -269,13 +276,15 @@ public sealed record EventRecord
         }
 
         var flags = encoded[0] == Version ? EventFlags.None : (EventFlags)encoded[FlagsOffset];
-        var partitionKey = (flags & HasPartitionKey) == 0 ? null : TakePartitionKey(ref traceState);
+        var trace = ReadTrace(encoded);
+        var partitionKey =
+            (flags & KeyEntryFlag) == 0 ? null : KeyEntry.Take(ref traceState, ref trace);
         return new EventRecord
         {
             Kind = (EventKind)encoded[1],
             Attempt = BinaryPrimitives.ReadInt32LittleEndian(encoded[4..]),
             Cascade = ReadCascade(encoded),
-            Trace = ReadTrace(encoded) with { Text = TextOf(traceState) },
+            Trace = trace with { Text = TextOf(traceState) },
             CreatedMs = BinaryPrimitives.ReadInt64LittleEndian(encoded[56..]),
             KeyRevision = BinaryPrimitives.ReadUInt64LittleEndian(encoded[64..]),
             Key = key.ToArray(),
@@ -283,24 +292,11 @@ public sealed record EventRecord
             OrderingKey = orderingKey.IsEmpty ? default : orderingKey.ToArray(),
             LastError = TextOf(lastError),
             Source = source,
-            Flags = flags & ~HasPartitionKey,
+            Flags = flags & ~KeyEntryFlag,
             PartitionKey = partitionKey,
             Errors = errors,
             StackTrace = stackTrace,
         };
-    }
-
-    private static string? TakePartitionKey(scoped ref ReadOnlySpan<byte> traceState)
-    {
-        var end = traceState.IndexOf((byte)',');
-        if (end <= KeyEntry.Length)
-        {
-            return null;
-        }
-
-        var escaped = Encoding.UTF8.GetString(traceState[KeyEntry.Length..end]);
-        traceState = traceState[(end + 1)..];
-        return Uri.UnescapeDataString(escaped);
     }
 
     private static CascadeRef ReadCascade(ReadOnlySpan<byte> encoded) =>

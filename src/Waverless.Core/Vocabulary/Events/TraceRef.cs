@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Waverless.Flow;
 
 namespace Waverless.Events;
 
@@ -16,6 +17,9 @@ public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Sp
     internal const int StateCharsMax = 512;
 
     private const char Separator = '\n';
+
+    // A fairness key alone, or TextAndKey. One field keeps invocations and records small.
+    private readonly object? _texts;
 
     /// <summary>
     /// Vendor-specific trace data from the <c>tracestate</c> header. Null if there is none or if it
@@ -54,10 +58,28 @@ public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Sp
     /// <see cref="State"/> and <see cref="Carried"/> as they are stored and sent to other nodes. An HTTP
     /// header cannot contain the line feed between them, so callers cannot supply carried values.
     /// </summary>
-    internal string? Text { get; init; }
+    internal string? Text
+    {
+        get => (_texts as TextAndKey)?.Text;
+        init => _texts = Pack(value, FairnessKey);
+    }
 
     /// <summary>Fairness key that was named or inherited. Null if there is none.</summary>
-    internal string? FairnessKey => null;
+    internal string? FairnessKey
+    {
+        get => _texts as string ?? (_texts as TextAndKey)?.Key;
+        init => _texts = value == FairnessKey ? _texts : Pack(Text, value);
+    }
+
+    /// <summary>Priority that was named or inherited, as in <see cref="EventPosition"/>.</summary>
+    internal byte Priority
+    {
+        get => (byte)(field ^ EventPosition.NormalPriority);
+        init => field = (byte)(value ^ EventPosition.NormalPriority);
+    }
+
+    /// <summary>Whether there is a fairness key, or a priority other than normal.</summary>
+    internal bool HasFlow => FairnessKey is not null || Priority != EventPosition.NormalPriority;
 
     /// <summary>Whether the event has a trace context.</summary>
     public bool IsPresent => (TraceHigh | TraceLow) != 0;
@@ -112,6 +134,20 @@ public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Sp
         );
     }
 
+    /// <summary>Returns the trace for a record, without a fairness key that repeats the partition key.</summary>
+    internal TraceRef For(string? partitionKey) =>
+        FairnessKey is { } key && key == FairnessKeys.Of(partitionKey)
+            ? this with
+            {
+                FairnessKey = null,
+            }
+            : this;
+
+    private static object? Pack(string? text, string? key) =>
+        text is null ? key : new TextAndKey(text, key);
+
     private static string? Join(string? state, string? carried) =>
         carried is null ? state : $"{state}{Separator}{carried}";
+
+    private sealed record TextAndKey(string Text, string? Key);
 }

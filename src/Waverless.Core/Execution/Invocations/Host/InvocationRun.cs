@@ -35,7 +35,12 @@ internal sealed class InvocationRun : IDisposable
         var trace = activity is null
             ? runner.History?.TraceOf(Call) ?? Call.Trace
             : TraceRef.From(activity.Context);
-        Trace = trace with { Carried = Call.Carried };
+        Trace = trace with
+        {
+            Carried = Call.Carried,
+            FairnessKey = Call.FairnessKey,
+            Priority = Call.Trace.Priority,
+        };
         IsAtomic = function.Commit == CommitMode.Atomic;
         IsEarly = call.RunsEarly;
         if (

@@ -82,6 +82,15 @@ internal readonly ref struct MessageAppender(
             isTooDeep ? EventState.Dead
             : isDelayed ? EventState.Delayed
             : EventState.Ready;
+        var partitionKey =
+            message.PartitionKey
+            ?? (layout.Count > 1 || deployed.Declared.Count > 1 ? options.PartitionKey : null);
+        var priority = (byte?)options.NamedPriority ?? origin.Trace.Priority;
+        var trace = origin.Trace with
+        {
+            FairnessKey = message.FairnessKeyWith(origin.Trace.FairnessKey),
+            Priority = priority,
+        };
         var record = new EventRecord
         {
             Kind = EventKind.Message,
@@ -89,16 +98,13 @@ internal readonly ref struct MessageAppender(
             Payload = message.Payload,
             OrderingKey = options.OrderingKey is { } key ? Encoding.UTF8.GetBytes(key) : default,
             Cascade = isRoot ? default : origin.Cascade with { Depth = depth },
-            Trace = origin.Trace,
+            Trace = trace.For(partitionKey),
             CreatedMs = message.ForwardedFromMs ?? nowMs,
-            PartitionKey =
-                message.PartitionKey
-                ?? (layout.Count > 1 || deployed.Declared.Count > 1 ? options.PartitionKey : null),
+            PartitionKey = partitionKey,
             LastError = isTooDeep ? CascadeLimits.DepthExceeded : null,
             Flags = message.Flags,
         };
         var dueMs = isDelayed ? nowMs + delayMs : 0;
-        var priority = (byte)options.Priority;
         if (message.Job is { } job && elsewhere is null)
         {
             jobs.Enqueued(commit, home, target.Function, record, job, dueMs);
