@@ -10,7 +10,15 @@ namespace Waverless.Hosting;
 internal static class MisspelledSettings
 {
     /// <summary>Sections that are not properties of the options.</summary>
-    private static readonly string[] _sections = ["Apps", "Http", "Join", "Nodes", "Telemetry"];
+    private static readonly string[] _sections =
+    [
+        "Apps",
+        "Http",
+        "Join",
+        "Limits",
+        "Nodes",
+        "Telemetry",
+    ];
 
     private static readonly string[] _known =
     [

@@ -107,6 +107,7 @@ internal static class NodeFactory
                     },
                     IdempotencyRetention = options.IdempotencyRetention,
                     JobRetention = options.JobRetention,
+                    Limits = options.Limits?.Resolve([]) ?? [],
                     MissingFunctionTimeout = options.MissingFunctionTimeout,
                     DrainTimeout = options.DrainTimeout,
                     Warming = new()

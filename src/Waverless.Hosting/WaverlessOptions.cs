@@ -261,6 +261,9 @@ public sealed class WaverlessOptions
     /// <summary>Nodes of the cluster. Null if the configuration does not list them.</summary>
     internal IConfigurationSection? Nodes { get; set; }
 
+    /// <summary>Named limits. Null if the host declares none.</summary>
+    internal HostLimits? Limits { get; set; }
+
     /// <summary>
     /// Misspelled settings in the configuration, with the settings that were probably meant.
     /// </summary>
@@ -276,6 +279,11 @@ public sealed class WaverlessOptions
         if (nodes.Exists())
         {
             Nodes = nodes;
+        }
+
+        foreach (var limit in section.GetSection(HostLimits.Section).GetChildren())
+        {
+            (Limits ??= new()).Configured.Add(limit);
         }
 
         var join = section.GetSection(JoinSection);

@@ -38,6 +38,7 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
         }
 
         CheckPackages(defects, options.Packages);
+        options.Limits?.Resolve(defects);
         if (options.BacklogMax < 1)
         {
             Add(defects, nameof(options.BacklogMax), options.BacklogMax, "1 or more");

@@ -391,6 +391,7 @@ internal sealed class Node : IAsyncDisposable
         )
         {
             Metrics = new DeploymentMetrics(node.Parts.Meters),
+            Limits = node.Limits,
             DataCheck = layouts,
         };
 

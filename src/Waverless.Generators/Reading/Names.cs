@@ -26,6 +26,7 @@ internal static class Names
     public const string Affinity = "Waverless.Functions.AffinityAttribute";
     public const string Shares = "Waverless.Functions.SharesAttribute";
     public const string Sends = "Waverless.Functions.SendsAttribute";
+    public const string Limit = "Waverless.Functions.LimitAttribute";
     public const string Retry = "Waverless.Functions.RetryAttribute";
     public const string Batch = "Waverless.Functions.BatchAttribute";
     public const string Inject = "Waverless.Runtime.Managed.InjectAttribute";

@@ -12,6 +12,7 @@ internal static class SettingsReader
     public static IEnumerable<string> Read(IMethodSymbol method, List<Finding> findings)
     {
         var settings = new List<string>(AppSettingsReader.AffinityOf(method));
+        settings.AddRange(Limits(method));
         foreach (var attribute in method.GetAttributes())
         {
             settings.AddRange(Calls(attribute));
@@ -25,6 +26,30 @@ internal static class SettingsReader
         }
 
         return settings;
+    }
+
+    /// <summary>Returns the limits of a method, its class and their bases. The nearest cost wins.</summary>
+    private static IEnumerable<string> Limits(IMethodSymbol method)
+    {
+        var nearer = new HashSet<string>();
+        ISymbol? symbol = method;
+        while (symbol is not null)
+        {
+            var own = symbol
+                .GetAttributes()
+                .Where(one => one.Is(Names.Limit) && !nearer.Contains(Text(one)))
+                .ToList();
+            foreach (var limit in own)
+            {
+                nearer.Add(Text(limit));
+                var cost = limit.NamedArguments.FirstOrDefault(one => one.Key == "Cost").Value;
+                yield return $".Limit({Text(limit)}, {Number(cost.Value ?? 1)})";
+            }
+
+            symbol = symbol is IMethodSymbol overriding
+                ? (ISymbol?)overriding.OverriddenMethod ?? method.ContainingType
+                : ((ITypeSymbol)symbol).BaseType;
+        }
     }
 
     private static IEnumerable<string> Calls(AttributeData attribute) =>

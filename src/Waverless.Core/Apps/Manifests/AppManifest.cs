@@ -51,6 +51,9 @@ public sealed record AppManifest
     /// <summary>Whether the app consists of .NET functions that the host has added.</summary>
     internal bool IsManaged { get; init; }
 
+    /// <summary>Limits that the app declares for its own functions.</summary>
+    internal ImmutableArray<NamedLimit> NamedLimits { get; init; } = [];
+
     /// <summary>Storage quota of the app. Null if only the node's limits apply.</summary>
     public AppQuota? Quota { get; init; }
 

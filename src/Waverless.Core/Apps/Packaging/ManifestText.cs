@@ -26,6 +26,14 @@ internal static class ManifestText
             Line(text, $"share {share.App} {share.Pattern} {share.Operations}");
         }
 
+        foreach (var (_, name, limit) in manifest.NamedLimits)
+        {
+            var (rate, perKey, breaker) = (limit.Rate, limit.RatePerKey, limit.CircuitBreaker);
+            Line(text, $"limit {name} {limit.Concurrency} {rate?.Count} {rate?.Period}");
+            Line(text, $"per key {limit.ConcurrencyPerKey} {perKey?.Count} {perKey?.Period}");
+            Line(text, $"breaker {breaker?.Failures} {breaker?.Pause} {breaker?.IsPerKey}");
+        }
+
         foreach (var function in manifest.Functions)
         {
             Describe(text, function);
@@ -120,6 +128,11 @@ internal static class ManifestText
         if (function.DeadLettersOf is { } handled)
         {
             Line(text, $"dead letters {string.Join(' ', handled)}");
+        }
+
+        foreach (var use in function.LimitedBy)
+        {
+            Line(text, $"limited by {use.Name} {use.Cost}");
         }
 
         foreach (var target in function.Sends)

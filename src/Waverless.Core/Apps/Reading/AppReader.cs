@@ -33,6 +33,7 @@ internal sealed class AppReader
     {
         var errors = _context.Errors;
         var fields = Fields.Of(mapping, ManifestKeys.App, $"The app '{_context.App}'", errors);
+        NamedLimitsReader.Declare(_context, fields["named_limits"]);
         var seed = SettingsReader.Apply(_context, fields, Seed);
         var manifest = Finish(ReadFunctions(functions.Value, functions.Key, seed), functions.Value);
         var partitions = _context.Scalars.Integer(
@@ -51,6 +52,7 @@ internal sealed class AppReader
             DefaultFunction = named ?? manifest.DefaultFunction,
             Shares = SharesReader.Read(_context, fields["shares"]),
             Limits = seed.Limits,
+            NamedLimits = [.. _context.NamedLimits],
             Partitions = partitions ?? 1,
             Quota = QuotaReader.Read(_context, fields["quota"]),
             Scheduler = SchedulerReader.Read(_context, fields["scheduler"]),

@@ -9,6 +9,9 @@ internal sealed class ManifestContext(string app, ErrorList errors)
 
     public Scalars Scalars { get; } = new(errors);
 
+    /// <summary>The limits that the app declares.</summary>
+    public List<NamedLimit> NamedLimits { get; } = [];
+
     /// <summary>
     /// References to condition functions. <c>Name</c> is the condition, and <c>User</c> is the
     /// function that uses it. The references are validated after all functions have been read.

@@ -14,6 +14,7 @@ internal static class ManifestKeys
     [
         "affinity",
         "limits",
+        "limited_by",
         "instance",
         "idempotent",
         "commit",
@@ -30,7 +31,7 @@ internal static class ManifestKeys
     ];
 
     public static ImmutableArray<string> App { get; } =
-    ["fns", "default", "shares", "partition", "quota", "scheduler", .. Settings];
+    ["fns", "default", "shares", "partition", "quota", "scheduler", "named_limits", .. Settings];
 
     public static ImmutableArray<string> Http { get; } =
     ["http.get", "http.post", "http.put", "http.delete", "http.patch"];
@@ -79,6 +80,13 @@ internal static class ManifestKeys
 
     public static ImmutableArray<string> Limits { get; } =
     ["memory", "timeout", "concurrency", "queue", "body"];
+
+    public static ImmutableArray<string> LimitValues { get; } = ["rate", "period", "concurrency"];
+
+    public static ImmutableArray<string> NamedLimit { get; } =
+    [.. LimitValues, "per_key", "circuit_breaker"];
+
+    public static ImmutableArray<string> CircuitBreaker { get; } = ["failures", "pause", "per_key"];
 
     public static ImmutableArray<string> Quota { get; } = ["bytes", "keys"];
 

@@ -19,6 +19,9 @@ internal static class SettingsReader
         {
             Affinity = AffinityReader.Read(context, fields["affinity"], defaults.Affinity),
             Limits = LimitsReader.Read(context, fields["limits"], defaults.Limits),
+            LimitedBy = fields["limited_by"] is { } uses
+                ? NamedLimitsReader.ReadUses(context, uses, defaults.LimitedBy)
+                : defaults.LimitedBy,
             Instance =
                 (InstanceMode?)scalars.Word(fields["instance"], "fresh", "reuse")
                 ?? defaults.Instance,

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Runtime;
 using Waverless.Scheduling.Warming;
 
@@ -47,6 +48,9 @@ internal sealed class AppDeployer(
     /// <summary>Checks whether a new version can still access the app's existing data.</summary>
     public required IDataCheck DataCheck { get; init; }
 
+    /// <summary>Checks and receives the named limits of the versions.</summary>
+    public required LimitCatalog Limits { get; init; }
+
     /// <summary>
     /// Deploys a version. Returns the current version if it already has the same content.
     /// </summary>
@@ -89,12 +93,17 @@ internal sealed class AppDeployer(
             }
 
             loader.Check(version.Package.Manifest);
+            Limits.Check(version.Package.Manifest);
             var tried = _validated.Take(version.App, version.Hash);
             var loaded = tried?.Loaded ?? await LoadAsync(version, ct);
             var app = await PrepareAsync(version, loaded, prepare);
             await WarmUpAsync(app, Math.Max(current?.Warmth.Instances ?? 0, tried?.Instances ?? 0));
             await DataCheck.PrepareAsync(app);
+
+            // The limits of both versions exist during the switch, so that no run is unlimited.
+            Limits.Replace(null, app.Manifest);
             var replaced = catalog.Switch(app);
+            Limits.Replace(replaced?.Manifest, app.Manifest);
             Log.Deployed(logger, version.App, version.Hash);
             Metrics.Deployed();
             deployed(version.App);
@@ -140,6 +149,7 @@ internal sealed class AppDeployer(
         try
         {
             loader.Check(version.Package.Manifest);
+            Limits.Check(version.Package.Manifest);
             await DataCheck.CheckAsync(version.Package.Manifest);
             var starts = mustStart || current?.Warmth.Instances > 0;
             var tried = await LoadAndStartAsync(version, starts, ct);
@@ -189,6 +199,7 @@ internal sealed class AppDeployer(
             if (catalog.Remove(app) is { } removed)
             {
                 removed.IsRemoved = true;
+                Limits.Replace(removed.Manifest, null);
                 var retiring = RetireAsync(removed);
                 TrackRetirement(retiring);
                 unloading = removed.Drained.IsCompleted ? retiring : unloading;

@@ -200,6 +200,9 @@ public sealed class FunctionBuilder
     /// <param name="invocations">Number from 1 to 65,536. Default: 256.</param>
     public FunctionBuilder Concurrency(int invocations) => With(Editor.SetConcurrency(invocations));
 
+    /// <inheritdoc cref="LimitAttribute" path="/summary"/>
+    public FunctionBuilder Limit(string name, int cost = 1) => With(Editor.Add(new(name, cost)));
+
     /// <summary>Sets the maximum number of waiting invocations.</summary>
     /// <param name="invocations">
     /// Number from 0 to 1,048,576. Default: 1,024. 0 means that invocations above the concurrency

@@ -156,6 +156,7 @@ internal sealed record FunctionDeclaration(
 
         var builder = new FunctionBuilder(parsed) { Code = code };
         configure?.Invoke(builder);
+        LimitAttributes.AddTo(builder);
         var declared = builder.Declare() with { Json = builder.Json, Settings = builder.Settings };
         return PartitionDeclaration.AddTo(declared, builder.Code);
     }

@@ -19,6 +19,13 @@ internal sealed class FunctionDefaults(string app)
         [nameof(FunctionBuilder.ValueAtEvent)] = (to, _) => to with { ValueAtEvent = true },
         [nameof(FunctionBuilder.Commit)] = (to, of) =>
             to.IsWorkflow ? to : to with { Commit = of.Commit },
+        [nameof(FunctionBuilder.Limit)] = (to, of) =>
+            to.IsWorkflow
+                ? to
+                : to with
+                {
+                    LimitedBy = [.. to.LimitedBy.UnionBy(of.LimitedBy, use => use.Name)],
+                },
         [nameof(FunctionBuilder.Timeout)] = (to, of) =>
             to with
             {
@@ -84,5 +91,8 @@ internal sealed class FunctionDefaults(string app)
     }
 
     private static bool IsList(string setting) =>
-        setting is nameof(FunctionBuilder.Sensitive) or nameof(FunctionBuilder.RetryOn);
+        setting
+            is nameof(FunctionBuilder.Sensitive)
+                or nameof(FunctionBuilder.RetryOn)
+                or nameof(FunctionBuilder.Limit);
 }

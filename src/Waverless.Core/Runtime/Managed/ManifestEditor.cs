@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Waverless.Apps;
 using Waverless.Apps.Reading;
 using Waverless.Events;
+using Waverless.Flow;
 
 namespace Waverless.Runtime.Managed;
 
@@ -183,6 +184,14 @@ internal readonly struct ManifestEditor(FunctionAddress address, FunctionManifes
         CheckRange("concurrency", invocations, 1, FunctionLimits.ConcurrencyMax);
         return manifest with { Limits = manifest.Limits with { Concurrency = invocations } };
     }
+
+    public FunctionManifest Add(LimitUse use) =>
+        use.FindError(manifest.LimitedBy) is { } error
+            ? throw Invalid(error)
+            : manifest with
+            {
+                LimitedBy = manifest.LimitedBy.Add(use),
+            };
 
     public FunctionManifest SetQueue(int invocations)
     {
