@@ -37,6 +37,7 @@ internal sealed class ClusterMember : IClusterMember
     private readonly TimeProvider _time;
     private readonly PeerRequests _requests = new();
     private readonly MetadataRestartSignal _restartSignal = new();
+    private readonly ClusterRules _rules;
 
     /// <param name="connection">Connects the node to the other nodes.</param>
     /// <param name="services">The services of the node.</param>
@@ -55,6 +56,8 @@ internal sealed class ClusterMember : IClusterMember
         );
         DeadLetters = new ClusterDeadLetters(services.DeadLetters, connection);
         Serve();
+        _rules = new ClusterRules(connection, services);
+        _rules.Serve(_requests);
         Leases = CreateLeases();
         Leases?.Serve(_requests);
         Moves = CreateMoves();
@@ -71,6 +74,7 @@ internal sealed class ClusterMember : IClusterMember
             )
             {
                 Restore = connection.Parts.Database?.Restore ?? 0,
+                MetadataChanged = _rules.OnChanged,
             };
             Catalog = CreateCatalog(depot);
             connection.Apps?.IsUploaded = Catalog.HasActive;
@@ -146,12 +150,15 @@ internal sealed class ClusterMember : IClusterMember
     public async Task StartAsync(CancellationToken ct)
     {
         Moves?.LoadStoredMap();
+        await _rules.LoadCopyAsync(ct);
         await _connection.Parts.Transport.ListenAsync(_requests, ct);
         Members.Start();
         await (Leases?.StartAsync() ?? Moves?.StartAsync() ?? Task.CompletedTask);
         _connection.StartReports();
         if (Catalog is null)
         {
+            _rules.OnChanged(null);
+            _rules.SkipCatchUp();
             return;
         }
 
@@ -168,6 +175,7 @@ internal sealed class ClusterMember : IClusterMember
         );
         await Triggers!.CaughtUp;
         await Catalog.CaughtUp;
+        await _rules.CaughtUp;
     }
 
     /// <inheritdoc/>
@@ -216,6 +224,7 @@ internal sealed class ClusterMember : IClusterMember
     {
         Triggers!.SkipCatchUp();
         Catalog!.SkipCatchUp();
+        _rules.SkipCatchUp();
     }
 
     private void Serve()

@@ -55,6 +55,9 @@ internal sealed class ClusterTriggerSwitch(
     /// <inheritdoc cref="Leases.ClusterDatabase.Restore"/>
     public long Restore { get; init; }
 
+    /// <summary>Gets each key that the switch's watch reports, and null when a watch begins.</summary>
+    public Action<string?>? MetadataChanged { get; init; }
+
     /// <summary>Whether triggers are paused on this node.</summary>
     public bool ArePaused => own.ArePaused;
 
@@ -214,9 +217,12 @@ internal sealed class ClusterTriggerSwitch(
 
     private async Task WaitForCommandAsync(Revision after, CancellationToken ct)
     {
+        MetadataChanged?.Invoke(null);
         await foreach (var change in metadata.WatchAsync(after, 0, ct))
         {
-            if (change.Key.ToString() == CommandKey)
+            var key = change.Key.ToString();
+            MetadataChanged?.Invoke(key);
+            if (key == CommandKey)
             {
                 return;
             }

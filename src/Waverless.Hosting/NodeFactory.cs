@@ -107,6 +107,13 @@ internal static class NodeFactory
                     },
                     IdempotencyRetention = options.IdempotencyRetention,
                     JobRetention = options.JobRetention,
+                    Weights =
+                        options.FairnessWeights.Count == 0
+                            ? null
+                            : options.FairnessWeights.ToDictionary(
+                                one => PartitionKeyText.Encode(one.Key),
+                                one => one.Value
+                            ),
                     Limits = options.Limits?.Resolve([]) ?? [],
                     MissingFunctionTimeout = options.MissingFunctionTimeout,
                     DrainTimeout = options.DrainTimeout,

@@ -71,6 +71,12 @@ public sealed class WaverlessOptions
     public long DelayedMessagesMax { get; set; } = 1_000_000;
 
     /// <summary>
+    /// Weights of fairness keys in all apps, from 0.001 to 1,000. Other keys have the weight 1.
+    /// <see cref="Flow.IFlowControl.SetWeightAsync"/> overrides a weight.
+    /// </summary>
+    public Dictionary<string, double> FairnessWeights { get; } = [];
+
+    /// <summary>
     /// Maximum size of an app's keys, values and blobs in bytes, unless the app's manifest sets
     /// another limit.
     /// </summary>

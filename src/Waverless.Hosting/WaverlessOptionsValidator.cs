@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
+using Waverless.Flow;
 
 namespace Waverless.Hosting;
 
@@ -74,6 +75,14 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
         if (options.PeerTimeout.TotalSeconds is < 1 or > 60)
         {
             Add(defects, nameof(options.PeerTimeout), options.PeerTimeout, "00:00:01 to 00:01:00");
+        }
+
+        foreach (var (key, weight) in options.FairnessWeights)
+        {
+            if (weight is not (>= FlowRules.WeightMin and <= FlowRules.WeightMax))
+            {
+                Add(defects, $"{nameof(options.FairnessWeights)}:{key}", weight, "0.001 to 1000");
+            }
         }
 
         CheckHistory(defects, options);

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
+using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Hosting.Audit;
 using Waverless.Hosting.Checks;
@@ -176,6 +177,8 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<NodeDetails>();
         services.AddSingleton<NodeAlerts>();
         services.AddSingleton<DeadLetterResponses>();
+        services.AddSingleton<FlowControl>();
+        services.AddSingleton<IFlowControl>(provider => provider.GetRequiredService<FlowControl>());
         services.AddSingleton<JobResponses>();
         services.AddSingleton<WorkflowResponses>();
         services.AddSingleton<WorkflowProblems>();

@@ -5,6 +5,7 @@ using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -68,6 +69,9 @@ public sealed class WaverlessTestHost : IAsyncDisposable
 
     /// <summary>Deploys, lists, rolls back and removes apps.</summary>
     public IApps Apps => Services.GetRequiredService<IApps>();
+
+    /// <summary>Pauses events, changes limits, and shows what events wait for.</summary>
+    public IFlowControl Flow => Services.GetRequiredService<IFlowControl>();
 
     /// <summary>Starts a host with the functions that a callback adds.</summary>
     /// <param name="configure">Adds apps and functions, as in <c>AddWaverless</c>.</param>

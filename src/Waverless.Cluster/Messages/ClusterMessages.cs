@@ -112,6 +112,9 @@ internal static class ClusterMessages
     /// <summary>Checks the connection between two nodes that share a database.</summary>
     public const ushort Reach = 58;
 
+    /// <summary>Request that applies a changed page of the flow rules.</summary>
+    public const ushort Rules = 84;
+
     // 64 to 79 are reserved for moves of partitions.
 
     /// <summary>Asks the receiver to move shards to another node.</summary>

@@ -182,6 +182,15 @@ internal sealed class AppRemover(
     {
         var store = new LayoutStore(app, Engine, Tasks, node.Stopping);
         var served = numbers.Where(IsServed).ToList();
+        if (
+            served.Contains(0)
+            && node.Rules is not { IsLoaded: true, Count: 0, Limits.IsEmpty: true }
+        )
+        {
+            await confirm();
+            await node.RuleStore.RemoveAsync(app, node.Stopping);
+        }
+
         var stored = node
             .LocalEngine.Partitions.Where(partition => partition.App == app)
             .ToHashSet();

@@ -4,6 +4,7 @@ using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -129,6 +130,14 @@ internal sealed class Node : IAsyncDisposable
     /// <summary>Statistics about the runs of the node's functions.</summary>
     public RunStatistics Runs => Runner.Listeners.Runs;
 
+    public RuleStore RuleStore => _node.RuleStore;
+
+    public LimitCatalog Limits => _node.Limits;
+
+    public Limiter Limiter => _node.Limiter;
+
+    public FunctionQueues FunctionQueues => _events.Parts.Functions;
+
     public TriggerSwitch Triggers { get; }
 
     /// <summary>Finds functions that do not exist but are the target of timers or events.</summary>
@@ -234,6 +243,11 @@ internal sealed class Node : IAsyncDisposable
         if (Member is not null)
         {
             await Member.StartAsync(ct);
+        }
+        else
+        {
+            await RuleStore.LoadAsync(Engine, ct);
+            RuleStore.SetLoaded();
         }
 
         await _events.Handover.OpenAllAsync(ct);

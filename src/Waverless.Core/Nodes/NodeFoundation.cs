@@ -17,6 +17,7 @@ internal sealed class NodeFoundation
     {
         var (settings, delays) = (local.Settings, local.DelayClock ?? local.Time);
         (LocalEngine, Stopping) = (local.Engine, stopping);
+        Rules = new FlowRules(Catalog, settings.Weights) { IsLoaded = false };
         Readiness = new NodeReadiness { Open = local.OpenOnDemand };
         var bootId = BootId = (ulong)local.Random.NextInt64(1, long.MaxValue);
         Backlog = new Backlog(settings.BacklogSoftMax, settings.BacklogHardMax);
@@ -46,6 +47,12 @@ internal sealed class NodeFoundation
             Tasks
         );
         Parts = local with { Engine = connection?.Engine ?? local.Engine };
+        RuleStore = new RuleStore(
+            Rules,
+            Parts.Engine,
+            local.Time,
+            local.Loggers.CreateLogger("Waverless.Events")
+        );
         Cascades = new CascadeRegistry(settings.NodeId, bootId, local.Time, connection?.Cascades);
         Limiter = new Limiter(Limits, Rules);
     }
@@ -66,7 +73,9 @@ internal sealed class NodeFoundation
 
     public Backlog Backlog { get; }
 
-    public FlowRules Rules { get; } = new();
+    public FlowRules Rules { get; }
+
+    public RuleStore RuleStore { get; }
 
     public LimitCatalog Limits { get; }
 

@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Locks;
@@ -48,6 +49,8 @@ internal sealed class NodeServices(
     public PartitionHandover Handover => events.Handover;
 
     public DeadlineDriver Deadlines => timers.Deadlines;
+
+    public RuleStore RuleStore => node.RuleStore;
 
     public LockLeases Locks => writes.Locks;
 

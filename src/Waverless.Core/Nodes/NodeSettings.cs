@@ -62,6 +62,9 @@ internal sealed record NodeSettings
     /// </summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>Weights that the host declares, by normalized key. Null if there are none.</summary>
+    public IReadOnlyDictionary<string, double>? Weights { get; init; }
+
     public WarmSettings Warming { get; init; } = new();
 
     /// <summary>Named limits that the host declares.</summary>

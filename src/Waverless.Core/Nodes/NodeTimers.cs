@@ -19,6 +19,8 @@ internal sealed class NodeTimers
             Local = node.LocalEngine,
             Catalog = node.Catalog,
             Backlog = node.Backlog,
+            Rules = node.Rules,
+            ResumeTimers = app => Setup!.OnResumed(app),
             Events = events.Queues,
             Records = events.Parts.Records,
             Remote = events.Parts.Remote,
@@ -32,6 +34,8 @@ internal sealed class NodeTimers
         Setup = new TimerSetup(deadlines);
         Missing = new MissingFunctions(deadlines);
         Clock = new ClockGuard(deadlines);
+        node.Rules.Resumed += Setup.OnResumed;
+        node.RuleStore.Loaded += Deadlines.OnRulesLoaded;
     }
 
     public DeadlineDriver Deadlines { get; }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Entities.Storing;
 using Waverless.Kv;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Kv;
 
 namespace Waverless.Repartitioning;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;

@@ -18,7 +18,7 @@ internal static class TimerKeys
 {
     /// <summary>
     /// Key that exists if the partition has timers that are suspended until their function is
-    /// deployed.
+    /// deployed or a pause ends.
     /// </summary>
     public static readonly byte[] Suspended = "timers-resting"u8.ToArray();
 

@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Leases;
+using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
@@ -56,7 +57,8 @@ internal static class StoreDetachment
     }
 
     /// <summary>Copies the removals, so that kept events wait and unfinished deletions continue.</summary>
-    private static async Task CopyRemovalsAsync(
+    /// <returns>The flow rules.</returns>
+    private static async Task<List<RulePage>> CopyRemovalsAsync(
         PostgresLog log,
         LogHead metadata,
         string dataFolder,
@@ -92,6 +94,24 @@ internal static class StoreDetachment
 
             next = page.Next;
         }
+
+        return await RulePage.ReadAsync(engine, RulePage.Prefix, ct);
+    }
+
+    private static async Task WriteRulesAsync(
+        List<RulePage> rules,
+        string dataFolder,
+        CancellationToken ct
+    )
+    {
+        await using var engine = new RocksDbStorageEngine(
+            new RocksDbStorageOptions { Folder = NodeFolders.StoreOf(dataFolder) }
+        );
+        await engine.OpenAsync(new NoListener(), TimeProvider.System, ct);
+        foreach (var page in rules)
+        {
+            await page.WriteAsync(engine, new Commit(), ct);
+        }
     }
 
     private static Task<int> SetOwnerAsync(
@@ -124,9 +144,10 @@ internal static class StoreDetachment
         );
         int[] shards = [.. Enumerable.Range(0, IClusterRegistry.ShardCount)];
         var all = await log.FindAsync(shards, ct);
+        List<RulePage> rules = [];
         foreach (var metadata in all.Where(head => head.Partition == CatalogKeys.Partition))
         {
-            await CopyRemovalsAsync(log, metadata, dataFolder, ct);
+            rules = await CopyRemovalsAsync(log, metadata, dataFolder, ct);
         }
 
         var heads = all.Where(head => head.Partition.App != PartitionId.MetadataApp).ToList();
@@ -139,6 +160,13 @@ internal static class StoreDetachment
         foreach (var head in heads)
         {
             await logged.LoadAsync(head, ct);
+        }
+
+        if (rules.Count > 0)
+        {
+            // This engine would send its commits to the database.
+            await engine.DisposeAsync();
+            await WriteRulesAsync(rules, dataFolder, ct);
         }
 
         return new PostgresTransferReport(heads.Count, await cluster.CountAsync(CountRecords, ct));

@@ -28,7 +28,7 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
     public DeadlineParts Parts => _parts;
 
     /// <summary>Whether due deadlines are processed.</summary>
-    public bool IsRunning => _running && !_parts.Events.IsHeld;
+    public bool IsRunning => _running && _parts.Rules.IsLoaded && !_parts.Events.IsHeld;
 
     /// <summary>Like <see cref="IsRunning"/>, but false while the app of a partition is paused.</summary>
     public bool IsRunningIn(PartitionId partition) =>
@@ -99,6 +99,15 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
         if (_partitions.TryRemove(partition, out var deadlines))
         {
             deadlines.Dispose();
+        }
+    }
+
+    /// <summary>Processes the deadlines that have waited for the flow rules.</summary>
+    public void OnRulesLoaded()
+    {
+        foreach (var partition in _partitions)
+        {
+            partition.Value.OnCommitted(0);
         }
     }
 

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Kv;
 
 namespace Waverless.Timers;
@@ -14,6 +15,11 @@ internal sealed record DeadlineParts
     public required AppCatalog Catalog { get; init; }
 
     public required Backlog Backlog { get; init; }
+
+    public required FlowRules Rules { get; init; }
+
+    /// <summary>Sets the alarms of an app's suspended timers again. Null stands for all apps.</summary>
+    public required Action<string?> ResumeTimers { get; init; }
 
     public required EventQueues Events { get; init; }
 

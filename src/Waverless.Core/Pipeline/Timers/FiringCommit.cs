@@ -14,6 +14,9 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
 
     public Commit Commit { get; } = new();
 
+    /// <summary>Whether the commit suspends a paused timer.</summary>
+    public bool HasPaused { get; private set; }
+
     /// <summary>
     /// Whether the commit is full, so that further timers must fire in another commit.
     /// </summary>
@@ -103,6 +106,23 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
             }
 
             Suspend(key, number, alarm);
+            return;
+        }
+
+        if (parts.Rules.Holds(partition.App, key, timer))
+        {
+            HasPaused = true;
+            Suspend(key, number, alarm);
+            if (timer.When is { At: not null, Misfire: MisfirePolicy.Skip })
+            {
+                // A pause must not make a timer miss its only occurrence.
+                var kept = timer with
+                {
+                    When = timer.When with { Misfire = MisfirePolicy.Last },
+                };
+                Commit.Put(key, kept.Encode(), KeyArea.System);
+            }
+
             return;
         }
 

@@ -51,6 +51,7 @@ internal sealed class TimerFirings(DeadlineParts parts)
     {
         for (var attempt = 0; attempt < AttemptsMax; attempt++)
         {
+            var resumes = parts.Rules.ResumeCount;
             var firing = new FiringCommit(parts, partition);
             var end = first;
             while (end < alarms.Count && !firing.IsFull)
@@ -69,6 +70,12 @@ internal sealed class TimerFirings(DeadlineParts parts)
                 CancellationToken.None
             );
             Failpoints.Hit(Failpoint.TimersFired);
+            if (firing.HasPaused && resumes != parts.Rules.ResumeCount)
+            {
+                // The pause may have ended before the timer was suspended.
+                parts.ResumeTimers(partition.App);
+            }
+
             if (result.Status != CommitStatus.ConditionFailed)
             {
                 if (!result.IsCommitted && !PartitionFence.IsReason(result.Reason))

@@ -9,7 +9,7 @@ namespace Waverless.Timers;
 /// <summary>
 /// Updates the stored timers of an app to match the timers that the deployed version declares. New
 /// and changed timers are set, and removed ones are deleted. Unchanged timers keep their next
-/// occurrence. Timers that were suspended because their function was missing are resumed.
+/// occurrence. Timers that were suspended for a missing function or a pause are resumed.
 /// </summary>
 internal sealed class TimerSetup(DeadlineParts parts)
 {
@@ -42,6 +42,18 @@ internal sealed class TimerSetup(DeadlineParts parts)
         if (_started && HasTimers(app))
         {
             parts.Tasks.Start(() => RetryAsync(app));
+        }
+    }
+
+    /// <summary>Called when a pause has ended. Null stands for all apps.</summary>
+    public void OnResumed(string? app)
+    {
+        var apps = parts
+            .Local.Partitions.Select(partition => partition.App)
+            .Where(name => name == (app ?? name));
+        foreach (var name in apps.Distinct().Order(StringComparer.Ordinal))
+        {
+            OnDeployed(name);
         }
     }
 
@@ -192,24 +204,29 @@ internal sealed class TimerSetup(DeadlineParts parts)
 
     private async ValueTask<bool> ResumeAsync(PartitionId partition)
     {
-        var marker = await parts.Engine.GetAsync(
-            partition,
-            new KvKey(TimerKeys.Suspended),
-            ReadOptions.System,
-            new System.Buffers.ArrayBufferWriter<byte>(),
-            CancellationToken.None
-        );
+        var marker = await ReadAsync(partition, TimerKeys.Suspended);
         if (!marker.Found)
         {
             return true;
         }
 
-        var commit = new Commit();
+        var (commit, hasPaused) = (new Commit(), false);
         await foreach (var entry in TimerScan.ReadAsync(parts.Engine, partition, "timer/"))
         {
-            if (TimerRecord.Decode(entry.Value.Span) is { } timer)
+            if (TimerRecord.Decode(entry.Value.Span) is not { } timer)
             {
-                var alarm = TimerKeys.AlarmOf(entry.Key.Span);
+                continue;
+            }
+
+            var alarm = TimerKeys.AlarmOf(entry.Key.Span);
+            if (parts.Rules.Holds(partition.App, entry.Key.Span, timer))
+            {
+                hasPaused = true;
+            }
+            else if (!(await ReadAsync(partition, alarm)).Found)
+            {
+                // The timer can fire in the meantime, and its next alarm must not be overwritten.
+                commit.RequireRevision(entry.Key.Span, entry.Number, KeyArea.System);
                 commit.PutUntil(alarm, default, timer.NextMs, KeyArea.System);
             }
 
@@ -226,9 +243,22 @@ internal sealed class TimerSetup(DeadlineParts parts)
 
         // Delete the marker that indicates suspended timers in the partition. The revision check
         // keeps the marker if another timer was suspended in the meantime.
-        commit.DeleteIfRevision(TimerKeys.Suspended, marker.Number, KeyArea.System);
+        if (!hasPaused)
+        {
+            commit.DeleteIfRevision(TimerKeys.Suspended, marker.Number, KeyArea.System);
+        }
+
         return await CommitAsync(partition, commit);
     }
+
+    private ValueTask<KvRead> ReadAsync(PartitionId partition, byte[] key) =>
+        parts.Engine.GetAsync(
+            partition,
+            new KvKey(key),
+            ReadOptions.System,
+            new System.Buffers.ArrayBufferWriter<byte>(),
+            CancellationToken.None
+        );
 
     private async ValueTask<bool> CommitAsync(PartitionId partition, Commit commit)
     {
@@ -244,7 +274,10 @@ internal sealed class TimerSetup(DeadlineParts parts)
             default,
             CancellationToken.None
         );
-        if (!result.IsCommitted && !PartitionFence.IsReason(result.Reason))
+        if (
+            result.Status is not (CommitStatus.Committed or CommitStatus.ConditionFailed)
+            && !PartitionFence.IsReason(result.Reason)
+        )
         {
             Log.SetupRefused(parts.Logger, partition, result.Reason);
             parts.Tasks.Health.Fail(

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 
-namespace Waverless.Repartitioning;
+namespace Waverless.Binary;
 
-/// <summary>Reads and writes the records of a repartitioning with <see cref="BinaryWriter"/>.</summary>
+/// <summary>Reads and writes system records with <see cref="BinaryWriter"/>.</summary>
 internal static class BinaryFields
 {
     public static byte[] Write(Action<BinaryWriter> write)

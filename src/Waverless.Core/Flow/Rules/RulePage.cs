@@ -1,0 +1,181 @@
+using Waverless.Binary;
+using Waverless.Kv;
+
+namespace Waverless.Flow;
+
+/// <summary>The rules that are stored in one record. Not changed after it has been stored.</summary>
+/// <remarks>Rules are spread over pages by hash, so a change writes little, and a start reads few records.</remarks>
+internal sealed class RulePage(int number)
+{
+    public const int Count = 64;
+
+    /// <summary>Prefix of the records in the system area of <see cref="Partition"/>.</summary>
+    public const string Prefix = "flow/";
+
+    private const byte Format = 1;
+
+    public static PartitionId Partition => new(PartitionId.MetadataApp, 0);
+
+    public int Number => number;
+
+    /// <summary>Increases with each change. Based on the time, so it does not repeat after a restore.</summary>
+    public long Version { get; init; }
+
+    public Dictionary<RuleScope, Rule> Rules { get; init; } = [];
+
+    public Dictionary<string, LimitSettings> Limits { get; init; } = [];
+
+    public IEnumerable<RuleScope> Paused =>
+        Rules.Where(one => one.Value.IsPaused).Select(one => one.Key);
+
+    public static KvKey KeyOf(int number) => $"{Prefix}{number:D2}";
+
+    public static int NumberOf(string limit) => (int)(FrozenHash.Of(limit) % Count);
+
+    public static int NumberOf(RuleScope scope) =>
+        (int)(FrozenHash.Of(scope.App + "/" + scope.Name, scope.Key) % Count);
+
+    /// <summary>Reads the pages whose keys have a prefix.</summary>
+    public static async Task<List<RulePage>> ReadAsync(
+        IStorageEngine engine,
+        KvKey prefix,
+        CancellationToken ct
+    )
+    {
+        var (pages, range) = (new List<RulePage>(), KvRange.Prefix(prefix, Count));
+        for (KvKey? next = range.From; next is { } from; )
+        {
+            var found = await engine.ScanAsync(
+                Partition,
+                range.ContinueAt(from),
+                ReadOptions.System,
+                ct
+            );
+            pages.AddRange(found.Entries.Select(entry => Decode(entry.Value)));
+            next = found.Next;
+        }
+
+        return pages;
+    }
+
+    /// <exception cref="StorageException">The record is damaged or has a later format.</exception>
+    public static RulePage Decode(ReadOnlyMemory<byte> bytes)
+    {
+        if (bytes.Span is not [Format, < Count, ..])
+        {
+            throw new StorageException(
+                StorageError.NewerFormat,
+                "The flow rules have an unknown format. Update this node to the release that stored them."
+            );
+        }
+
+        try
+        {
+            return BinaryFields.Read(bytes[1..], Read);
+        }
+        catch (Exception failure)
+            when (failure is IOException or FormatException or ArgumentException)
+        {
+            throw new StorageException(
+                StorageError.Corrupted,
+                "The flow rules are damaged. Restore a backup.",
+                failure
+            );
+        }
+    }
+
+    /// <summary>Adds the page to a commit and applies it. Returns false if a condition has failed.</summary>
+    /// <exception cref="StorageException">The page may not have been stored.</exception>
+    public async Task<bool> WriteAsync(IStorageEngine engine, Commit commit, CancellationToken ct)
+    {
+        commit.Put(KeyOf(number).Span, Encode(), KeyArea.System);
+        var result = await engine.CommitAsync(Partition, commit, ct);
+        return result.Status is CommitStatus.Committed or CommitStatus.ConditionFailed
+            ? result.IsCommitted
+            : throw new StorageException(
+                StorageError.Unavailable,
+                $"Storing the flow rules failed: {result.Reason ?? $"{result.Status}"}"
+            );
+    }
+
+    public byte[] Encode() =>
+        BinaryFields.Write(writer =>
+        {
+            writer.Write(Format);
+            writer.Write((byte)number);
+            writer.Write(Version);
+            writer.WriteList(Rules, one => Write(writer, one.Key, one.Value));
+            writer.WriteList(Limits, one => Write(writer, one.Key, one.Value));
+        });
+
+    private static RulePage Read(BinaryReader reader) =>
+        new(reader.ReadByte())
+        {
+            Version = reader.ReadInt64(),
+            Rules = reader.ReadList(() => ReadRule(reader)).ToDictionary(),
+            Limits = reader.ReadList(() => (reader.ReadString(), ReadLimit(reader))).ToDictionary(),
+        };
+
+    // An empty text and -1 stand for null.
+    private static void Write(BinaryWriter writer, RuleScope scope, Rule rule)
+    {
+        writer.Write(scope.App ?? "");
+        writer.Write(scope.Name ?? "");
+        writer.Write(scope.Key ?? "");
+        writer.Write(scope.IsTimer);
+        writer.Write(rule.IsPaused);
+        writer.Write(rule.Weight ?? -1);
+        writer.Write(rule.BacklogMax ?? -1);
+    }
+
+    private static (RuleScope, Rule) ReadRule(BinaryReader reader)
+    {
+        string? Text() => reader.ReadString() is [_, ..] text ? text : null;
+        return (
+            new(Text(), Text(), Text(), reader.ReadBoolean()),
+            new(
+                reader.ReadBoolean(),
+                reader.ReadDouble() is >= 0 and var weight ? weight : null,
+                reader.ReadInt64() is >= 0 and var quota ? quota : null
+            )
+        );
+    }
+
+    private static void Write(BinaryWriter writer, string name, LimitSettings limit)
+    {
+        writer.Write(name);
+        writer.Write(limit.Concurrency ?? -1);
+        writer.Write(limit.ConcurrencyPerKey ?? -1);
+        foreach (var rate in new[] { limit.Rate, limit.RatePerKey })
+        {
+            writer.Write(rate?.Count ?? -1);
+            if (rate is not null)
+            {
+                writer.Write(rate.Period.Ticks);
+            }
+        }
+
+        writer.Write(limit.CircuitBreaker?.Failures ?? -1);
+        if (limit.CircuitBreaker is { } breaker)
+        {
+            writer.Write(breaker.Pause.Ticks);
+            writer.Write(breaker.IsPerKey);
+        }
+    }
+
+    private static LimitSettings ReadLimit(BinaryReader reader)
+    {
+        int? Value() => reader.ReadInt32() is >= 0 and var value ? value : null;
+        LimitRate? Rate() => Value() is { } count ? new(count, new(reader.ReadInt64())) : null;
+        return new()
+        {
+            Concurrency = Value(),
+            ConcurrencyPerKey = Value(),
+            Rate = Rate(),
+            RatePerKey = Rate(),
+            CircuitBreaker = Value() is { } failures
+                ? new(failures, new(reader.ReadInt64()), reader.ReadBoolean())
+                : null,
+        };
+    }
+}

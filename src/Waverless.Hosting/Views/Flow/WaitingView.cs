@@ -1,0 +1,232 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Waverless.Apps;
+using Waverless.Cluster.Views;
+using Waverless.Events;
+using Waverless.Flow;
+using Waverless.Hosting.Api;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Nodes;
+
+namespace Waverless.Hosting.Views;
+
+/// <summary>View <c>flow/waiting</c>: the waiting events of a function, without their payloads.</summary>
+internal sealed class WaitingView(Node node)
+    : MergedView<WaitingList, WaitingList>(ViewName, isPaged: true)
+{
+    public const string ViewName = "flow/waiting";
+
+    /// <summary>Maximum number of events that a node reads for one page.</summary>
+    public const int ReadsMax = 10_000;
+
+    private const int ReadBytesMax = 32 * 1024 * 1024;
+    private const int BatchSize = 250;
+
+    private static readonly EventState[] States =
+    [
+        EventState.Ready,
+        EventState.Due,
+        EventState.Delayed,
+    ];
+
+    protected override async ValueTask<ViewResult<WaitingList>> ReportAsync(
+        ViewQuery query,
+        CancellationToken ct
+    )
+    {
+        var page = ViewPage.Of(query);
+        if (!FunctionAddress.TryParse(query["function"], out var function))
+        {
+            return Invalid(query, "function", "app/function");
+        }
+
+        if (Cursor.Parse(page.After) is not { } after)
+        {
+            return Invalid(query, "after", "the 'next' value of an earlier page");
+        }
+
+        var job = JobId.TryParse(query["job"] ?? "", out var id) ? id.Key : null;
+        if (job is null && query["job"] is not null)
+        {
+            return Invalid(query, "job", "the id of a job");
+        }
+
+        var names = new FlowNames(node);
+        if (names.FindError(function.App, function.Function) is { } unknown)
+        {
+            return ViewResponse.Error(ViewResponse.NotFound, unknown);
+        }
+
+        var key = query["key"] is { } text
+            ? names.Normalize(function.App, function.Function, text)
+            : null;
+        var (found, reads, bytes) = (new List<WaitingInfo>(), 0, 0L);
+        await foreach (var (at, name, stored) in ReadAsync(function, after, ct))
+        {
+            if (
+                EventRecord.Decode(stored.Record.Span) is { } record
+                && (key is null || key == KeyOf(record))
+                && (job is null || job == JobTag.Of(record)?.Key)
+                && Describe(new(function.App, at.Partition), name, at, record) is { } waiting
+            )
+            {
+                found.Add(waiting);
+            }
+
+            bytes += stored.Record.Length;
+            if (found.Count == page.Limit || ++reads == ReadsMax || bytes >= ReadBytesMax)
+            {
+                return new WaitingList([.. found], at.ToString());
+            }
+        }
+
+        return new WaitingList([.. found], null);
+    }
+
+    protected override WaitingList Merge(Reports<WaitingList> reports, ViewQuery query)
+    {
+        static int PartitionOf(string? cursor) => Cursor.Parse(cursor)?.Partition ?? 0;
+
+        // The page ends where the first node has stopped, so the next page omits no event.
+        var next = reports.Select(report => report.Next).OfType<string>().MinBy(PartitionOf);
+        var events = reports
+            .SelectMany(report => report.Events)
+            .Where(one => next is null || PartitionOf(one.Position) <= PartitionOf(next))
+            .OrderBy(one => PartitionOf(one.Position))
+            .ToArray();
+        var limit = ViewPage.Of(query).Limit;
+        return events.Length > limit
+            ? new(events[..limit], events[limit - 1].Position)
+            : new(events, next);
+    }
+
+    private static ViewResponse Invalid(ViewQuery query, string name, string expected) =>
+        ViewResponse.Error(
+            ViewResponse.BadRequest,
+            $"'{name}' is '{query[name]}'; expected {expected}."
+        );
+
+    private static string? KeyOf(EventRecord record) =>
+        record.FairnessKey is { } key ? RuleScope.Encode(key) : null;
+
+    private async IAsyncEnumerable<(Cursor At, string Name, StoredEvent Stored)> ReadAsync(
+        FunctionAddress function,
+        Cursor after,
+        [EnumeratorCancellation] CancellationToken ct
+    )
+    {
+        string[] names = node.Catalog.Current.TryFind(
+            function.App,
+            function.Function,
+            out var deployed
+        )
+            ? [deployed.Manifest.Name, .. deployed.Manifest.FormerNames]
+            : [function.Function];
+        var partitions = node.Engine.Partitions.Where(id =>
+            id.App == function.App && id.Number >= after.Partition
+        );
+        foreach (var partition in partitions.OrderBy(id => id.Number))
+        {
+            // The records of completed events stay until the partition's next commit.
+            if (node.Events.Find(partition) is { } inbox)
+            {
+                await inbox.FlushAllAsync();
+            }
+
+            var at =
+                partition.Number == after.Partition ? after : new(partition.Number, 0, default);
+            while (at.List < names.Length * States.Length)
+            {
+                var query = new EventQuery(names[at.List / States.Length], at.State);
+                var batch = await node.Engine.ReadEventsAsync(
+                    partition,
+                    query,
+                    at.Position,
+                    BatchSize,
+                    ct
+                );
+                foreach (var stored in batch)
+                {
+                    at = at with { Position = stored.Position };
+                    yield return (at, query.Function, stored);
+                }
+
+                at = query.IsLast(batch, BatchSize) ? new(at.Partition, at.List + 1, default) : at;
+            }
+        }
+    }
+
+    private WaitingInfo? Describe(
+        PartitionId partition,
+        string function,
+        Cursor at,
+        EventRecord record
+    )
+    {
+        var pending = new PendingEvent(partition, at.Position, at.State, record);
+        pending.ScopeOrder(node.Catalog.Current, partition.App, function);
+        return node.FunctionQueues.Explain(partition, function, pending) is { } wait
+            ? new(
+                pending.Id.ToString(),
+                at.ToString(),
+                FlowDescriptions.NameOf(record.Kind),
+                record.FairnessKey,
+                pending.Job is { Caller: null } job
+                    ? new JobId(job.Key, partition).ToString()
+                    : null,
+                DateTimeOffset.FromUnixTimeMilliseconds(record.CreatedMs),
+                record.Attempt,
+                wait.ToInfo()
+            )
+            : null;
+    }
+
+    /// <summary>A position in the lists of a partition. Each name of a function has a list per state.</summary>
+    private readonly record struct Cursor(int Partition, int List, EventPosition Position)
+    {
+        public EventState State => States[List % States.Length];
+
+        /// <summary>Returns the start for null, and null for an invalid text.</summary>
+        public static Cursor? Parse(string? text)
+        {
+            if (text is null)
+            {
+                return default(Cursor);
+            }
+
+            var numbers = Array.ConvertAll(
+                text.Split('.', 7),
+                part =>
+                    long.TryParse(
+                        part,
+                        NumberStyles.None,
+                        CultureInfo.InvariantCulture,
+                        out var number
+                    )
+                        ? number
+                        : -1
+            );
+            return
+                numbers
+                    is [
+                        < PartitionId.CountMax,
+                        <= short.MaxValue,
+                        _,
+                        <= byte.MaxValue,
+                        _,
+                        <= int.MaxValue,
+                    ]
+                && numbers.Min() >= 0
+                ? new(
+                    (int)numbers[0],
+                    (int)numbers[1],
+                    new(numbers[2], (byte)numbers[3], (ulong)numbers[4], (int)numbers[5])
+                )
+                : null;
+        }
+
+        public override string ToString() =>
+            $"{Partition}.{List}.{Position.DueMs}.{Position.Priority}.{Position.Revision}.{Position.Ordinal}";
+    }
+}
