@@ -155,6 +155,8 @@ public sealed class WaverlessHttpOptions
 
     internal Func<HttpContext, string?>? TenantOf { get; private set; }
 
+    internal Func<HttpContext, string?>? FairnessKeyOf { get; private set; }
+
     /// <summary>
     /// Adds conventions to the endpoints of one .NET function, such as <c>AddEndpointFilter</c> or
     /// <c>RequireRateLimiting</c>.
@@ -176,5 +178,18 @@ public sealed class WaverlessHttpOptions
     {
         ArgumentNullException.ThrowIfNull(tenantOf);
         TenantOf = tenantOf;
+    }
+
+    /// <summary>
+    /// Names the fairness key of HTTP calls, for per-key limits and for all work that the calls start.
+    /// </summary>
+    /// <param name="keyOf">
+    /// Returns the key of a request, such as a claim of its user. Null or empty selects the partition key.
+    /// A request whose key has control characters or more than 255 bytes gets status 400.
+    /// </param>
+    public void UseFairnessKey(Func<HttpContext, string?> keyOf)
+    {
+        ArgumentNullException.ThrowIfNull(keyOf);
+        FairnessKeyOf = keyOf;
     }
 }

@@ -132,6 +132,12 @@ public sealed class FunctionCall
     /// </summary>
     public string TraceState => _call.Tracestate;
 
+    /// <summary>Tenant or other group of the call. Empty if there is none.</summary>
+    public string FairnessKey => _call.FairnessKey;
+
+    /// <summary>Priority of the call, which its messages inherit.</summary>
+    public MessagePriority Priority => (MessagePriority)_call.Priority;
+
     /// <summary>
     /// Number of the invocation, as in the node's log. 0 for HTTP requests to the process's own
     /// endpoint.

@@ -111,6 +111,8 @@ public sealed class KvBatch
             message.Priority = (int)options.Priority;
             message.IdempotencyKey = options.IdempotencyKey ?? "";
             message.OrderingKey = options.OrderingKey ?? "";
+            message.FairnessKey = options.FairnessKey ?? "";
+            message.IsNormal = options.IsNormal;
         }
 
         return Add(new Operation { Enqueue = message });

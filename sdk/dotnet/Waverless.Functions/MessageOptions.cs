@@ -9,8 +9,12 @@ public sealed class MessageOptions
     /// </summary>
     public TimeSpan Delay { get; init; }
 
-    /// <summary>Priority of the message. Default: <see cref="MessagePriority.Normal"/>.</summary>
-    public MessagePriority Priority { get; init; }
+    /// <summary>Priority of the message. If it is not set, the priority of the call applies.</summary>
+    public MessagePriority Priority
+    {
+        get;
+        init => (field, IsNormal) = (value, value == MessagePriority.Normal);
+    }
 
     /// <summary>
     /// Key that identifies the message. A second message with the same key is dropped. Default:
@@ -22,4 +26,9 @@ public sealed class MessageOptions
     /// Messages with the same ordering key are processed in order. Default: null.
     /// </summary>
     public string? OrderingKey { get; init; }
+
+    /// <summary>Tenant or other group of the message. Default: null, for the key of the call.</summary>
+    public string? FairnessKey { get; init; }
+
+    internal bool IsNormal { get; private init; }
 }

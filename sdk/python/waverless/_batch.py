@@ -75,9 +75,10 @@ class Batch:
         payload: object = b"",
         *,
         delay: Duration = 0,
-        priority: Priority = "normal",
+        priority: Priority | None = None,
         idempotency_key: str = "",
         ordering_key: str = "",
+        fairness_key: str = "",
     ) -> Batch:
         """Sends a message that triggers a function after the commit.
 
@@ -92,9 +93,11 @@ class Batch:
             function,
             to_bytes(payload),
             delay_ms,
-            _PRIORITIES[priority],
+            0 if priority is None else _PRIORITIES[priority],
             idempotency_key,
             ordering_key,
+            fairness_key=fairness_key,
+            is_normal=priority == "normal",
         )
         return self._add(Operation(enqueue=message))
 

@@ -64,9 +64,10 @@ class BlockingCall(CallFacts):
         payload: object = b"",
         *,
         delay: Duration = 0,
-        priority: Priority = "normal",
+        priority: Priority | None = None,
         idempotency_key: str = "",
         ordering_key: str = "",
+        fairness_key: str = "",
     ) -> None:
         """Sends one message. See Batch.enqueue."""
         batch = Batch().enqueue(
@@ -76,6 +77,7 @@ class BlockingCall(CallFacts):
             priority=priority,
             idempotency_key=idempotency_key,
             ordering_key=ordering_key,
+            fairness_key=fairness_key,
         )
         self.commit(batch)
 

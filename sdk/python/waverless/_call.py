@@ -98,9 +98,10 @@ class Call(CallFacts):
         payload: object = b"",
         *,
         delay: Duration = 0,
-        priority: Priority = "normal",
+        priority: Priority | None = None,
         idempotency_key: str = "",
         ordering_key: str = "",
+        fairness_key: str = "",
     ) -> None:
         """Sends one message. See Batch.enqueue."""
         batch = Batch().enqueue(
@@ -110,6 +111,7 @@ class Call(CallFacts):
             priority=priority,
             idempotency_key=idempotency_key,
             ordering_key=ordering_key,
+            fairness_key=fairness_key,
         )
         await self.commit(batch)
 

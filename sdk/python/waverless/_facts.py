@@ -128,6 +128,16 @@ class CallFacts:
         return self.message.tracestate
 
     @property
+    def fairness_key(self) -> str:
+        """Tenant or other group of the call. Empty if there is none."""
+        return self.message.fairness_key
+
+    @property
+    def priority(self) -> str:
+        """Priority of the call, which its messages inherit: low, normal or high."""
+        return {-1: "low", 1: "high"}.get(self.message.priority, "normal")
+
+    @property
     def invocation(self) -> int:
         """Id of the call in the node's log."""
         return self.message.invocation

@@ -124,6 +124,8 @@ class CallMessage(Message):
     # than a short function.
     request: bytes = _bytes(14)
     timer: TimerFiring | None = _optional(15, TimerFiring)
+    fairness_key: str = _string(20)
+    priority: int = _sint32(21)
 
 
 @dataclass(slots=True)
@@ -207,6 +209,8 @@ class Enqueue(Message):
     priority: int = _sint32(4)
     idempotency_key: str = _string(5)
     ordering_key: str = _string(6)
+    fairness_key: str = _string(9)
+    is_normal: bool = _bool(10)
 
 
 @dataclass(slots=True)

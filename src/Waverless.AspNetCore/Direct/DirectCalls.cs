@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
+using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Functions;
 using Waverless.Invocations;
 using Yarp.ReverseProxy.Forwarder;
@@ -14,13 +15,19 @@ namespace Waverless.AspNetCore.Direct;
 /// Forwards requests to an app's own HTTP server (<c>call: direct</c>). Each request counts as a
 /// normal invocation for limits, metrics and shutdown.
 /// </summary>
-internal sealed class DirectCalls(NodeAccess node, TimeSpan silenceMax)
+internal sealed class DirectCalls(NodeAccess node, CallerIdentity callers, TimeSpan silenceMax)
 {
     private readonly Lazy<IHttpForwarder> _forwarder = new(Forwarders.Create);
     private readonly ForwarderRequestConfig _defaultConfig = CreateConfig(silenceMax);
 
     public async Task HandleAsync(HttpContext context, DeployedFunction function, string? partition)
     {
+        if (callers.RejectFairnessKey(context, out var fairnessKey) is { } invalid)
+        {
+            await invalid;
+            return;
+        }
+
         RequestBody.SetServerLimit(context, function.Manifest.Limits.Body);
 
         // The function's timeout determines how long the app may take to begin its response.
@@ -31,6 +38,7 @@ internal sealed class DirectCalls(NodeAccess node, TimeSpan silenceMax)
             Target = function,
             Trigger = TriggerKind.Http,
             PartitionKey = partition,
+            FairnessKey = fairnessKey,
             Trace = TraceHeaders.Incoming(context),
             HttpMethod = context.Request.Method,
             HttpPath = context.Request.Path.Value,

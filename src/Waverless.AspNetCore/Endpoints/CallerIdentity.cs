@@ -5,6 +5,9 @@ using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Waverless.AspNetCore.Functions;
+using Waverless.AspNetCore.Problems;
+using Waverless.Flow;
 
 namespace Waverless.AspNetCore.Endpoints;
 
@@ -65,6 +68,15 @@ internal sealed class CallerIdentity(IServiceProvider services, WaverlessHttpOpt
         // In a host with sign-in, anonymous callers used to share their keys with users without a name.
         var principal = OwnerOf(context) ?? (_hasSignIn ? $"{Mark}" : null);
         return (principal, principal is null ? null : FormerNameOf(context));
+    }
+
+    /// <summary>Finds the fairness key of a request. Returns the response if the key is invalid.</summary>
+    public Task? RejectFairnessKey(HttpContext context, out string? key)
+    {
+        key = options.FairnessKeyOf?.Invoke(context) is { Length: > 0 } named ? named : null;
+        return FairnessKeys.FindError(key) is { } error
+            ? FunctionResponder.RejectAsync(context, StatusTable.BadRequest, error)
+            : null;
     }
 
     /// <summary>Returns whether the caller owns a job, which an earlier release may have stored.</summary>

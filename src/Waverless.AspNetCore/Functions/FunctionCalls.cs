@@ -175,6 +175,11 @@ internal sealed class FunctionCalls(
     private Task RunAsync(in Call call, Payload payload)
     {
         var (context, function, wishes) = (call.Context, call.Function, call.Wishes);
+        if (callers.RejectFairnessKey(context, out var fairnessKey) is { } invalid)
+        {
+            return invalid;
+        }
+
         var isPlain = !call.Query.WaitForCascade && wishes.IdempotencyKey is null;
         var isQuick = isPlain && function.Statistics.IsShort;
         var caller = CallCancellation.Rent(context, node.DrainOver);
@@ -187,6 +192,7 @@ internal sealed class FunctionCalls(
             Trigger = TriggerKind.Http,
             WaitForCascade = call.Query.WaitForCascade,
             PartitionKey = call.Partition,
+            FairnessKey = fairnessKey,
             IdempotencyKey = wishes.IdempotencyKey,
             Principal = principal,
             FormerPrincipal = former,

@@ -30,7 +30,7 @@ internal static class FunctionRoutes
         var callers = new CallerIdentity(routes.ServiceProvider, options);
         var endpoint = new FunctionEndpoint(
             node,
-            new DirectCalls(node, options.DirectSilenceMax),
+            new DirectCalls(node, callers, options.DirectSilenceMax),
             new FunctionCalls(node, callers, routes.ServiceProvider.GetService<CarriedServices>()),
             own
         );

@@ -29,6 +29,9 @@ internal static class CallCodec
                 Low = trace.TraceLow,
                 Span = trace.Span,
                 Flags = trace.Flags,
+                FairnessKey = request.FairnessKey ?? "",
+                Priority = request.Flow.Priority - EventPosition.NormalPriority,
+                FollowsEvent = request.Flow.FollowsEvent,
             },
         };
         if ((trace with { Carried = request.Carried }).Text is { } state)
@@ -113,6 +116,7 @@ internal static class CallCodec
             Principal = wire.HasPrincipal ? wire.Principal : null,
             FormerPrincipal = wire.HasFormerPrincipal ? wire.FormerPrincipal : null,
             Carried = TraceOf(wire).Carried,
+            Flow = TraceOf(wire),
             Hops = (int)Math.Min(wire.Hops, int.MaxValue),
             Trace = TraceOf(wire).ToContext(),
             Exchange = exchange,
@@ -134,6 +138,9 @@ internal static class CallCodec
             ? new TraceRef(trace.High, trace.Low, trace.Span, (byte)trace.Flags)
             {
                 Text = trace.HasState ? trace.State : null,
+                FairnessKey = trace.FairnessKey is "" ? null : trace.FairnessKey,
+                Priority = (byte)(EventPosition.NormalPriority + trace.Priority),
+                FollowsEvent = trace.FollowsEvent,
             }
             : default;
 

@@ -16,6 +16,7 @@ namespace Waverless.Invocations;
 public sealed class Invocation
 {
     private Payload _payload;
+    private TraceRef _trace;
 
     /// <summary>Id of the attempt, unique on this node. Used in logs.</summary>
     public required ulong Id { get; init; }
@@ -40,7 +41,10 @@ public sealed class Invocation
     public string? PartitionKey { get; internal set; }
 
     /// <summary>Key for fairness and per-key limits. Null if there is none.</summary>
-    internal string? FairnessKey => Trace.FairnessKey ?? FairnessKeys.Of(PartitionKey);
+    public string? FairnessKey => _trace.FairnessKey ?? FairnessKeys.Of(PartitionKey);
+
+    /// <summary>Priority of the event or of the calling function. Normal if there is neither.</summary>
+    public MessagePriority Priority => (MessagePriority)_trace.Priority;
 
     /// <summary>Trigger that started the function.</summary>
     public required TriggerKind Trigger { get; init; }
@@ -125,7 +129,20 @@ public sealed class Invocation
     public CascadeRef Cascade { get; init; }
 
     /// <summary>Trace that the invocation continues.</summary>
-    public TraceRef Trace { get; init; }
+    public TraceRef Trace
+    {
+        get => _trace;
+        init => _trace = value;
+    }
+
+    /// <summary>The key and priority of work that the invocation starts, without a trace context.</summary>
+    internal TraceRef Inherited =>
+        new()
+        {
+            FairnessKey = FairnessKey,
+            Priority = _trace.Priority,
+            FollowsEvent = _trace.FollowsEvent || Event is not null,
+        };
 
     /// <summary>
     /// Values of the caller's scoped services. Null if there are none. A batch and a workflow have none,
@@ -241,6 +258,9 @@ public sealed class Invocation
             }
         }
     }
+
+    /// <summary>Replaces the fairness key and the priority.</summary>
+    internal void SetFlow(in TraceRef flow) => _trace = _trace.WithFlowOf(flow);
 
     /// <summary>Returns a copy with another payload.</summary>
     internal Invocation WithInput(in Payload input)

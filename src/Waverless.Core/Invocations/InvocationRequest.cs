@@ -1,13 +1,15 @@
 using System.Diagnostics;
 using System.Security.Claims;
 using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Flow;
 
 namespace Waverless.Invocations;
 
 /// <summary>A call of a function by host code or by an HTTP request.</summary>
 public sealed class InvocationRequest
 {
-    private readonly RareParts? _rare;
+    private RareParts? _rare;
     private string? _partitionKey;
 
     /// <summary>Creates a call.</summary>
@@ -56,6 +58,28 @@ public sealed class InvocationRequest
     {
         get => _partitionKey;
         init => _partitionKey = value;
+    }
+
+    /// <inheritdoc cref="Kv.MessageOptions.FairnessKey"/>
+    /// <exception cref="ArgumentException">The key is invalid.</exception>
+    public string? FairnessKey
+    {
+        get => _rare?.Flow.FairnessKey;
+        init => Flow = Flow.Named(FairnessKeys.Checked(value));
+    }
+
+    /// <summary>The named or inherited key and priority, without a trace context.</summary>
+    internal TraceRef Flow
+    {
+        get => _rare?.Flow ?? default;
+        init =>
+            _rare =
+                value.HasFlow || value.FollowsEvent
+                    ? (_rare ?? new()) with
+                    {
+                        Flow = default(TraceRef).WithFlowOf(value),
+                    }
+                    : _rare;
     }
 
     /// <summary>
@@ -188,6 +212,26 @@ public sealed class InvocationRequest
     /// <value>Default: the trace of the current activity.</value>
     public ActivityContext? Trace { get; init; }
 
+    /// <summary>Returns the call with the key and priority of the calling code.</summary>
+    internal InvocationRequest InScope()
+    {
+        if (Hops > 0 || FairnessScope.Inherited is not { HasFlow: true } flow)
+        {
+            return this;
+        }
+
+        var copy = (InvocationRequest)MemberwiseClone();
+        copy._rare = (_rare ?? new()) with { Flow = flow.Named(FairnessKey) };
+        return copy;
+    }
+
+    /// <summary>Returns the trace that the call continues, with its carried values and key.</summary>
+    internal TraceRef ToTrace()
+    {
+        var trace = TraceRef.From(Trace ?? Activity.Current?.Context ?? default);
+        return _rare is null ? trace : trace.WithFlowOf(Flow) with { Carried = Carried };
+    }
+
     /// <summary>Returns a copy of the call with another partition key and payload.</summary>
     internal InvocationRequest With(string? partitionKey, in Payload payload)
     {
@@ -205,6 +249,7 @@ public sealed class InvocationRequest
         string? Carried = null,
         IResponseSink? Sink = null,
         long? StreamBytes = null,
-        string? PathBase = null
+        string? PathBase = null,
+        TraceRef Flow = default
     );
 }

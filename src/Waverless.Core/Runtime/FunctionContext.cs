@@ -69,6 +69,12 @@ public sealed class FunctionContext
     /// </summary>
     public string? EncodedPartitionKey => Call.PartitionKey;
 
+    /// <inheritdoc cref="Invocation.FairnessKey"/>
+    public string? FairnessKey => Call.FairnessKey;
+
+    /// <inheritdoc cref="Invocation.Priority"/>
+    public MessagePriority Priority => Call.Priority;
+
     /// <summary>
     /// Key that was written or deleted. Null if the invocation was not started by a key event.
     /// </summary>

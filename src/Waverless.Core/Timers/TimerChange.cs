@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
@@ -7,11 +8,15 @@ namespace Waverless.Timers;
 /// <summary>A timer that a batch sets, or deletes if <see cref="Timer"/> is null.</summary>
 internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
 {
+    /// <summary>Fairness key of the batch that the change comes from. Null if it named none.</summary>
+    public string? FairnessKey { get; init; }
+
     /// <summary>Adds changes to a commit. Returns a failed result if one is rejected, or null.</summary>
     /// <param name="catalog">Deployed apps.</param>
     /// <param name="app">App of the timers.</param>
     /// <param name="timers">The changes. Null if there are none.</param>
     /// <param name="key">Partition key of the writer, in normal form. Null if it has none.</param>
+    /// <param name="flow">Fairness key and priority of the writer.</param>
     /// <param name="commit">The commit.</param>
     /// <param name="nowMs">Time at which the schedules begin, in Unix milliseconds.</param>
     public static CommitResult? AddAll(
@@ -19,6 +24,7 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
         string app,
         IReadOnlyList<TimerChange>? timers,
         string? key,
+        in TraceRef flow,
         Commit commit,
         long nowMs
     )
@@ -36,8 +42,9 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
         var scope = catalog.Apps.GetValueOrDefault(app) is { Partitions.IsKeyed: true }
             ? key
             : null;
-        foreach (var (name, timer) in timers)
+        foreach (var change in timers)
         {
+            var (name, timer) = change;
             var stored = TimerKeys.TimerOf(name, scope);
             if (timer is null)
             {
@@ -79,6 +86,12 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
                 When = timer.When,
                 Payload = timer.Payload,
                 PartitionKey = scope ?? RecordedKey(function.App, timer, key),
+
+                // Earlier releases, which can run an app without keys, could not parse the cron expression.
+                Flow =
+                    timer.When.Cron is null || function.App.Manifest.IsKeyed
+                        ? flow.Named(change.FairnessKey)
+                        : default,
             };
             Set(commit, stored, record, nowMs);
         }

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Binary;
+using Waverless.Events;
 
 namespace Waverless.Timers;
 
@@ -20,6 +21,7 @@ namespace Waverless.Timers;
 /// </list>
 /// A timer without the last field is written as version 1. The cron expression is an
 /// <see cref="AnnotatedText"/> with the partition key. Earlier releases ignore it for the other kinds.
+/// A null character, the priority as one character, and the fairness key can follow the expression.
 /// </remarks>
 internal sealed record TimerRecord
 {
@@ -37,6 +39,9 @@ internal sealed record TimerRecord
 
     /// <summary>Partition key of the code that set the timer. Null if it had none.</summary>
     public string? PartitionKey { get; init; }
+
+    /// <summary>Fairness key and priority of the code that set the timer.</summary>
+    public TraceRef Flow { get; init; }
 
     /// <summary>
     /// The first occurrence for which the timer has not fired, in Unix milliseconds.
@@ -76,10 +81,13 @@ internal sealed record TimerRecord
     {
         var function = Encoding.UTF8.GetBytes(Function);
         var zone = Encoding.UTF8.GetBytes(When.Zone);
+        var cron = Flow.HasFlow
+            ? $"{When.Cron}\0{(char)Flow.Priority}{Flow.FairnessKey}"
+            : When.Cron;
         var encoded = new byte[
             FixedBytes
                 + PrefixedLength(function.Length)
-                + AnnotatedText.Bytes(When.Cron, PartitionKey)
+                + AnnotatedText.Bytes(cron, PartitionKey)
                 + PrefixedLength(zone.Length)
                 + PrefixedLength(Payload.Length)
                 + (FiredAhead is null ? 0 : FiredAheadBytes)
@@ -95,7 +103,7 @@ internal sealed record TimerRecord
         );
         var rest = encoded.AsSpan(FixedBytes);
         Append(ref rest, function);
-        rest = rest[AnnotatedText.Write(rest, When.Cron, PartitionKey)..];
+        rest = rest[AnnotatedText.Write(rest, cron, PartitionKey)..];
         Append(ref rest, zone);
         Append(ref rest, Payload.Span);
         if (FiredAhead is { } fired)
@@ -133,6 +141,13 @@ internal sealed record TimerRecord
             return null;
         }
 
+        var flow = default(TraceRef);
+        if (cron.Split('\0', 2) is [var expression, [var priority, .. var key]])
+        {
+            cron = expression;
+            flow = new() { Priority = (byte)priority, FairnessKey = key is "" ? null : key };
+        }
+
         var ms = BinaryPrimitives.ReadInt64LittleEndian(encoded[(NextOffset + sizeof(long))..]);
         var timer = new FunctionTimer
         {
@@ -147,6 +162,7 @@ internal sealed record TimerRecord
                 Function = Encoding.UTF8.GetString(function),
                 When = timer,
                 PartitionKey = partitionKey,
+                Flow = flow,
                 Payload = payload.IsEmpty ? default : payload.ToArray(),
                 NextMs = BinaryPrimitives.ReadInt64LittleEndian(encoded[NextOffset..]),
                 FiredAhead = rest.IsEmpty

@@ -1,8 +1,7 @@
-using System.Diagnostics;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
-using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
@@ -99,6 +98,10 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     {
         var home = run.HomeIn(location.Layout);
         start = start with { Home = home };
+        run = run with
+        {
+            Flow = FairnessScope.Inherited.Named(start.Options.FairnessKey).For(run.Key),
+        };
         List<Message> messages = [start];
         if (start.Options.Delay > TimeSpan.Zero)
         {
@@ -313,7 +316,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
                 await TryCommitAsync(
                     location.Home,
                     location.Replace(running),
-                    [message with { Home = location.Home }],
+                    [InFlowOf(workflow, message) with { Home = location.Home }],
                     ct
                 )
             )
@@ -342,6 +345,17 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         ReadOnlyMemory<byte> payload = default
     ) => WorkflowMessage.Create(function, id, new WorkflowInput(kind, step), payload);
 
+    /// <summary>Gives a message the key and priority of its workflow, for pauses and limits.</summary>
+    private static Message InFlowOf(Workflow workflow, Message message) =>
+        message with
+        {
+            Options = message.Options with
+            {
+                FairnessKey = workflow.Flow.FairnessKey ?? workflow.PartitionKey,
+                Priority = (MessagePriority)workflow.Flow.Priority,
+            },
+        };
+
     private async ValueTask<bool> SendAsync(Message message, CancellationToken ct)
     {
         var id = message.Options.OrderingKey!;
@@ -354,7 +368,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         return await TryCommitAsync(
             LocationOf(message.Target, id).Directory,
             new Commit(),
-            [message],
+            [InFlowOf(workflow, message)],
             ct
         );
     }
@@ -367,7 +381,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CancellationToken ct
     )
     {
-        var trace = Activity.Current is { } activity ? TraceRef.From(activity.Context) : default;
+        var trace = FairnessScope.Trace;
         var origin = new CommitOrigin(null, default, trace) { Messages = messages };
         var result = await commits.CommitAsync(home.App, home, commit, origin, ct);
         return result.IsCommitted || result.Status == CommitStatus.ConditionFailed

@@ -36,7 +36,9 @@ internal static class WorkPlacement
                     ? to.IdOfValue(WorkKeys.Of(target, record)).Number
                 : record.Key.Span.StartsWith("@"u8) ? 0
                 : to.PartitionOf(record.Key.Span);
-            return new((home, record));
+            return new(
+                (home, record.WithPartitionKey(target is null ? null : WorkKeys.Of(target, record)))
+            );
         }
 
         var isEarlier =
@@ -45,7 +47,7 @@ internal static class WorkPlacement
             && WorkKeys.PredatesKeys(app.Partitions, record.CreatedMs);
         if (target is not null)
         {
-            record = WithKey(record, WorkKeys.Of(target, record));
+            record = record.WithPartitionKey(WorkKeys.Of(target, record));
         }
 
         if (
@@ -174,9 +176,6 @@ internal static class WorkPlacement
     private static string[] PartsOf(ReadOnlySpan<byte> systemKey) =>
         systemKey.StartsWith("workflow"u8) ? Encoding.UTF8.GetString(systemKey).Split('/', 4) : [];
 
-    private static EventRecord WithKey(EventRecord record, string? key) =>
-        key is null || key == record.PartitionKey ? record : record with { PartitionKey = key };
-
     /// <summary>Returns the workflow that has sent a call or started a child. Otherwise null.</summary>
     private static ReplyAddress? SenderOf(EventRecord record) =>
         WorkflowInput.Of(record) is { IsStart: true } start
@@ -194,7 +193,14 @@ internal static class WorkPlacement
     )
     {
         var key = await KeyOfAsync(app, engine, sender, AncestorsMax);
-        return await PlaceAsync(app, to, engine, at, target.Address.Function, WithKey(record, key));
+        return await PlaceAsync(
+            app,
+            to,
+            engine,
+            at,
+            target.Address.Function,
+            record.WithPartitionKey(key)
+        );
     }
 
     private static ValueTask<(int, EventRecord)> PlaceAsync(

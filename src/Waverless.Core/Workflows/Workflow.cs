@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -24,6 +25,9 @@ public sealed record Workflow
     /// Value that selects the partition of a workflow without a key. Null for the id, empty for partition 0.
     /// </summary>
     internal string? Anchor { get; init; }
+
+    /// <summary>Priority of the start, and its fairness key unless that is the partition key.</summary>
+    internal TraceRef Flow { get; init; }
 
     /// <summary>State of the workflow.</summary>
     public WorkflowState State { get; init; }

@@ -19,6 +19,9 @@ public sealed record WorkflowOptions
     /// <value>Default: null, which uses the key in the input, or else the key of the invocation.</value>
     public string? PartitionKey { get; init; }
 
+    /// <inheritdoc cref="MessageOptions.FairnessKey"/>
+    public string? FairnessKey { get; init; }
+
     /// <summary>Minimum time before the workflow starts.</summary>
     /// <value>Default: no delay. At most <see cref="MessageLimits.DelayMax"/>.</value>
     public TimeSpan Delay { get; init; }

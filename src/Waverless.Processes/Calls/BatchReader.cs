@@ -72,14 +72,15 @@ internal static class BatchReader
             new MessageOptions
             {
                 Delay = TimeSpan.FromMilliseconds(message.DelayMs),
-                Priority = message.Priority switch
+                NamedPriority = message.Priority switch
                 {
                     < 0 => MessagePriority.Low,
-                    0 => MessagePriority.Normal,
+                    0 => message.IsNormal ? MessagePriority.Normal : null,
                     > 0 => MessagePriority.High,
                 },
                 IdempotencyKey = OrNull(message.IdempotencyKey),
                 OrderingKey = OrNull(message.OrderingKey),
+                FairnessKey = OrNull(message.FairnessKey),
             }
         );
 

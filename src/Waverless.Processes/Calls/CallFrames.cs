@@ -25,6 +25,8 @@ internal static class CallFrames
             Traceparent = TraceParent(trace),
             Tracestate = trace.State ?? "",
             Invocation = call.Id,
+            FairnessKey = call.FairnessKey ?? "",
+            Priority = Math.Sign(EventPosition.NormalPriority - call.Trace.Priority),
             Request = RequestOf(request),
         };
         if (payload.IsPresent)

@@ -19,7 +19,9 @@ record Call(
     long invocation,
     String tracestate,
     ProtoReader request,
-    TimerFiring timer
+    TimerFiring timer,
+    String fairnessKey,
+    int priority
 ) {
     private static final byte[] NOTHING = new byte[0];
 
@@ -40,6 +42,8 @@ record Call(
         long invocation = 0;
         ProtoReader request = null;
         TimerFiring timer = null;
+        String fairnessKey = "";
+        long zigzag = 0;
         while (reader.next()) {
             switch (reader.field()) {
                 case 1 -> function = reader.text();
@@ -57,6 +61,8 @@ record Call(
                 case 13 -> tracestate = reader.text();
                 case 14 -> request = reader.message(); // Decoded only if the function reads it.
                 case 15 -> timer = TimerFiring.read(reader.message());
+                case 20 -> fairnessKey = reader.text();
+                case 21 -> zigzag = reader.number();
                 default -> { }
             }
         }
@@ -65,14 +71,16 @@ record Call(
         }
         return new Call(
             frame.id(), function, payload, contentType, trigger, key, revision, value, eventId,
-            (int) attempt, timeout, traceparent, invocation, tracestate, request, timer
+            (int) attempt, timeout, traceparent, invocation, tracestate, request, timer,
+            fairnessKey, (int) ((zigzag >>> 1) ^ -(zigzag & 1))
         );
     }
 
     /** Creates the call for an HTTP request, for which the node sends only an id. */
     static Call http(long id, String function) {
         return new Call(
-            id, function, NOTHING, "", Trigger.HTTP, null, 0, null, "", 1, 0, "", 0, "", null, null
+            id, function, NOTHING, "", Trigger.HTTP, null, 0, null, "", 1, 0, "", 0, "", null, null,
+            "", 0
         );
     }
 

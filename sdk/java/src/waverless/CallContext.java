@@ -134,6 +134,16 @@ final class CallContext implements FunctionContext {
     }
 
     @Override
+    public String fairnessKey() {
+        return call.fairnessKey();
+    }
+
+    @Override
+    public int priority() {
+        return call.priority();
+    }
+
+    @Override
     public long invocation() {
         return call.invocation();
     }

@@ -89,6 +89,16 @@ public interface FunctionContext {
     /** The {@code tracestate} value, to send with {@link #traceparent}. Empty if there is none. */
     String tracestate();
 
+    /** Tenant or other group of the call. Empty if there is none. */
+    default String fairnessKey() {
+        return "";
+    }
+
+    /** Priority of the call, which its messages inherit: -1 for low, 0 for normal, 1 for high. */
+    default int priority() {
+        return 0;
+    }
+
     /** Id of the invocation in the node's log. 0 for HTTP requests to the app's own server. */
     long invocation();
 

@@ -8,13 +8,14 @@ public final class Message {
     private final String function;
     private final byte[] payload;
     private final long delayMs;
-    private final int priority;
+    private final Integer priority;
     private final String idempotencyKey;
     private final String orderingKey;
+    private final String fairnessKey;
 
     private Message(
-        String function, byte[] payload, long delayMs, int priority, String idempotencyKey,
-        String orderingKey
+        String function, byte[] payload, long delayMs, Integer priority, String idempotencyKey,
+        String orderingKey, String fairnessKey
     ) {
         this.function = function;
         this.payload = payload;
@@ -22,6 +23,7 @@ public final class Message {
         this.priority = priority;
         this.idempotencyKey = idempotencyKey;
         this.orderingKey = orderingKey;
+        this.fairnessKey = fairnessKey;
     }
 
     /**
@@ -31,7 +33,7 @@ public final class Message {
      * @param payload payload of the message
      */
     public static Message to(String function, byte[] payload) {
-        return new Message(function, payload, 0, 0, "", "");
+        return new Message(function, payload, 0, null, "", "", "");
     }
 
     /**
@@ -51,17 +53,28 @@ public final class Message {
      */
     public Message after(Duration delay) {
         long delayed = Batch.milliseconds(delay);
-        return new Message(function, payload, delayed, priority, idempotencyKey, orderingKey);
+        return new Message(
+            function, payload, delayed, priority, idempotencyKey, orderingKey, fairnessKey
+        );
     }
 
     /** Returns the message with high priority: it is processed before other waiting messages. */
     public Message urgent() {
-        return new Message(function, payload, delayMs, 1, idempotencyKey, orderingKey);
+        return new Message(
+            function, payload, delayMs, 1, idempotencyKey, orderingKey, fairnessKey
+        );
+    }
+
+    /** Returns the message with normal priority, instead of the priority of the call. */
+    public Message normal() {
+        return new Message(function, payload, delayMs, 0, idempotencyKey, orderingKey, fairnessKey);
     }
 
     /** Returns the message with low priority: it is processed after other waiting messages. */
     public Message unhurried() {
-        return new Message(function, payload, delayMs, -1, idempotencyKey, orderingKey);
+        return new Message(
+            function, payload, delayMs, -1, idempotencyKey, orderingKey, fairnessKey
+        );
     }
 
     /**
@@ -70,7 +83,7 @@ public final class Message {
      * @param key key that identifies the message
      */
     public Message once(String key) {
-        return new Message(function, payload, delayMs, priority, key, orderingKey);
+        return new Message(function, payload, delayMs, priority, key, orderingKey, fairnessKey);
     }
 
     /**
@@ -80,7 +93,16 @@ public final class Message {
      * @param key the ordering key
      */
     public Message inOrder(String key) {
-        return new Message(function, payload, delayMs, priority, idempotencyKey, key);
+        return new Message(function, payload, delayMs, priority, idempotencyKey, key, fairnessKey);
+    }
+
+    /**
+     * Returns the message with a fairness key, instead of the key of the call.
+     *
+     * @param key tenant or other group of the message
+     */
+    public Message fairnessKey(String key) {
+        return new Message(function, payload, delayMs, priority, idempotencyKey, orderingKey, key);
     }
 
     ProtoWriter write() {
@@ -88,8 +110,10 @@ public final class Message {
             .text(1, function)
             .bytes(2, payload)
             .number(3, delayMs)
-            .signed(4, priority)
+            .signed(4, priority == null ? 0 : priority)
             .text(5, idempotencyKey)
-            .text(6, orderingKey);
+            .text(6, orderingKey)
+            .text(9, fairnessKey)
+            .number(10, priority != null && priority == 0 ? 1 : 0);
     }
 }

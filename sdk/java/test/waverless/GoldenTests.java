@@ -52,6 +52,8 @@ final class GoldenTests {
                 Check.equal(expected.text("eventId"), call.eventId());
                 Check.equal(expected.text("traceparent"), call.traceparent());
                 Check.equal(expected.text("tracestate"), call.tracestate());
+                Check.equal(expected.text("fairnessKey"), call.fairnessKey());
+                Check.equal(expected.text("priority"), call.priority() == 0 ? "" : "" + call.priority());
                 Check.equal(expected.number("revision"), call.revision());
                 Check.equal(expected.number("timeoutMs"), call.timeoutMs());
                 Check.equal(expected.number("trigger"), call.trigger().ordinal());

@@ -51,7 +51,26 @@ internal static class EventInvocation
                 {
                     Depth = batch.Pending.Max(e => e.Record.Cascade.Depth),
                 },
-            Trace = record.Trace,
+            Trace = TraceOf(pending, batch),
+        };
+    }
+
+    // A batch passes on a key or a priority only if all of its events have it.
+    private static TraceRef TraceOf(PendingEvent first, EventBatch? batch)
+    {
+        var (key, priority) = (first.Record.FairnessKey, first.Position.Priority);
+        for (var index = 0; index < batch?.Pending.Count; index++)
+        {
+            var other = batch.Pending[index];
+            key = other.Record.FairnessKey == key ? key : null;
+            priority =
+                other.Position.Priority == priority ? priority : EventPosition.NormalPriority;
+        }
+
+        return first.Record.Trace with
+        {
+            FairnessKey = key,
+            Priority = priority,
         };
     }
 

@@ -125,6 +125,15 @@ internal sealed record Message(
     public string? FairnessKeyWith(string? inherited) =>
         Options.FairnessKey ?? inherited ?? FairnessKeys.Of(PartitionKey ?? Options.PartitionKey);
 
+    /// <summary>Returns the message with a fairness key, unless the message names one.</summary>
+    public Message WithDefaultKey(string? fairnessKey) =>
+        fairnessKey is null || Options.FairnessKey is not null
+            ? this
+            : this with
+            {
+                Options = Options with { FairnessKey = fairnessKey },
+            };
+
     /// <summary>Returns the full address of the target function.</summary>
     public FunctionAddress Resolve(string sender) =>
         Target.App.Length == 0 ? Target with { App = sender } : Target;

@@ -1,7 +1,6 @@
-using System.Diagnostics;
 using Waverless.Apps;
 using Waverless.Concurrency;
-using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Kv;
 
 namespace Waverless.Jobs;
@@ -41,7 +40,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         );
         var id = JobMessage.NewId(commits.Catalog, commits.Jobs, null, function, chosen, payload);
         var message = JobMessage.Create(id, function, payload.ToArray(), chosen);
-        var trace = Activity.Current is { } activity ? TraceRef.From(activity.Context) : default;
+        var trace = FairnessScope.Trace;
         var queued = await Queue.EnqueueAsync(message, trace with { Carried = chosen.Carried }, ct);
         return queued.Result.IsCommitted
             ? queued.Id?.ToString()

@@ -3,7 +3,7 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
-using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Locks;
@@ -339,8 +339,7 @@ internal sealed class AppKvStore(
 
     private ValueTask<CommitResult> Commit(KvBatch batch, CancellationToken ct)
     {
-        var activity = System.Diagnostics.Activity.Current;
-        var trace = activity is null ? default : TraceRef.From(activity.Context);
+        var trace = FairnessScope.Trace.Named(batch.FairnessKey);
         if (batch.Messages is [{ Options.Carried: { } carried }])
         {
             trace = trace with { Carried = carried };
@@ -350,6 +349,7 @@ internal sealed class AppKvStore(
         {
             Messages = batch.Messages,
             Timers = batch.Timers,
+            NamedKeys = batch.NamedKeys,
         };
         if (batch.IdempotencyKey is not null)
         {

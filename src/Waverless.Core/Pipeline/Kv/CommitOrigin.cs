@@ -25,6 +25,9 @@ internal readonly record struct CommitOrigin(
     /// <summary>Timers that the commit sets and deletes. Null if there are none.</summary>
     public IReadOnlyList<TimerChange>? Timers { get; init; }
 
+    /// <summary>Fairness keys for the events of single data keys. Null if there are none.</summary>
+    public Dictionary<KvKey, string>? NamedKeys { get; init; }
+
     /// <summary>Partition key that the messages and timers inherit. Null if there is none.</summary>
     public string? InheritedKey { get; init; }
 

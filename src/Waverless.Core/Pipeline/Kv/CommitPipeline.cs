@@ -151,7 +151,15 @@ internal sealed class CommitPipeline(
         var refusal =
             AddEvents(app, partition, commit, origin, nowMs)
             ?? AddMessages(snapshot, app, partition, commit, origin, nowMs, out delayed)
-            ?? TimerChange.AddAll(snapshot, app, origin.Timers, origin.InheritedKey, commit, nowMs);
+            ?? TimerChange.AddAll(
+                snapshot,
+                app,
+                origin.Timers,
+                origin.InheritedKey,
+                origin.Trace,
+                commit,
+                nowMs
+            );
         if (refusal is { } overloaded)
         {
             return new ValueTask<CommitResult>(overloaded);
@@ -470,7 +478,7 @@ internal sealed class CommitPipeline(
         }
 
         var before = commit.EventCount;
-        new EventMatcher(triggers, partition, commit, completions, origin, nowMs).Run();
+        new EventMatcher(Catalog, triggers, partition, commit, completions, origin, nowMs).Run();
         return commit.EventCount == before ? null : backlog.GetRejection(app, origin.IsRoot);
     }
 }

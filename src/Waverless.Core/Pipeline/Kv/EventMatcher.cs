@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Kv.Messages;
 using Waverless.Scheduling.Characters;
 using Waverless.Scheduling.Warming;
 
@@ -11,6 +12,7 @@ namespace Waverless.Kv;
 /// earlier changes are never visible.
 /// </summary>
 internal readonly ref struct EventMatcher(
+    CatalogSnapshot catalog,
     KeyPatternIndex triggers,
     PartitionId partition,
     Commit commit,
@@ -119,7 +121,9 @@ internal readonly ref struct EventMatcher(
                 : EventKind.KeyDelete,
             Key = isLocal ? operation.Key.ToArray() : Qualified(operation.Key),
             Cascade = origin.Cascade with { Depth = depth },
-            Trace = origin.Trace,
+            Trace = origin.Trace.Named(
+                origin.NamedKeys?.GetValueOrDefault(new(operation.Key.ToArray()))
+            ),
             CreatedMs = nowMs,
             Payload = CarriesValue(target, operation) ? operation.Value.ToArray() : default,
             Flags =
@@ -128,6 +132,11 @@ internal readonly ref struct EventMatcher(
                 : EventFlags.None,
             LastError = depth > CascadeLimits.DepthMax ? CascadeLimits.DepthExceeded : null,
         };
+        if (catalog.TryFind(function.App, function.Function, out var deployed))
+        {
+            record = record.WithPartitionKey(WorkKeys.Of(deployed, record));
+        }
+
         var when = target.Trigger.Kind switch
         {
             KeyTriggerKind.New => EventCondition.KeyWasAbsent,
@@ -150,7 +159,7 @@ internal readonly ref struct EventMatcher(
             name[..nameBytes],
             depth > CascadeLimits.DepthMax ? EventState.Dead : EventState.Ready,
             dueMs: 0,
-            EventPosition.NormalPriority,
+            record.Trace.Priority,
             record,
             operation.Number
         );

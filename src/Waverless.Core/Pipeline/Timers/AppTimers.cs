@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Kv;
 
 namespace Waverless.Timers;
@@ -233,7 +234,11 @@ internal sealed class AppTimers(
         var home = Locate(partition).Home;
         ThrowIfNumbered(partition);
 
-        var origin = default(CommitOrigin) with { Timers = batch.Timers, InheritedKey = NormalKey };
+        var origin = new CommitOrigin(null, default, FairnessScope.Inherited)
+        {
+            Timers = batch.Timers,
+            InheritedKey = NormalKey,
+        };
         return await commits.CommitAsync(app, home, batch.Commit, origin, ct);
     }
 

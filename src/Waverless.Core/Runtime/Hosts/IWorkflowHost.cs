@@ -65,4 +65,7 @@ internal interface IWorkflowHost
     /// <param name="transaction">Database transaction that is part of the commit. Null for none.</param>
     /// <exception cref="InvocationRefusedException">The batch was not committed.</exception>
     ValueTask CheckpointAsync(KvBatch batch, ISharedTransaction? transaction);
+
+    /// <summary>Replaces the fairness key and the priority that the turn passes on.</summary>
+    void SetFlow(in TraceRef flow);
 }

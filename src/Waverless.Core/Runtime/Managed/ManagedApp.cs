@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
@@ -66,6 +67,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             Placeholders = function.Placeholders,
         };
         LoggerCapture.Begin(host);
+        FairnessScope.Enter(call.Inherited);
         Task<InvocationResult>? leftBehind = null;
         InvocationResult result;
         try

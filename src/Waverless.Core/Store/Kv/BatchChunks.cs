@@ -13,11 +13,15 @@ internal sealed class BatchChunks(Func<KvBatch, ValueTask> commit)
     private const int BytesPerCommit = 2 * 1024 * 1024;
 
     private readonly KvBatch _batch = new();
+    private readonly KvBatch _change = new();
 
     /// <summary>Adds a change. Its operations are committed together.</summary>
     public async ValueTask AddAsync<T>(T item, Action<KvBatch, T> write)
     {
-        write(_batch, item);
+        // Each change can name its own fairness key.
+        _change.Clear();
+        write(_change, item);
+        _batch.AppendAll(_change);
         if (
             _batch.Commit.OperationCount >= OperationsPerCommit
             || _batch.Commit.EncodedBytes >= BytesPerCommit

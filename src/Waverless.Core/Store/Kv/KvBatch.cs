@@ -1,4 +1,5 @@
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Jobs;
 using Waverless.Kv.Messages;
 using Waverless.Timers;
@@ -39,6 +40,21 @@ public sealed class KvBatch
     /// 1 to <see cref="MessageLimits.KeyBytesMax"/> bytes in UTF-8. Default: null.
     /// </value>
     public string? IdempotencyKey { get; set; }
+
+    /// <summary>
+    /// Fairness key of the events that the batch's writes trigger, of its timers, and of those of its
+    /// messages that name no key. In <c>CommitManyAsync</c>, set it for each item.
+    /// </summary>
+    /// <inheritdoc cref="MessageOptions.FairnessKey" path="/value"/>
+    /// <exception cref="ArgumentException">The key is invalid.</exception>
+    public string? FairnessKey
+    {
+        get;
+        set => field = FairnessKeys.Checked(value);
+    }
+
+    /// <summary>Fairness keys of appended batches, by data key. Null if there are none.</summary>
+    internal Dictionary<KvKey, string>? NamedKeys { get; private set; }
 
     /// <summary>
     /// Writes a value. If the batch changes a key several times, the last change takes effect.
@@ -311,7 +327,53 @@ public sealed class KvBatch
     internal void Append(KvBatch other)
     {
         Commit.Append(other.Commit);
-        _messages.AddRange(other._messages);
+        _messages.AddRange(other.MessagesWith(other.FairnessKey));
+        NamedKeys = other.AddNamedKeys(NamedKeys, other.FairnessKey);
+    }
+
+    /// <summary>Returns the messages, with a fairness key for those that name none.</summary>
+    internal IReadOnlyList<Message> MessagesWith(string? fairnessKey)
+    {
+        if (fairnessKey is null)
+        {
+            return _messages;
+        }
+
+        var named = new List<Message>(_messages.Count);
+        foreach (var message in _messages)
+        {
+            named.Add(message.WithDefaultKey(fairnessKey));
+        }
+
+        return named;
+    }
+
+    /// <summary>Records the fairness keys of the writes, for a commit that combines batches.</summary>
+    internal Dictionary<KvKey, string>? AddNamedKeys(
+        Dictionary<KvKey, string>? all,
+        string? fairnessKey
+    )
+    {
+        if (all is null && NamedKeys is null && fairnessKey is null)
+        {
+            return null;
+        }
+
+        var reader = Commit.Read();
+        while (reader.TryRead(out var operation))
+        {
+            if (operation.ChangesData)
+            {
+                var key = new KvKey(operation.Key.ToArray());
+                all?.Remove(key);
+                if ((NamedKeys?.GetValueOrDefault(key) ?? fairnessKey) is { } named)
+                {
+                    (all ??= [])[key] = named;
+                }
+            }
+        }
+
+        return all;
     }
 
     /// <summary>Enqueues a message that the platform created.</summary>
@@ -325,7 +387,7 @@ public sealed class KvBatch
         Commit.Clear();
         Timers?.Clear();
         _messages.Clear();
-        IdempotencyKey = null;
+        (IdempotencyKey, FairnessKey, NamedKeys) = (null, null, null);
     }
 
     /// <summary>Adds the content of another batch, including its timers and idempotency key.</summary>
@@ -335,7 +397,15 @@ public sealed class KvBatch
         IdempotencyKey = other.IdempotencyKey ?? IdempotencyKey;
         if (other.Timers is { Count: > 0 } timers)
         {
-            (Timers ??= []).AddRange(timers);
+            foreach (var timer in timers)
+            {
+                (Timers ??= []).Add(
+                    timer with
+                    {
+                        FairnessKey = timer.FairnessKey ?? other.FairnessKey,
+                    }
+                );
+            }
         }
     }
 }

@@ -162,6 +162,16 @@ public sealed record EventRecord
         }
     }
 
+    /// <summary>Returns the record with a partition key. The same instance for null or its own key.</summary>
+    internal EventRecord WithPartitionKey(string? key) =>
+        key is null || key == PartitionKey
+            ? this
+            : this with
+            {
+                PartitionKey = key,
+                Trace = Trace.For(key),
+            };
+
     /// <summary>Encodes the record. Writes exactly <see cref="EncodedBytes"/> bytes.</summary>
     internal void Encode(Span<byte> to)
     {

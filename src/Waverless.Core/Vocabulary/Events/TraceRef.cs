@@ -78,6 +78,9 @@ public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Sp
         init => field = (byte)(value ^ EventPosition.NormalPriority);
     }
 
+    /// <summary>Whether an event has started the work, which exempts it from quotas. Not stored.</summary>
+    internal bool FollowsEvent { get; init; }
+
     /// <summary>Whether there is a fairness key, or a priority other than normal.</summary>
     internal bool HasFlow => FairnessKey is not null || Priority != EventPosition.NormalPriority;
 
@@ -133,6 +136,19 @@ public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Sp
             isRemote: true
         );
     }
+
+    /// <summary>Returns the trace with the fairness key, priority and origin of another trace.</summary>
+    internal TraceRef WithFlowOf(in TraceRef other) =>
+        this with
+        {
+            FairnessKey = other.FairnessKey,
+            Priority = other.Priority,
+            FollowsEvent = other.FollowsEvent,
+        };
+
+    /// <summary>Returns the trace with a key that a sender has named. Null keeps the key.</summary>
+    internal TraceRef Named(string? fairnessKey) =>
+        fairnessKey is null ? this : this with { FairnessKey = fairnessKey };
 
     /// <summary>Returns the trace for a record, without a fairness key that repeats the partition key.</summary>
     internal TraceRef For(string? partitionKey) =>

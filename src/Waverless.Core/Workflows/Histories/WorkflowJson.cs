@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
 
@@ -36,6 +37,12 @@ internal static class WorkflowJson
                 json.WriteNumber("undoneLast", undone.Last);
             }
 
+            if (workflow.Flow.Priority != EventPosition.NormalPriority)
+            {
+                json.WriteNumber("priority", workflow.Flow.Priority);
+            }
+
+            Write(json, "fairnessKey", workflow.Flow.FairnessKey);
             Write(json, "key", workflow.Key);
             Write(json, "anchor", workflow.Anchor);
             Write(json, "error", workflow.Error);
@@ -86,6 +93,13 @@ internal static class WorkflowJson
                     ? new StepRange(first.GetInt64(), json.GetProperty("undoneLast").GetInt64())
                     : null,
                 Key = Text(json, "key"),
+                Flow = new()
+                {
+                    FairnessKey = Text(json, "fairnessKey"),
+                    Priority = json.TryGetProperty("priority", out var priority)
+                        ? priority.GetByte()
+                        : EventPosition.NormalPriority,
+                },
                 Anchor = Text(json, "anchor"),
                 Error = Text(json, "error"),
                 StackTrace = Text(json, "stack"),

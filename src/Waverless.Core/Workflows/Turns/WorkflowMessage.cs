@@ -1,5 +1,6 @@
 using System.Globalization;
 using Waverless.Apps;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -72,7 +73,9 @@ internal static class WorkflowMessage
                 };
         }
 
-        start = start.Bind(catalog, app, sender?.PartitionKey);
+        start = start
+            .WithDefaultKey(FairnessKeys.Checked(options?.FairnessKey))
+            .Bind(catalog, app, sender?.PartitionKey);
         return
             options?.Id is null && start.PartitionKey is { } key && target?.Partitions is { } layout
             ? start with

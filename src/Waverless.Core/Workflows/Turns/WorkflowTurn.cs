@@ -54,6 +54,11 @@ internal sealed class WorkflowTurn(
                 return InvocationResult.Completed();
             }
 
+            if (status is not null && !turn.Input.IsStart)
+            {
+                turn.Host.SetFlow(status.Flow);
+            }
+
             (journal, var loaded) = await LoadAsync(turn, status, definition.Cache, store);
             if (
                 status is { HasEnded: false }
@@ -304,6 +309,13 @@ internal sealed class WorkflowTurn(
         {
             RejectDuplicate(turn);
             return false;
+        }
+
+        var flow = turn.Call.Inherited.For(journal.Status.Key) with { FollowsEvent = false };
+        if (flow != journal.Status.Flow)
+        {
+            journal.Status = journal.Status with { Flow = flow };
+            journal.IsStatusOutdated = true;
         }
 
         inputs.Insert(0, HistoryItem.Start(turn.NowMs, turn.Event.Payload));

@@ -23,7 +23,6 @@ internal sealed class AttemptFactory(FunctionRunner runner)
         Deadline deadline
     )
     {
-        var trace = request.Trace ?? Activity.Current?.Context ?? default;
         return new Invocation
         {
             Id = runner.NextId(),
@@ -41,7 +40,7 @@ internal sealed class AttemptFactory(FunctionRunner runner)
             Request = request,
             ResponseDeadline = deadline,
             Cascade = cascade?.Root ?? default,
-            Trace = TraceRef.From(trace) with { Carried = request.Carried },
+            Trace = request.ToTrace(),
             IsFromOutside = request.Hops > 0 || IsServerRootSpan(request),
         };
     }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Diagnostics;
 using System.Text;
 using Waverless.Binary;
 using Waverless.Concurrency;
@@ -138,15 +137,7 @@ internal sealed class DetachedCalls(
                 : new DetachedCall(earlier.Event, null, earlier.Id);
         }
 
-        var trace = request.Trace ?? Activity.Current?.Context ?? default;
-        var queued = await jobs.EnqueueAsync(
-            message,
-            TraceRef.From(trace) with
-            {
-                Carried = request.Carried,
-            },
-            ct
-        );
+        var queued = await jobs.EnqueueAsync(message, request.InScope().ToTrace(), ct);
         return queued.Result switch
         {
             { IsCommitted: true } => new DetachedCall(queued.Event, null, queued.Id),

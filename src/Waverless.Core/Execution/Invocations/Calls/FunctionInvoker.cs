@@ -30,6 +30,7 @@ internal sealed class FunctionInvoker(
     {
         using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(request);
+        request = request.InScope();
         return Activity is { } activity
             ? TrackAsync(activity, request, ct)
             : RouteAsync(request, ct);

@@ -109,6 +109,7 @@ internal sealed class NestedCalls(
                     Hops = caller.Hops,
                     Trace = trace.ToContext(),
                     Carried = trace.Carried,
+                    Flow = trace,
                 };
                 forwarded = await ForwardNestedAsync(place, function!, caller, request, ct);
                 if (forwarded.Result is { } answered)

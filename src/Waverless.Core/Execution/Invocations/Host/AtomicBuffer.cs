@@ -35,6 +35,9 @@ internal sealed class AtomicBuffer(FunctionCall call)
     /// <summary>Messages to send, in order.</summary>
     public IReadOnlyList<Message> Messages => _messages ?? [];
 
+    /// <inheritdoc cref="CommitOrigin.NamedKeys"/>
+    public Dictionary<KvKey, string>? NamedKeys { get; set; }
+
     private Commit Buffered => _commit ??= new Commit();
 
     /// <summary>Checks whether a batch can be added to the buffered writes.</summary>

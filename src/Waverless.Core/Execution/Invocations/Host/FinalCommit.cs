@@ -77,6 +77,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
                 run.Origin() with
                 {
                     Messages = transaction.Writes.Messages,
+                    NamedKeys = transaction.Writes.NamedKeys,
                 },
                 CancellationToken.None
             );

@@ -351,7 +351,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
                 function,
                 payload,
                 idempotencyKey,
-                run.Trace,
+                run.Trace.Named(run.ScopedKey),
                 null,
                 ct
             );
@@ -364,7 +364,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
             payload,
             idempotencyKey,
             partitionKey,
-            run.Trace,
+            run.Trace.Named(run.ScopedKey),
             run,
             ct
         );

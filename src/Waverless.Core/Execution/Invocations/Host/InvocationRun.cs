@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.History;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Runtime;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;
@@ -35,12 +37,7 @@ internal sealed class InvocationRun : IDisposable
         var trace = activity is null
             ? runner.History?.TraceOf(Call) ?? Call.Trace
             : TraceRef.From(activity.Context);
-        Trace = trace with
-        {
-            Carried = Call.Carried,
-            FairnessKey = Call.FairnessKey,
-            Priority = Call.Trace.Priority,
-        };
+        Trace = trace.WithFlowOf(Call.Inherited) with { Carried = Call.Carried };
         IsAtomic = function.Commit == CommitMode.Atomic;
         IsEarly = call.RunsEarly;
         if (
@@ -83,7 +80,14 @@ internal sealed class InvocationRun : IDisposable
     /// <summary>Span of the run. Null if the run is not traced.</summary>
     public Activity? Activity { get; }
 
-    public TraceRef Trace { get; }
+    public TraceRef Trace { get; set; }
+
+    /// <summary>Key of the scope that the function's code has begun. Null if there is none.</summary>
+    public string? ScopedKey =>
+        FairnessScope.NamedKey is { } key
+        && _function.App.Loaded.Traits.Kind == InstanceKind.Managed
+            ? key
+            : null;
 
     public bool IsAtomic { get; }
 

@@ -82,7 +82,13 @@ internal readonly struct InvocationWrites(InvocationRun run)
         ValueTask<CommitResult> committing;
         try
         {
-            var origin = run.Origin() with { Messages = batch.Messages, Timers = batch.Timers };
+            var origin = run.Origin() with
+            {
+                Messages = batch.Messages,
+                Timers = batch.Timers,
+                NamedKeys = batch.NamedKeys,
+                Trace = run.Trace.Named(batch.FairnessKey ?? run.ScopedKey),
+            };
             local.GuestThreads = run.Runner.Waiter.CurrentPool;
             committing = MayContinueEarly(function, batch, reachesOther)
                 ? CommitEarly(app, home, local, origin, ct)
@@ -178,6 +184,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
     private CommitResult Buffer(Transaction transaction, Commit writes, KvBatch batch)
     {
         var mark = writes.Mark();
+        var named = batch.FairnessKey ?? run.ScopedKey;
         try
         {
             if (
@@ -187,6 +194,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
                     run.Function.Address.App,
                     batch.Timers,
                     run.Call.PartitionKey,
+                    run.Trace.Named(named),
                     writes,
                     run.Commits.Jobs.NowMs
                 )
@@ -196,7 +204,8 @@ internal readonly struct InvocationWrites(InvocationRun run)
                 return ProcessResult(refused, writes, conditions: 0);
             }
 
-            transaction.Writes.Add(writes, batch.Messages);
+            transaction.Writes.Add(writes, batch.MessagesWith(named));
+            transaction.Writes.NamedKeys = batch.AddNamedKeys(transaction.Writes.NamedKeys, named);
             return CommitResult.Committed(default);
         }
         finally

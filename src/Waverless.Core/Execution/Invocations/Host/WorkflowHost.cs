@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Diagnostics;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.History;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -32,6 +33,13 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
             : null;
 
     public WorkflowReports Reports => run.Runner.Listeners.Workflows;
+
+    public void SetFlow(in TraceRef flow)
+    {
+        run.Call.SetFlow(flow);
+        run.Trace = run.Trace.WithFlowOf(run.Call.Inherited);
+        FairnessScope.Enter(run.Call.Inherited);
+    }
 
     public void OnCommitted(Action action) => run.EnsureTransaction().Committed += action;
 
@@ -86,6 +94,7 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
                 run.Origin() with
                 {
                     Messages = batch.Messages,
+                    NamedKeys = batch.NamedKeys,
                 },
                 CancellationToken.None
             );
