@@ -4,6 +4,7 @@ using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Exchanges;
 using Waverless.Cluster.Leases;
 using Waverless.Cluster.Letters;
+using Waverless.Cluster.Limits;
 using Waverless.Cluster.Loads;
 using Waverless.Cluster.Locking;
 using Waverless.Cluster.Membership;
@@ -253,6 +254,7 @@ internal sealed class ClusterMember : IClusterMember
         new EventRequests(_services.Runner, _services.Catalog, _services.Parts.Threads).Serve(
             _requests
         );
+        new CreditPeers(_connection, _services.Limiter).Serve(_requests);
         new CascadeRequests(_services.Cascades).Serve(_requests);
         new DeadLetterRequests(_services.DeadLetters).Serve(_requests);
         new WarmRequests(warming.Chains, Peers, _connection.Picker).Serve(_requests);

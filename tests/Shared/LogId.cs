@@ -122,6 +122,9 @@ internal static class LogId
     public const int PackageNotStored = 5003;
     public const int CommandNotReused = 5004;
     public const int MoreRequestsRefused = 5005;
+    public const int CircuitOpened = 2100;
+    public const int LimitUnusable = 2103;
+    public const int CreditFailed = 2104;
     public const int ProcessStartFailed = 6001;
     public const int ProcessEnded = 6002;
     public const int ProcessSilent = 6003;

@@ -131,4 +131,10 @@ internal static class ClusterMessages
 
     /// <summary>Cancels the transfer of shards.</summary>
     public const ushort ImportAbort = 68;
+
+    /// <summary>Reports the use of named limits, and asks for credit.</summary>
+    public const ushort Credit = 80;
+
+    /// <summary>Asks the receiver to report its use of named limits early.</summary>
+    public const ushort CreditRecall = 81;
 }

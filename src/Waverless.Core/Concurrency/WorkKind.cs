@@ -28,6 +28,23 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
             IsUrgent = true,
         };
 
+    public static WorkKind Limit { get; } =
+        new(
+            "limit",
+            "Starting work under the limit",
+            "Events and steps wait, and calls get status 429."
+        )
+        {
+            IsUrgent = true,
+        };
+
+    public static WorkKind Credit { get; } =
+        new(
+            "credit",
+            "Getting credit for",
+            "Limited events and steps wait, and calls get status 429."
+        );
+
     public static WorkKind Outbox { get; } =
         new("outbox", "Sending the messages of", "Messages to other partitions are delayed.");
 

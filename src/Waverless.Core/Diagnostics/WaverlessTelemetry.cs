@@ -224,6 +224,21 @@ public static class WaverlessTelemetry
     /// </summary>
     public const string DeadLettersRemoved = "waverless.deadletter.removed";
 
+    /// <summary>Counter: cost of the started runs, by named limit.</summary>
+    public const string LimitStarted = "waverless.limit.started";
+
+    /// <summary>Counter: refused attempts to start a run, by named limit.</summary>
+    public const string LimitRefusals = "waverless.limit.refusals";
+
+    /// <summary>Gauge: cost of the current runs, by named limit.</summary>
+    public const string LimitRunning = "waverless.limit.running";
+
+    /// <summary>Gauge: keys in memory, by named limit.</summary>
+    public const string LimitKeys = "waverless.limit.keys";
+
+    /// <summary>Gauge: open circuits, by named limit.</summary>
+    public const string LimitOpenCircuits = "waverless.limit.open_circuits";
+
     /// <summary>
     /// Gauge: queued events that are held in memory, by app and state (ready, postponed or delayed).
     /// </summary>

@@ -342,6 +342,7 @@ internal sealed class Node : IAsyncDisposable
         // CancelAsync would run the callbacks on the thread pool and not on the node's scheduler.
         _stopping.Cancel();
         await Events.FlushAsync();
+        await _node.Limiter.StopAsync();
         if (Member is not null)
         {
             await Member.StopAsync();

@@ -54,7 +54,20 @@ internal sealed class NodeFoundation
             local.Loggers.CreateLogger("Waverless.Events")
         );
         Cascades = new CascadeRegistry(settings.NodeId, bootId, local.Time, connection?.Cascades);
-        Limiter = new Limiter(Limits, Rules);
+        Limiter = new Limiter(
+            Limits,
+            Rules,
+            new LimitParts(local.Time)
+            {
+                AlarmTime = local.AlarmTime ?? local.Time,
+                Tasks = Tasks,
+                Engine = Parts.Engine,
+                Meters = local.Meters,
+                Loggers = local.Loggers,
+                BootId = bootId,
+                IsClockFrozen = local.Activity is not null,
+            }
+        );
     }
 
     /// <summary>Dependencies of the node. In a cluster, their engine covers all nodes.</summary>

@@ -33,6 +33,8 @@ internal sealed class NodeServices(
 
     public AppWarming Warming => node.Warming;
 
+    public Limiter Limiter => node.Limiter;
+
     public FunctionInvoker Invoker => execution.Invoker;
 
     public FunctionRunner Runner => execution.Runner;

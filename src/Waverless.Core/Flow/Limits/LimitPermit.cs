@@ -1,17 +1,149 @@
 namespace Waverless.Flow;
 
-/// <summary>The right to start one run, with the slots that the run holds.</summary>
-internal sealed class LimitPermit
+/// <summary>The right to start one run, with the slots that the run holds. Thread-safe.</summary>
+internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long startedAt)
 {
+    private bool? _isAttempt;
+    private bool _isReleased;
+
+    /// <summary>Whether runs usually end within the margin of a rate.</summary>
+    public bool IsUsuallyShort { get; set; }
+
     /// <summary>Reports that the run has succeeded.</summary>
-    public void Succeeded() { }
+    public void Succeeded()
+    {
+        if (!Array.Exists(charges, static charge => charge.Bucket.Breaker is not null))
+        {
+            return;
+        }
+
+        lock (limiter.Parts.Gate)
+        {
+            foreach (var (bucket, _) in charges)
+            {
+                bucket.Failures = 0;
+                if (bucket.Probe == this && bucket.IsOpen)
+                {
+                    (bucket.IsOpen, bucket.Probe) = (false, null);
+                    bucket.Credit?.Publish(CircuitChange.Closed);
+                    LimitLog.CircuitClosed(limiter.Logger, bucket);
+                }
+            }
+        }
+    }
 
     /// <summary>Reports a failure. Returns false if it must not count as an attempt.</summary>
-    public bool Failed() => true;
+    /// <remarks>The events of a batch share a permit, and count as one failure.</remarks>
+    public bool Failed()
+    {
+        lock (limiter.Parts.Gate)
+        {
+            return _isAttempt ??= CountFailure();
+        }
+    }
 
-    /// <summary>Reports that the run has asked for a later retry.</summary>
-    public void RetryLater(TimeSpan delay) { }
+    /// <summary>Holds back each limit of the run, or only the key if a limit has per-key values.</summary>
+    public void RetryLater(TimeSpan delay)
+    {
+        lock (limiter.Parts.Gate)
+        {
+            foreach (var (bucket, _) in charges)
+            {
+                if (bucket.Limit.HasKeys == (bucket.Key is not null))
+                {
+                    if (bucket.HeldUntil <= limiter.Parts.Now)
+                    {
+                        LimitLog.HeldBack(limiter.Logger, bucket, delay);
+                    }
+
+                    Hold(bucket, delay, CircuitChange.None);
+                }
+            }
+        }
+    }
 
     /// <summary>Frees the slots. Call this once, after any report, and outside of locks.</summary>
-    public void Release() { }
+    public void Release()
+    {
+        var now = limiter.Parts.Now;
+        lock (limiter.Parts.Gate)
+        {
+            if (_isReleased)
+            {
+                return;
+            }
+
+            _isReleased = true;
+            foreach (var charge in charges)
+            {
+                Free(charge.Bucket, charge.Cost, now);
+            }
+
+            if (!limiter.Waiters.TryBeginWake())
+            {
+                return;
+            }
+        }
+
+        limiter.Waiters.Wake();
+    }
+
+    private void Free(LimitBucket bucket, long cost, long now)
+    {
+        bucket.Running -= cost;
+        if (bucket.Probe == this)
+        {
+            bucket.Probe = null;
+        }
+
+        var took = now - startedAt;
+        if (bucket.Key is null)
+        {
+            bucket.Limit.RunTime += (took - bucket.Limit.RunTime) / 16;
+        }
+
+        // A first connection or a stall can have delayed the request until the end of the run.
+        if (IsUsuallyShort && bucket.Margin > 0 && took > bucket.Margin)
+        {
+            var delay = Math.Min(took - bucket.Margin, bucket.Window.Span / 2);
+            bucket.Window.Postpone(startedAt, startedAt + delay, cost);
+        }
+
+        limiter.Waiters.Signal(bucket);
+        limiter.Review(bucket, now);
+    }
+
+    private bool CountFailure()
+    {
+        var isAttempt = true;
+        foreach (var (bucket, _) in charges)
+        {
+            if (bucket.Breaker is not { } breaker)
+            {
+                continue;
+            }
+
+            isAttempt &= !bucket.IsOpen;
+            if (bucket.IsOpen ? bucket.Probe == this : ++bucket.Failures >= breaker.Failures)
+            {
+                if (!bucket.IsOpen)
+                {
+                    LimitLog.CircuitOpened(limiter.Logger, bucket, bucket.Failures, breaker.Pause);
+                }
+
+                (bucket.IsOpen, bucket.Failures) = (true, 0);
+                Hold(bucket, breaker.Pause, CircuitChange.Opened);
+            }
+        }
+
+        return isAttempt;
+    }
+
+    private void Hold(LimitBucket bucket, TimeSpan delay, CircuitChange change)
+    {
+        var now = limiter.Parts.Now;
+        bucket.HeldUntil = Math.Max(bucket.HeldUntil, now + LimitParts.TicksOf(delay));
+        bucket.Credit?.Publish(change);
+        limiter.Review(bucket, now);
+    }
 }

@@ -1,0 +1,252 @@
+namespace Waverless.Flow;
+
+/// <summary>A node's credit for one bucket. The caller holds the limiter's lock.</summary>
+/// <param name="bucket">The bucket.</param>
+/// <param name="isShared">False on a single node, where credit only makes a rate durable.</param>
+internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
+{
+    // A node holds at most 2 % of a long rate in advance, because a crash forfeits that credit.
+    private const int SparesPerRate = 50;
+
+    // Starts whose credit was returned. They are reported until the ledger confirms them.
+    private readonly RateWindow _returned = new();
+    private CreditReport? _report;
+    private CreditShare _slots;
+    private CreditShare _rate;
+    private CircuitChange _circuit;
+    private long _acknowledged;
+    private long _validUntil;
+    private long _freeAt;
+    private long _exhaustedAt;
+    private long _refusedSince;
+    private long _cost = 1;
+    private long _peak;
+    private long _started;
+    private bool _hasNews;
+    private bool _isOutdated;
+    private bool _isContended;
+    private bool _canProbe;
+    private bool _lacksSlots;
+    private bool _lacksRate;
+
+    /// <summary>Whether the bucket has credit, or a report is planned.</summary>
+    public bool IsActive { get; set; }
+
+    public bool IsQueued { get; set; }
+
+    /// <summary>When a function last left the queue. A function with a backlog returns soon.</summary>
+    public long WaitedAt { get; set; }
+
+    private long SlotsMax => isShared ? bucket.SlotsMax : 0;
+
+    private bool IsLong => CreditTimes.IsLong(bucket.Window.Span);
+
+    private long NextCost => bucket.Waiters.First?.Value.Cost ?? _cost;
+
+    /// <summary>Returns whether the limit was found to be reached at or after a time.</summary>
+    public bool IsExhaustedSince(long time) => _exhaustedAt >= time;
+
+    public Shortage? Check(long cost, long now)
+    {
+        var isValid = now < _validUntil;
+        if (bucket.IsOpen && isShared && !_canProbe)
+        {
+            return new(WaitReason.CircuitOpen, NeedsCredit: true);
+        }
+
+        if (bucket.RateMax > 0 && (!isValid || bucket.Window.Cost + cost > _rate.Usable))
+        {
+            var isOwn = isValid && !IsLong && cost <= _rate.Usable;
+            var until = isOwn ? bucket.Window.TimeOf(_rate.Usable - cost, now) : _freeAt;
+            return new(WaitReason.LimitRate, until, NeedsCredit: true);
+        }
+
+        return !isValid || (SlotsMax > 0 && bucket.Running + cost > _slots.Usable)
+            ? new(WaitReason.LimitConcurrency, NeedsCredit: true)
+            : null;
+    }
+
+    public void OnStarted(long cost)
+    {
+        (_cost, _refusedSince, _peak) = (cost, 0, Math.Max(_peak, bucket.Running));
+        _started += cost;
+    }
+
+    public void OnRefused(long cost, ILimitWaiter waiter, long now)
+    {
+        _cost = cost;
+        _refusedSince = _refusedSince == 0 ? now : _refusedSince;
+        _isOutdated |=
+            !IsActive
+            || (now >= _validUntil && now >= _freeAt)
+            || (waiter is LimitCall { IsImmediate: true } && bucket.Waiters.Count > 0);
+    }
+
+    public void OnConfigured()
+    {
+        (_freeAt, _exhaustedAt) = (0, 0);
+        _isOutdated |= IsActive || bucket.Running > 0 || bucket.Window.Cost > 0;
+    }
+
+    /// <summary>Sends the bucket's hold, and a change of its circuit, with the next report.</summary>
+    public void Publish(CircuitChange change)
+    {
+        (_hasNews, _canProbe) = (true, false);
+        _circuit = change == CircuitChange.None ? _circuit : change;
+    }
+
+    /// <summary>Returns when the ledger needs a report. Null if the planned report is enough.</summary>
+    public long? NextReport(long now)
+    {
+        if (
+            _hasNews
+            || _isOutdated
+            || _slots.Held > Math.Max(_slots.Target, bucket.Running)
+            || _rate.Held > _rate.Target
+            || (IsLong && 2 * _started > _rate.Held)
+        )
+        {
+            return now;
+        }
+
+        if (bucket.Waiters.Count == 0)
+        {
+            return _report?.Waited is null
+                ? null
+                : now + (_isContended ? CreditTimes.Turn / 2 : CreditTimes.ReportInterval);
+        }
+
+        FindLacks();
+        return
+            _report is not { Waited: not null } last
+            || (_lacksSlots && IsUnreported(last.Slots, _slots, last.Cost))
+            || (_lacksRate && IsUnreported(last.Rate, _rate, last.Cost) && !IsLong)
+            || (_lacksRate && IsLong && (_started > 0 || NextCost != last.Cost))
+            ? now
+            : null;
+    }
+
+    /// <summary>Gives up the credit that the node must not keep, and describes the rest.</summary>
+    public CreditReport CreateReport(long now, bool isStopping)
+    {
+        var window = bucket.Window;
+        var running = SlotsMax > 0 ? bucket.Running : 0;
+        var isBusy = bucket.IsWanted || running > 0 || bucket.Probe is not null;
+        var isIdle = isStopping || (!isBusy && now - bucket.UsedAt >= CreditTimes.IdleTimeout);
+        if (isIdle || now >= _validUntil)
+        {
+            (_slots, _rate, _validUntil) = (default, default, 0);
+        }
+
+        window.Trim(now);
+        var kept = IsLong ? Math.Max(0, _rate.Usable - window.Cost) : _rate.Usable;
+        _returned.Span = window.Span;
+        _returned.Add(window.Take(window.Cost - (IsLong ? 0 : kept), newest: true, 0), 0);
+        _rate = new(kept, kept);
+        _slots = new(Math.Max(_slots.Usable, running), _slots.Usable);
+
+        var isWaiting = !isIdle && (bucket.IsWanted || now - WaitedAt < CreditTimes.Turn / 2);
+        if (bucket.Waiters.Count > 0 || !isWaiting)
+        {
+            (_lacksSlots, _lacksRate) = (false, false);
+            FindLacks();
+        }
+
+        var next = isWaiting ? NextCost : 0;
+        var spare = Math.Min(bucket.RateMax / SparesPerRate, Math.Max(4 * _started, kept));
+        var slots = _lacksSlots ? SlotsMax : Math.Max(_peak, running + next);
+        var rate =
+            IsLong ? (bucket.IsWanted ? Math.Max(bucket.WaitingCost, next) : 0) + spare
+            : _lacksRate ? bucket.RateMax
+            : window.Cost + next;
+        _refusedSince = bucket.IsWanted ? _refusedSince : 0;
+        var since =
+            bucket.Waiters.First?.Value.Ticket.Since ?? (_refusedSince > 0 ? _refusedSince : now);
+        _report = new CreditReport(new(bucket.Limit.Name, bucket.Key))
+        {
+            Acknowledged = _acknowledged,
+            Slots = new(SlotsMax, _slots.Held, running, isIdle ? 0 : slots),
+            Rate = new(bucket.RateMax, kept, window.Cost, isIdle ? 0 : rate),
+            Span = window.Span,
+            Starts = [.. _returned.Entries.Select(entry => entry with { At = entry.At - now })],
+            Cost = NextCost,
+            Waited = isWaiting && (bucket.IsWanted || !IsLong) ? now - since : null,
+            HasCalls = Calls().Any(),
+            IsIdle = isIdle,
+            Hold = _hasNews ? Math.Max(0, bucket.HeldUntil - now) : 0,
+            Circuit = _circuit,
+            Pause = LimitParts.TicksOf(bucket.Breaker?.Pause ?? default),
+            IsProbing = bucket.Probe is not null,
+        };
+        _canProbe &= _report.Waited is not null;
+        (_hasNews, _isOutdated, _circuit, _peak, _started) = (false, false, default, running, 0);
+        return _report;
+    }
+
+    /// <summary>Applies a grant. Returns the time of the next report, or null if none is needed.</summary>
+    public long? Apply(CreditGrant grant, long sequence, long sentAt, long now)
+    {
+        var report = _report!;
+        _returned.Trim(long.MaxValue);
+        bucket.Window.Add(grant.Starts, now);
+        (_slots, _rate, _acknowledged) = (grant.Slots, grant.Rate, sequence);
+        _validUntil = report.IsIdle ? 0 : sentAt + CreditTimes.Lease;
+        _freeAt = grant.FreeIn > 0 ? now + grant.FreeIn : 0;
+        _exhaustedAt = (sentAt - grant.ExhaustedAgo) ?? 0;
+        _isContended = grant.IsContended;
+        if (!_hasNews)
+        {
+            bucket.HeldUntil = Math.Max(bucket.HeldUntil, grant.Hold > 0 ? now + grant.Hold : 0);
+            (bucket.IsOpen, _canProbe) = (
+                grant.IsOpen && bucket.Breaker is not null,
+                grant.CanProbe
+            );
+            bucket.Failures = bucket.IsOpen ? 0 : bucket.Failures;
+        }
+
+        if (report.IsIdle)
+        {
+            return null;
+        }
+
+        var change = Math.Max(_freeAt, bucket.HeldUntil);
+        var delay =
+            isShared && Calls().Any() ? CreditTimes.CallInterval
+            : grant.IsUnsettled ? CreditTimes.Turn
+            : CreditTimes.ReportInterval;
+        if (bucket.Waiters.Count > 0 && change > now)
+        {
+            return isShared ? Math.Min(change, now + delay) : change;
+        }
+
+        // A common due time puts the renewals of all buckets into one request.
+        return now + delay - (now % delay);
+    }
+
+    /// <summary>Keeps the news of a report that may not have arrived.</summary>
+    public void OnFailed()
+    {
+        if (_report is { Hold: > 0 } or { Circuit: not CircuitChange.None })
+        {
+            Publish(_circuit == CircuitChange.None ? _report.Circuit : _circuit);
+        }
+    }
+
+    /// <summary>Returns the calls that wait only for credit.</summary>
+    public IEnumerable<WaitTicket> Calls() =>
+        bucket
+            .Waiters.Select(place => place.Ticket)
+            .Where(ticket => ticket.Waiter is LimitCall { IsImmediate: true });
+
+    private bool IsUnreported(CreditDemand reported, CreditShare share, long cost) =>
+        reported.Wanted < reported.Max || (NextCost != cost && NextCost > share.Usable);
+
+    private void FindLacks()
+    {
+        if (bucket.WaitingCost is > 0 and var cost)
+        {
+            _lacksSlots |= SlotsMax > 0 && bucket.Running + cost > _slots.Usable;
+            _lacksRate |= bucket.RateMax > 0 && bucket.Window.Cost + cost > _rate.Usable;
+        }
+    }
+}

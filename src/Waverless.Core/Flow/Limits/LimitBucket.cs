@@ -1,0 +1,169 @@
+namespace Waverless.Flow;
+
+/// <summary>The cost of a run in one bucket.</summary>
+internal readonly record struct Charge(LimitBucket Bucket, long Cost);
+
+/// <summary>Why a bucket refuses a run.</summary>
+/// <param name="Reason">The reason.</param>
+/// <param name="Until">Expected end in ticks. A past time if the end is unknown.</param>
+/// <param name="NeedsCredit">Whether more credit could admit the run.</param>
+internal readonly record struct Shortage(
+    WaitReason Reason,
+    long Until = 0,
+    bool NeedsCredit = false
+);
+
+/// <summary>
+/// A node's use of a limit, in total or for one key. The caller holds the limiter's lock.
+/// </summary>
+/// <param name="limit">The limit.</param>
+/// <param name="key">Null for the total, and empty for work without a key.</param>
+internal sealed class LimitBucket(NamedLimit limit, string? key)
+{
+    /// <summary>Idle time after which the failures of a key can be forgotten.</summary>
+    public const long CircuitIdleMax = TimeSpan.TicksPerHour;
+
+    // A margin of 2.5 % of the period covers the jitter between a start and the request's arrival.
+    private const int PeriodsPerMargin = 40;
+
+    public NamedLimit Limit => limit;
+
+    public string? Key => key;
+
+    /// <summary>0 if the concurrency is not limited.</summary>
+    public long SlotsMax { get; private set; }
+
+    /// <summary>0 if the rate is not limited.</summary>
+    public long RateMax { get; private set; }
+
+    /// <summary>Ticks by which the window is longer than the period.</summary>
+    public long Margin { get; private set; }
+
+    public CircuitBreakerSettings? Breaker { get; private set; }
+
+    /// <summary>Null if the node decides alone and in memory.</summary>
+    public BucketCredit? Credit { get; private set; }
+
+    public RateWindow Window { get; } = new();
+
+    public long Running { get; set; }
+
+    /// <summary>Time of the last attempt to start a run.</summary>
+    public long UsedAt { get; set; }
+
+    /// <summary>End of a requested delay, or of the circuit's pause.</summary>
+    public long HeldUntil { get; set; }
+
+    public int Failures { get; set; }
+
+    public bool IsOpen
+    {
+        get;
+        set
+        {
+            limit.OpenCircuits += (value ? 1 : 0) - (field ? 1 : 0);
+            field = value;
+        }
+    }
+
+    /// <summary>The run that probes the open circuit. Null if there is none.</summary>
+    public LimitPermit? Probe { get; set; }
+
+    /// <summary>The waiters, oldest first.</summary>
+    public LinkedList<WaitPlace> Waiters { get; } = new();
+
+    public long WaitingCost { get; set; }
+
+    /// <summary>Number of waiters that this key admits and that wait for a total.</summary>
+    public int Pins { get; set; }
+
+    /// <summary>Whether the bucket is in the list of buckets whose waiters are checked next.</summary>
+    public bool IsSignalled { get; set; }
+
+    public bool IsWanted => Waiters.Count > 0 || Pins > 0;
+
+    public void Configure(LimitParts parts)
+    {
+        var (settings, isKey) = (limit.Settings, key is not null);
+        var rate = isKey ? settings?.RatePerKey : settings?.Rate;
+        var period = LimitParts.TicksOf(rate?.Period ?? default);
+        SlotsMax = (isKey ? settings?.ConcurrencyPerKey : settings?.Concurrency) ?? 0;
+        RateMax = rate?.Count ?? 0;
+        Margin = parts.IsClockFrozen
+            ? 0
+            : Math.Min(period / PeriodsPerMargin, TimeSpan.TicksPerSecond);
+        Window.Span = period + Margin;
+        Breaker = settings?.CircuitBreaker is { } set && set.IsPerKey == isKey ? set : null;
+        if (IsOpen)
+        {
+            var pause = LimitParts.TicksOf(Breaker?.Pause ?? default);
+            (IsOpen, HeldUntil) = (Breaker is not null, Math.Min(HeldUntil, parts.Now + pause));
+        }
+
+        var isShared =
+            parts.Peers is not null && (SlotsMax > 0 || RateMax > 0 || Breaker is not null);
+        if (isShared || CreditTimes.IsLong(Window.Span))
+        {
+            Credit ??= new BucketCredit(this, isShared);
+        }
+    }
+
+    /// <summary>Returns why a run cannot start. Null if it can start.</summary>
+    /// <param name="cost">Cost of the run.</param>
+    /// <param name="reserved">Cost of the waiters that come first.</param>
+    /// <param name="now">The time.</param>
+    public Shortage? Check(long cost, long reserved, long now)
+    {
+        if (HeldUntil > now || (IsOpen && (Probe is not null || reserved > 0)))
+        {
+            return new(IsOpen ? WaitReason.CircuitOpen : WaitReason.RetryLater, HeldUntil);
+        }
+
+        cost += reserved;
+        if (RateMax > 0)
+        {
+            Window.Trim(now);
+            if (Window.Cost + cost > RateMax)
+            {
+                return new(WaitReason.LimitRate, Window.TimeOf(RateMax - cost, now));
+            }
+        }
+
+        return SlotsMax > 0 && Running + cost > SlotsMax
+            ? new(WaitReason.LimitConcurrency)
+            : Credit?.Check(cost, now);
+    }
+
+    public void Take(long cost, LimitPermit permit, long now)
+    {
+        Running += cost;
+        if (RateMax > 0)
+        {
+            Window.Add(now, cost);
+        }
+
+        if (IsOpen)
+        {
+            Probe = permit;
+        }
+
+        if (key is null)
+        {
+            limit.StartedCost += cost;
+        }
+    }
+
+    public bool CanForget(long now)
+    {
+        Window.Trim(now);
+        var memory = IsOpen || Failures > 0 ? CircuitIdleMax : 0;
+        return Running == 0
+            && Window.Cost == 0
+            && !IsWanted
+            && Credit is not { IsActive: true }
+            && Math.Max(UsedAt, HeldUntil) + memory <= now;
+    }
+
+    public override string ToString() =>
+        key is null ? $"'{limit.Name}'" : $"'{limit.Name}' for key '{key}'";
+}

@@ -1,0 +1,57 @@
+using System.Diagnostics.Metrics;
+using Waverless.Diagnostics;
+
+namespace Waverless.Flow;
+
+/// <summary>Publishes the metrics of named limits.</summary>
+internal static class LimitMetrics
+{
+    public static void Observe(LimitParts parts, IEnumerable<NamedLimit> limits)
+    {
+        var meter = parts.Meters.Create(WaverlessTelemetry.MeterName);
+        meter.CreateObservableCounter(
+            WaverlessTelemetry.LimitStarted,
+            () => Read(limit => limit.StartedCost),
+            "{unit}",
+            "Cost of the started runs, by limit."
+        );
+        meter.CreateObservableCounter(
+            WaverlessTelemetry.LimitRefusals,
+            () => Read(limit => limit.Refusals),
+            "{refusal}",
+            "Refused attempts to start a run, by limit."
+        );
+        meter.CreateObservableGauge(
+            WaverlessTelemetry.LimitRunning,
+            () => Read(limit => limit.Total.Running),
+            "{unit}",
+            "Cost of the current runs, by limit."
+        );
+        meter.CreateObservableGauge(
+            WaverlessTelemetry.LimitKeys,
+            () => Read(limit => limit.KeyCount),
+            "{key}",
+            "Keys in memory, by limit."
+        );
+        meter.CreateObservableGauge(
+            WaverlessTelemetry.LimitOpenCircuits,
+            () => Read(limit => limit.OpenCircuits),
+            "{circuit}",
+            "Open circuits, by limit."
+        );
+
+        List<Measurement<long>> Read(Func<NamedLimit, long> value)
+        {
+            lock (parts.Gate)
+            {
+                return
+                [
+                    .. limits.Select(limit => new Measurement<long>(
+                        value(limit),
+                        new KeyValuePair<string, object?>("limit", limit.Name)
+                    )),
+                ];
+            }
+        }
+    }
+}

@@ -1,0 +1,114 @@
+namespace Waverless.Flow;
+
+/// <summary>The buckets of one limit on a node. The caller holds the limiter's lock.</summary>
+internal sealed class NamedLimit
+{
+    private const int SweepKeysMin = 4096;
+
+    private readonly LimitParts _parts;
+    private readonly Dictionary<string, LimitBucket> _keys = new(StringComparer.Ordinal);
+    private int _sweepCount;
+    private long _sweptAt;
+
+    public NamedLimit(string name, LimitSettings? settings, LimitParts parts)
+    {
+        (Name, _parts) = (name, parts);
+        Total = new LimitBucket(this, null);
+        Parked = new LimitBucket(this, null);
+        Configure(settings);
+    }
+
+    public string Name { get; }
+
+    /// <summary>Null if the limit is not declared.</summary>
+    public LimitSettings? Settings { get; private set; }
+
+    public LimitBucket Total { get; }
+
+    /// <summary>Holds the waiters that the limit cannot serve, where they block no other work.</summary>
+    public LimitBucket Parked { get; }
+
+    public bool HasKeys { get; private set; }
+
+    /// <summary>Highest cost that can ever start. 0 if the limit is not declared.</summary>
+    public long CostMax { get; private set; }
+
+    /// <summary>Whether work that cannot be served was logged since the last change.</summary>
+    public bool HasLoggedParking { get; set; }
+
+    /// <summary>Moving average of the time for which a permit is held, in ticks.</summary>
+    public long RunTime { get; set; }
+
+    public long StartedCost { get; set; }
+
+    public long Refusals { get; set; }
+
+    public int KeyCount => _keys.Count;
+
+    public int OpenCircuits { get; set; }
+
+    public IEnumerable<LimitBucket> Buckets => _keys.Values.Append(Total).Append(Parked);
+
+    public void Configure(LimitSettings? settings)
+    {
+        (Settings, HasLoggedParking, Parked.HeldUntil) = (settings, false, 0);
+        HasKeys =
+            settings
+                is { ConcurrencyPerKey: not null }
+                    or { RatePerKey: not null }
+                    or { CircuitBreaker.IsPerKey: true };
+        CostMax = settings is null
+            ? 0
+            : Math.Min(
+                Lower(settings.Concurrency, settings.Rate),
+                Lower(settings.ConcurrencyPerKey, settings.RatePerKey)
+            );
+        foreach (var bucket in _keys.Values.Append(Total))
+        {
+            bucket.Configure(_parts);
+        }
+
+        static int Lower(int? slots, LimitRate? rate) =>
+            Math.Min(slots ?? int.MaxValue, rate?.Count ?? int.MaxValue);
+    }
+
+    public LimitBucket? Find(string? key) => key is null ? Total : _keys.GetValueOrDefault(key);
+
+    /// <summary>Returns the bucket of a key. Null if too many keys are in use.</summary>
+    public LimitBucket? GetOrAdd(string key, long now)
+    {
+        if (_keys.TryGetValue(key, out var bucket))
+        {
+            return bucket;
+        }
+
+        var interval =
+            _keys.Count < _parts.KeysMax ? TimeSpan.TicksPerMinute : TimeSpan.TicksPerSecond;
+        if (_keys.Count >= _sweepCount || now - _sweptAt >= interval)
+        {
+            Sweep(now);
+        }
+
+        if (_keys.Count < _parts.KeysMax)
+        {
+            _keys[key] = bucket = new LimitBucket(this, key);
+            bucket.Configure(_parts);
+        }
+
+        return bucket;
+    }
+
+    private void Sweep(long now)
+    {
+        foreach (var (key, bucket) in _keys)
+        {
+            if (bucket.CanForget(now))
+            {
+                bucket.IsOpen = false;
+                _keys.Remove(key);
+            }
+        }
+
+        (_sweepCount, _sweptAt) = (Math.Max(SweepKeysMin, 2 * _keys.Count), now);
+    }
+}
