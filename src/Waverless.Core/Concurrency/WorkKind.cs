@@ -58,6 +58,9 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
     public static WorkKind EventRead { get; } =
         new("event_read", "Reading the events of", "The events are delayed.");
 
+    public static WorkKind Debounce { get; } =
+        new("debounce", "Debouncing the events of", "The events are delayed and use space.");
+
     public static WorkKind Deadlines { get; } =
         new(
             "deadlines",

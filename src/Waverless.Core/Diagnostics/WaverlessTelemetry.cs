@@ -197,6 +197,9 @@ public static class WaverlessTelemetry
     /// <summary>Counter: failed attempts to process an event, by app, function and error.</summary>
     public const string EventFailures = "waverless.event.failures";
 
+    /// <summary>Counter: events that a later event with the same debounce key has replaced.</summary>
+    public const string EventsAbsorbed = "waverless.event.absorbed";
+
     /// <summary>Gauge: dead letters, by app.</summary>
     public const string DeadLetterCount = "waverless.deadletter.count";
 

@@ -237,6 +237,11 @@ internal sealed class AppRemover(
 
     private void WakeLanes(string app)
     {
+        foreach (var inbox in InboxesOf(app))
+        {
+            inbox.Debouncers?.Wake();
+        }
+
         foreach (var lane in InboxesOf(app).SelectMany(inbox => inbox.Lanes))
         {
             lane.Wake();

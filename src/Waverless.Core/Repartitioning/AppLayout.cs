@@ -341,6 +341,7 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
     {
         for (var number = 0; number < PartitionId.CountMax; number++)
         {
+            parts.Queues.Find(store.IdOf(number))?.Debouncers?.Wake();
             foreach (var lane in parts.Queues.Find(store.IdOf(number))?.Lanes ?? [])
             {
                 lane.Wake();

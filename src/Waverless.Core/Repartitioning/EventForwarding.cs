@@ -17,7 +17,22 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
     /// <summary>Forwards all events in the given state that belong elsewhere, in their order.</summary>
     /// <param name="state">State of the events.</param>
     /// <param name="fence">Revision number of the partition's fence. Later events stay.</param>
-    public async Task ForwardAllAsync(EventState state, ulong fence)
+    public Task ForwardAllAsync(EventState state, ulong fence) =>
+        ForwardAsync(
+            state,
+            fence,
+            0,
+            state == EventState.Delayed ? HeldEvent.ReplacementMs : long.MaxValue
+        );
+
+    /// <summary>Forwards the held debounced events, the older ones of each key first.</summary>
+    public async Task ForwardHeldAsync(ulong fence)
+    {
+        await ForwardAsync(EventState.Delayed, fence, HeldEvent.QuietOffsetMs, long.MaxValue);
+        await ForwardAsync(EventState.Delayed, fence, HeldEvent.ArrivalMs, HeldEvent.QuietOffsetMs);
+    }
+
+    private async Task ForwardAsync(EventState state, ulong fence, long fromMs, long beforeMs)
     {
         foreach (
             var function in await store.Engine.ReadEventFunctionsAsync(
@@ -28,12 +43,13 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
         )
         {
             var query = new EventQuery(function, state) { BytesMax = 1024 * 1024 };
-            await foreach (var page in PagesAsync(query))
+            await foreach (var page in PagesAsync(query, fromMs))
             {
                 var commit = LayoutStore.NewCommit();
                 LayoutStore.Require(commit, PartitionFence.Key, fence);
                 var moves = await page.Select(stored =>
                         stored.Position.Revision < fence
+                        && stored.Position.DueMs < beforeMs
                         && EventRecord.Decode(stored.Record.Span) is { } record
                             ? PrepareAsync(
                                 function,
@@ -75,13 +91,17 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
     /// </summary>
     public async Task<Commit?> PrepareAsync(string function, PendingEvent pending)
     {
+        var debounced = HeldEvent.IsDebounced(pending.Record)
+            ? new DebounceStore(store.Engine, store.IdOf(at), function)
+            : null;
+        var replacement = debounced is null ? null : await debounced.FindReplacementAsync(pending);
         var (partition, record) = await WorkPlacement.OfEventAsync(
             app,
             to,
             store.Engine,
             store.IdOf(at),
             function,
-            pending.Record
+            replacement ?? pending.Record
         );
         if (partition == at)
         {
@@ -89,6 +109,18 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
         }
 
         var (name, position) = (Encoding.UTF8.GetBytes(function), pending.Position);
+        var (state, dueMs, priority) = (pending.State, position.DueMs, position.Priority);
+        if (HeldEvent.IsHeld(state, position))
+        {
+            dueMs = HeldEvent.ArrivalMs;
+        }
+        else if (debounced is not null && state == EventState.Ready && record.Kind.IsKeyChange())
+        {
+            // All changes of another app's key take this path, and must be merged where they wait.
+            record = HeldEvent.Arriving(record, new(default, default), priority);
+            (state, dueMs, priority) = HeldEvent.Arrival;
+        }
+
         var commit = new Commit();
         commit.RequireEvent(name, pending.State, position);
         commit.Complete(name, pending.State, position);
@@ -97,15 +129,21 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
             default,
             store.IdOf(partition),
             name,
-            pending.State,
-            position.DueMs,
-            position.Priority,
+            state,
+            dueMs,
+            priority,
             record with
             {
                 Source = pending.Id,
                 KeyRevision = record.KeyRevision == 0 ? position.Revision : record.KeyRevision,
             }
         );
+        if (debounced is not null)
+        {
+            await debounced.CloseAsync(commit, pending);
+            await debounced.RemoveReplacementAsync(commit, position);
+        }
+
         if (pending.Job is { Caller: null } job)
         {
             await CopyAsync(new KvKey(JobRecords.StoreKeyOf(job.Key)), partition, commit);
@@ -140,9 +178,12 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
         }
     }
 
-    private async IAsyncEnumerable<IReadOnlyList<StoredEvent>> PagesAsync(EventQuery query)
+    private async IAsyncEnumerable<IReadOnlyList<StoredEvent>> PagesAsync(
+        EventQuery query,
+        long fromMs = 0
+    )
     {
-        var after = default(EventPosition);
+        var after = new EventPosition(fromMs, 0, 0, 0);
         while (
             await store.Engine.ReadEventsAsync(store.IdOf(at), query, after, PageMax, default)
                 is [.., var last] page

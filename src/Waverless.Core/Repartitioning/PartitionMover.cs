@@ -66,6 +66,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
                 var events = ForwardingOf(plan);
                 await events.ForwardAllAsync(EventState.Due, revision);
                 await events.ForwardAllAsync(EventState.Ready, revision);
+                await events.ForwardHeldAsync(revision);
                 await SendAsync(events);
                 break;
             case LayoutStep.Switch when fence?.Epoch == plan.Epoch:

@@ -29,6 +29,7 @@ internal static class Names
     public const string Limit = "Waverless.Functions.LimitAttribute";
     public const string Retry = "Waverless.Functions.RetryAttribute";
     public const string Batch = "Waverless.Functions.BatchAttribute";
+    public const string Debounce = "Waverless.Functions.DebounceAttribute";
     public const string Inject = "Waverless.Runtime.Managed.InjectAttribute";
     public const string Keyed =
         "Microsoft.Extensions.DependencyInjection.FromKeyedServicesAttribute";

@@ -66,6 +66,7 @@ internal static class SettingsReader
             Names.OnDeadLetter => [$".OnDeadLetter({Literals(Values(attribute))})"],
             Names.Timer => [Timer(attribute)],
             Names.Kv => [$".{KeyTrigger(attribute)}({Text(attribute)})"],
+            Names.Debounce => [Debounce(attribute)],
             Names.Retry => [RetrySetting.Read(attribute)],
             Names.Batch => [Batch(attribute)],
             Names.Sends => Texts(attribute).Select(target => $".Sends({Names.Literal(target)})"),
@@ -135,6 +136,12 @@ internal static class SettingsReader
     /// <summary>Formats strings as a comma-separated list of C# literals.</summary>
     private static string Literals(ImmutableArray<TypedConstant> texts) =>
         string.Join(", ", texts.Select(text => Names.Literal(text.Value as string ?? "")));
+
+    private static string Debounce(AttributeData attribute)
+    {
+        var times = attribute.ConstructorArguments.Select(time => Milliseconds(time.Value));
+        return $".Debounce({string.Join(", ", times)})";
+    }
 
     private static string Timer(AttributeData attribute)
     {

@@ -78,7 +78,12 @@ internal sealed class NodeRecorder : IInvocationObserver
     public void Committed(FunctionAddress function, PendingEvent pending)
     {
         var record = pending.Record;
-        if (record.Kind != EventKind.Message || record.Attempt > 0)
+        var isArrival = pending.Position.DueMs == HeldEvent.ArrivalMs;
+        if (
+            record.Kind != EventKind.Message
+            || record.Attempt > 0
+            || (HeldEvent.IsDebounced(record) && !isArrival)
+        )
         {
             return;
         }
@@ -90,7 +95,9 @@ internal sealed class NodeRecorder : IInvocationObserver
             Payload = record.Body.ToArray(),
             Sent = sent,
             Json = Json,
-            Due = DateTimeOffset.FromUnixTimeMilliseconds(pending.SinceMs),
+            Due = DateTimeOffset.FromUnixTimeMilliseconds(
+                isArrival ? new HeldEvent(pending.Position, record).DueMs : pending.SinceMs
+            ),
         };
         lock (_lock)
         {

@@ -55,6 +55,12 @@ public sealed class ManifestKeyTests
         ["Function.kvs"] = "fns: {f: {«kvs: {k: [get]}»}}",
         ["Function.condition"] = "fns: {f: {kvs: {k: [get]}«, condition: {kv_set: 0}»}}",
         ["Function.timer"] = "fns: {f: {«timer: 1s»}}",
+        ["Function.debounce"] =
+            "fns: {f: {kvs: {k: [trigger_by_write]}«, debounce: {quiet: 0s, longest: 0s}»}}",
+        ["Debounce.quiet"] =
+            "fns: {f: {kvs: {k: [trigger_by_write]}, debounce: {quiet: 1«0»s, longest: 1m}}}",
+        ["Debounce.longest"] =
+            "fns: {f: {kvs: {k: [trigger_by_write]}, debounce: {quiet: 1s, longest: 1«0»m}}}",
         ["Function.partition"] = "fns: {f: {«partition: {header: X}»}}",
         ["Settings.affinity"] = "fns: {f: {«affinity: {tags: [a]}»}}",
         ["Settings.limits"] = "fns: {f: {«limits: {queue: 1}»}}",

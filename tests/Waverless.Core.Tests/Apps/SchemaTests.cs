@@ -26,6 +26,7 @@ public sealed class SchemaTests
             { "timer", [.. ManifestKeys.Timer] },
             { "retry", [.. ManifestKeys.Retry] },
             { "retryRule", [.. ManifestKeys.RetryRule] },
+            { "debounce", [.. ManifestKeys.Debounce] },
             { "retryOn", [.. ManifestKeys.RetryOn] },
             { "batch", [.. ManifestKeys.Batch] },
         };

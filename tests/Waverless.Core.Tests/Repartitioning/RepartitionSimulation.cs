@@ -197,7 +197,7 @@ internal sealed class RepartitionSimulation
                 found.Add($"{entry.Key}={Encoding.UTF8.GetString(entry.Value.Span)}");
             }
 
-            foreach (var prefix in (string[])["move/", "timer/", "alarm/"])
+            foreach (var prefix in (string[])["move/", "timer/", "alarm/", "debounce/"])
             {
                 var left = await node.Engine.ScanAsync(
                     partition,

@@ -21,6 +21,7 @@ internal static class TenantApp
         "add",
         "ordered",
         "late",
+        "newest",
         "job",
         "timer",
         "expired",
@@ -50,7 +51,7 @@ internal static class TenantApp
                             .Writes("temp_{tenant}_{}")
                             .Writes("last_{tenant}_{}")
                             .Deletes("last_{tenant}_{}");
-                        f.Sends("ordered").Sends("late").Sends("job").Sends("flow");
+                        f.Sends("newest").Sends("ordered").Sends("late").Sends("job").Sends("flow");
                         _ = partitions == 0 ? f : f.PartitionBy("tenant");
                     }
                 ),
@@ -80,6 +81,24 @@ internal static class TenantApp
                         },
                         f => Counts(f).OnMessage()
                     )
+                ),
+                FunctionRegistration.ForDelegate(
+                    "shop/newest",
+                    async (Order order, FunctionContext context) =>
+                    {
+                        if (await CountAsync(context, order.Tenant, "newest") > order.Number)
+                        {
+                            await context.SetTextAsync($"count_{order.Tenant}_overtaken", "");
+                        }
+
+                        // Later messages arrive during the run, and must wait.
+                        await Task.Delay(TimeSpan.FromMilliseconds(order.Number % 4 * 400), time);
+                        await context.SetTextAsync(
+                            $"count_{order.Tenant}_newest",
+                            $"{order.Number + 1}"
+                        );
+                    },
+                    f => Counts(f).OnMessage()
                 ),
                 FunctionRegistration.ForDelegate(
                     "shop/expired",
@@ -128,6 +147,8 @@ internal static class TenantApp
             order,
             new MessageOptions { OrderingKey = order.Tenant }
         );
+        var burst = new Debounce(order.Tenant, TimeSpan.FromSeconds(0.2), TimeSpan.FromSeconds(1));
+        await context.EnqueueJsonAsync("newest", order, new MessageOptions { Debounce = burst });
         await context.EnqueueJsonAsync("late", order, new MessageOptions { Delay = delay });
         await context.SetTimerAsync(
             new NamedTimer(id, "timer", FunctionTimer.Once(time.GetUtcNow() + delay)).WithText(

@@ -87,6 +87,9 @@ internal sealed class DataUploadRoute(NodeAccess node, TimeProvider time)
     private async Task<int> CommitAsync(DataUpload upload, AwaitedWrite write, CancellationToken ct)
     {
         var triggers = DataUpload.TriggersOf(node.Catalog, upload.App, upload.Key);
+
+        // Debounced events do not respond to their writers.
+        triggers.RemoveAll(target => target.Debounce is not null);
         var onlyIfNew = triggers.Count(target => target.Trigger.Kind == KeyTriggerKind.New);
 
         // Only a condition tells whether the triggers for new keys have fired.

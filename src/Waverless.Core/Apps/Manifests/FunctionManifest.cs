@@ -131,6 +131,9 @@ public sealed record FunctionManifest
     /// <summary>Batch settings. Null if each event starts its own invocation.</summary>
     public FunctionBatch? Batch { get; init; }
 
+    /// <summary>Merges the waiting events of each key. Null if every change runs the function.</summary>
+    public FunctionDebounce? Debounce { get; init; }
+
     /// <summary>Environment variables of the guest, including those set by the app.</summary>
     public ImmutableSortedDictionary<string, string> Env { get; init; } = EmptyMap;
 

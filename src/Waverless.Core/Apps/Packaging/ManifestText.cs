@@ -115,6 +115,11 @@ internal static class ManifestText
             Line(text, $"messages {function.Messages}");
         }
 
+        if (function.Debounce is { } debounce)
+        {
+            Line(text, $"debounce {debounce.Quiet} {debounce.DelayMax}");
+        }
+
         if (function.ContentType is { } type)
         {
             Line(text, $"content type {type}");

@@ -97,6 +97,7 @@ internal sealed class KeyPatternIndex
                     yield return new TriggerTarget(address, trigger)
                     {
                         ValueAtEvent = function.ValueAtEvent,
+                        Debounce = function.Debounce,
                         Shares = own ? default : SharingRules.Shares(owner, user.Name),
                     };
                 }

@@ -51,6 +51,14 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
             Timer = TimerReader.Read(context, fields["timer"]),
             Home = HomeReader.Read(context, fields["partition"]),
         };
+        if (fields["debounce"] is { } debounce)
+        {
+            function = function with
+            {
+                Debounce = DebounceReader.Read(context, debounce, function),
+            };
+        }
+
         if (function.Commit == CommitMode.Atomic)
         {
             CheckForeignWrites(fields["kvs"], function);

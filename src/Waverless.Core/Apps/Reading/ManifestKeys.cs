@@ -48,6 +48,7 @@ internal static class ManifestKeys
         "kvs",
         "condition",
         "timer",
+        "debounce",
         "partition",
         .. Settings,
     ];
@@ -103,6 +104,8 @@ internal static class ManifestKeys
     ["failed", "trapped", "timed_out", "conflict", "permission", "too_large", "bad_payload"];
 
     public static ImmutableArray<string> Batch { get; } = ["events", "within"];
+
+    public static ImmutableArray<string> Debounce { get; } = ["quiet", "longest"];
 
     public static ImmutableArray<string> PartitionHome { get; } = ["header", "route"];
 }

@@ -19,6 +19,9 @@ internal sealed record TriggerTarget(FunctionAddress Function, KeyTrigger Trigge
     /// </summary>
     public bool ValueAtEvent { get; init; }
 
+    /// <inheritdoc cref="FunctionManifest.Debounce"/>
+    public FunctionDebounce? Debounce { get; init; }
+
     /// <summary>
     /// Key patterns that the watched app has shared with the function's app. If the trigger watches
     /// the function's own app, the array is uninitialized (<c>IsDefault</c> is true).

@@ -25,6 +25,8 @@ internal sealed class PendingEvent
         Position = position;
         State = state;
         Record = record;
+        Bytes =
+            OverheadBytes + record.Key.Length + record.Payload.Length + record.OrderingKey.Length;
         Job = JobTag.Of(record);
         RunsAlone = record.Attempt > 0 || Job is not null;
         Id = record.Source ?? new EventId(home, position.Revision, position.Ordinal);
@@ -32,8 +34,8 @@ internal sealed class PendingEvent
     }
 
     /// <summary>Estimated size in memory in bytes.</summary>
-    public int Bytes =>
-        OverheadBytes + Record.Key.Length + Record.Payload.Length + Record.OrderingKey.Length;
+    /// <remarks>Constant, although a debounced event can get another record before it runs.</remarks>
+    public int Bytes { get; }
 
     /// <summary>Position of the record in the store.</summary>
     public EventPosition Position { get; }
@@ -63,6 +65,14 @@ internal sealed class PendingEvent
     /// </remarks>
     public void ScopeOrder(CatalogSnapshot catalog, string app, string function)
     {
+        if (Record.Kind == EventKind.Message && HeldEvent.IsDebounced(Record))
+        {
+            catalog.TryFind(app, function, out var receiver);
+            var tenant = receiver?.Manifest.PartitionBy?.InEvent(Record) ?? Record.PartitionKey;
+            OrderingKey = new KvKey(HeldEvent.ScopedKey(Record, tenant));
+            return;
+        }
+
         // The ordering key of a workflow is its id, which is unique in the whole app.
         if (
             IsOrdered

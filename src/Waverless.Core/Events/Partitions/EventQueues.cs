@@ -17,6 +17,7 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
 {
     private readonly ConcurrentDictionary<PartitionId, PartitionInbox> _inboxes = new();
     private readonly ConcurrentDictionary<PartitionId, Outbox> _outboxes = new();
+    private volatile bool _hasDebouncers;
 
     public IEnumerable<PartitionInbox> Inboxes => _inboxes.Values;
 
@@ -44,6 +45,11 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
         ReadOnlySpan<int> skippedOrdinals
     )
     {
+        if (_hasDebouncers && commit.CompletionCount > 0)
+        {
+            Find(p)?.Debouncers?.OnCommitted(commit);
+        }
+
         if (commit.EventCount == 0)
         {
             return;
@@ -135,6 +141,13 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     public FunctionLane Lane(PartitionId partition, string function) =>
         Inbox(partition).Lane(function);
 
+    /// <summary>Returns the debouncer of a function that has held events.</summary>
+    public Debouncer DebouncerOf(PartitionId partition, string function)
+    {
+        _hasDebouncers = true;
+        return Inbox(partition).DebouncerOf(function);
+    }
+
     /// <summary>Returns the inbox of a partition. Null if it is not in memory.</summary>
     public PartitionInbox? Find(PartitionId partition) => _inboxes.GetValueOrDefault(partition);
 
@@ -204,6 +217,14 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
         if (isTransfer)
         {
             OutboxOf(inbox.Id).Signal();
+            return;
+        }
+
+        if (HeldEvent.IsHeld(operation.State, position))
+        {
+            var function = Encoding.UTF8.GetString(operation.Function);
+            parts.Committed?.Invoke(new FunctionAddress(inbox.Id.App, function), pending);
+            DebouncerOf(inbox.Id, function).Committed(position);
             return;
         }
 

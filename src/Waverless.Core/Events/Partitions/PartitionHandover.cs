@@ -60,6 +60,24 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
             Log.TakingUp(parts.Logger, partition.App, function);
         }
 
+        foreach (var function in delayed)
+        {
+            var first = new EventPosition(HeldEvent.ReplacementMs, 0, 0, 0);
+            if (
+                await engine.ReadEventsAsync(
+                    partition,
+                    new(function, EventState.Delayed),
+                    first,
+                    1,
+                    ct
+                )
+                is not []
+            )
+            {
+                queues.DebouncerOf(partition, function);
+            }
+        }
+
         return lanes;
     }
 
@@ -114,6 +132,7 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
         foreach (var lane in lanes)
         {
             await lane.RecoverAsync(ct);
+            lane.Inbox.Debouncers?.Wake();
         }
     }
 }

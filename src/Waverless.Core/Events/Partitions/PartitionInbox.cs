@@ -27,6 +27,7 @@ internal sealed class PartitionInbox : IDisposable
     private int _willFlush;
     private int _isArmed;
     private ITimer? _timer;
+    private PartitionDebouncers? _debouncers;
 
     public PartitionInbox(PartitionId id, EventParts parts)
     {
@@ -59,6 +60,12 @@ internal sealed class PartitionInbox : IDisposable
     public ulong FirstLiveRevision => Volatile.Read(ref _firstLiveRevision);
 
     public IEnumerable<FunctionLane> Lanes => _lanes.Values;
+
+    /// <summary>Null if the partition has had no debounced event.</summary>
+    public PartitionDebouncers? Debouncers => Volatile.Read(ref _debouncers);
+
+    public Debouncer DebouncerOf(string function) =>
+        LazyInitializer.EnsureInitialized(ref _debouncers, () => new(this, _parts)).Of(function);
 
     public FunctionLane Lane(string function) =>
         _lanes.TryGetValue(function, out var lane)
@@ -261,6 +268,7 @@ internal sealed class PartitionInbox : IDisposable
     public void Dispose()
     {
         Volatile.Read(ref _timer)?.Dispose();
+        _debouncers?.Dispose();
         Ownership.Dispose();
         foreach (var lane in _lanes.Values)
         {

@@ -12,6 +12,7 @@ internal sealed class EventMetrics
     private readonly MetricLabels _labels;
     private readonly Meter _meter;
     private readonly Counter<long> _failures;
+    private readonly Counter<long> _absorbed;
     private readonly Counter<long> _deadLetters;
     private readonly Counter<long> _removed;
 
@@ -23,6 +24,11 @@ internal sealed class EventMetrics
             WaverlessTelemetry.EventFailures,
             "{attempt}",
             "Failed attempts to run events."
+        );
+        _absorbed = _meter.CreateCounter<long>(
+            WaverlessTelemetry.EventsAbsorbed,
+            "{event}",
+            "Debounced events that a later event has replaced."
         );
         _deadLetters = _meter.CreateCounter<long>(
             WaverlessTelemetry.DeadLettersAdded,
@@ -181,6 +187,12 @@ internal sealed class EventMetrics
 
     public void Failed(FunctionAddress function, ErrorClass error) =>
         _failures.Add(1, Tags(function, error));
+
+    public void Absorbed(FunctionAddress function, int count)
+    {
+        var labels = _labels.Function(function);
+        _absorbed.Add(count, new("app", labels.App), new("function", labels.Function));
+    }
 
     public void DeadLettered(FunctionAddress function, ErrorClass error) =>
         _deadLetters.Add(1, Tags(function, error));

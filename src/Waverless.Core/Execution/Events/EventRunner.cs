@@ -33,6 +33,11 @@ internal sealed partial class EventRunner(
     /// </summary>
     public async ValueTask RunAsync(FunctionLane lane, PendingEvent pending, ThreadWaiter? waiter)
     {
+        if (!await waiter.On(settlement.ClaimAsync(lane, pending)))
+        {
+            return;
+        }
+
         if (Enter(lane) is not { } function)
         {
             await waiter.On(HandleUndeployedAsync(lane, pending));
@@ -71,6 +76,11 @@ internal sealed partial class EventRunner(
         ThreadWaiter? waiter
     )
     {
+        if (!await waiter.On(settlement.ClaimAsync(lane, events)))
+        {
+            return;
+        }
+
         if (Enter(lane) is not { } function)
         {
             // The function is not deployed. Handle the first event of each ordering key,

@@ -109,6 +109,17 @@ internal sealed record Message(
             );
         }
 
+        if (options.Debounce is { } debounce)
+        {
+            CheckKey(debounce.Key ?? "", "debounce key");
+            options = debounce.FindError(options) is { } error
+                ? throw new ArgumentException(error, nameof(options))
+                : options with
+                {
+                    OrderingKey = debounce.Key,
+                };
+        }
+
         // The JsonRequest flag is needed only if the payload is a JSON string. Other messages omit
         // the flag, because an event record without flags is shorter.
         var isText =

@@ -36,6 +36,13 @@ public sealed record MessageOptions
     public string? OrderingKey { get; init; }
 
     /// <summary>
+    /// Merges the message with the waiting message that has the same debounce key. A debounced message starts
+    /// a cascade of its own, and cannot have a <see cref="Delay"/> or an <see cref="OrderingKey"/>.
+    /// </summary>
+    /// <value>Default: null.</value>
+    public Debounce? Debounce { get; init; }
+
+    /// <summary>
     /// Selects the partition of the target app in which the function runs. For example, if the keys
     /// <c>cart_{}</c> are partitioned by their placeholder, the value <c>alice</c> selects the
     /// partition of <c>cart_alice</c>.
@@ -65,6 +72,9 @@ public sealed record MessageOptions
     /// without its quotation marks.
     /// </summary>
     internal bool IsJson { get; init; }
+
+    /// <summary>Whether the message counts toward the limit of delayed messages.</summary>
+    internal bool IsDeferred => Delay > TimeSpan.Zero || Debounce is not null;
 
     /// <summary>Carried values from the scope of a typed client. Null if there are none.</summary>
     internal string? Carried { get; init; }

@@ -32,8 +32,21 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
         }
 
         return Of(catalog, sender, target, message.Payload.Length, message.IsFromWorkflow)
+            ?? (message.Options.Debounce is null ? null : ValidateDebounce(catalog, target))
             ?? ValidateKey(catalog, sender, target, message);
     }
+
+    private static MessageRejection? ValidateDebounce(
+        CatalogSnapshot catalog,
+        FunctionAddress target
+    ) =>
+        catalog.TryFind(target.App, target.Function, out var found) && found.Manifest.IsWorkflow
+            ? new(
+                InvocationStatus.PermissionDenied,
+                $"A message to the workflow '{target}' cannot be debounced. Send the message to a function "
+                    + "that starts the workflow."
+            )
+            : null;
 
     private static MessageRejection? ValidateKey(
         CatalogSnapshot catalog,

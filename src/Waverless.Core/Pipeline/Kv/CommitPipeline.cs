@@ -149,8 +149,8 @@ internal sealed class CommitPipeline(
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var delayed = 0;
         var refusal =
-            AddEvents(app, partition, commit, origin, nowMs)
-            ?? AddMessages(snapshot, app, partition, commit, origin, nowMs, out delayed)
+            AddEvents(app, partition, commit, origin, nowMs, ref delayed)
+            ?? AddMessages(snapshot, app, partition, commit, origin, nowMs, ref delayed)
             ?? TimerChange.AddAll(
                 snapshot,
                 app,
@@ -413,10 +413,9 @@ internal sealed class CommitPipeline(
         Commit commit,
         in CommitOrigin origin,
         long nowMs,
-        out int delayed
+        ref int delayed
     )
     {
-        delayed = 0;
         if (origin.Messages is not { Count: > 0 } messages)
         {
             return null;
@@ -449,7 +448,7 @@ internal sealed class CommitPipeline(
             }
         }
 
-        delayed = new MessageAppender(
+        delayed += new MessageAppender(
             snapshot,
             app,
             partition,
@@ -468,7 +467,8 @@ internal sealed class CommitPipeline(
         PartitionId partition,
         Commit commit,
         in CommitOrigin origin,
-        long nowMs
+        long nowMs,
+        ref int delayed
     )
     {
         var triggers = catalog.Current.TriggersOn(app);
@@ -478,7 +478,15 @@ internal sealed class CommitPipeline(
         }
 
         var before = commit.EventCount;
-        new EventMatcher(Catalog, triggers, partition, commit, completions, origin, nowMs).Run();
+        delayed += new EventMatcher(
+            Catalog,
+            triggers,
+            partition,
+            commit,
+            completions,
+            origin,
+            nowMs
+        ).Run();
         return commit.EventCount == before ? null : backlog.GetRejection(app, origin.IsRoot);
     }
 }

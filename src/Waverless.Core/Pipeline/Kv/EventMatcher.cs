@@ -32,8 +32,10 @@ internal readonly ref struct EventMatcher(
     /// </summary>
     private const int NameBytesMax = 512;
 
-    public void Run()
+    /// <summary>Adds the events, and returns the number of debounced ones.</summary>
+    public int Run()
     {
+        var debounced = 0;
         var lastOfKey = commit.MutationCount > LookAheadMax ? LastMutations() : null;
         var reader = commit.Read();
         var count = commit.OperationCount;
@@ -57,8 +59,11 @@ internal readonly ref struct EventMatcher(
                 }
 
                 Append(target, operation);
+                debounced += target.Debounce is null ? 0 : 1;
             }
         }
+
+        return debounced;
     }
 
     private bool IsLikelyToCommit => commit.ConditionCount == 0 || origin.IsTransaction;
@@ -147,7 +152,14 @@ internal readonly ref struct EventMatcher(
             KeyTriggerKind.Delete => EventCondition.KeyWasPresent,
             _ => EventCondition.Always,
         };
-        if (isLocal && commit.EventCount == 0 && IsLikelyToCommit)
+        var state = depth > CascadeLimits.DepthMax ? EventState.Dead : EventState.Ready;
+        var (dueMs, priority) = (0L, record.Trace.Priority);
+        if (target.Debounce is { } debounce && state == EventState.Ready)
+        {
+            record = HeldEvent.Arriving(record, debounce, priority);
+            (state, dueMs, priority) = HeldEvent.Arrival;
+        }
+        else if (isLocal && commit.EventCount == 0 && IsLikelyToCommit)
         {
             completions.WakeAhead(partition, name[..nameBytes]);
         }
@@ -157,9 +169,9 @@ internal readonly ref struct EventMatcher(
             when == EventCondition.Always ? default : operation.Key,
             isLocal ? null : new PartitionId(function.App, 0),
             name[..nameBytes],
-            depth > CascadeLimits.DepthMax ? EventState.Dead : EventState.Ready,
-            dueMs: 0,
-            record.Trace.Priority,
+            state,
+            dueMs,
+            priority,
             record,
             operation.Number
         );

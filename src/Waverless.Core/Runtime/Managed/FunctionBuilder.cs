@@ -317,6 +317,10 @@ public sealed class FunctionBuilder
     /// </summary>
     public FunctionBuilder ValueAtEvent() => With(Manifest with { ValueAtEvent = true });
 
+    /// <summary>Runs once after a burst of changes to a key. See <see cref="FunctionDebounce"/>.</summary>
+    public FunctionBuilder Debounce(TimeSpan quiet, TimeSpan delayMax) =>
+        With(Manifest with { Debounce = new(quiet, delayMax) });
+
     /// <summary>
     /// Declares the former names of a renamed function. The function takes over the events, timers, dead
     /// letters and jobs that were created under these names.

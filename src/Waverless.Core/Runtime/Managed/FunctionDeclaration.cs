@@ -79,6 +79,11 @@ internal sealed record FunctionDeclaration(
     /// <param name="code">The user's delegate, whose attributes apply to HTTP requests.</param>
     public FunctionDeclaration Complete(Delegate? code)
     {
+        if (Manifest.Debounce?.FindError(Manifest) is var (error, expected))
+        {
+            throw new ManifestEditor(Address, Manifest).Invalid($"{error}; expected {expected}.");
+        }
+
         var hasNoTrigger =
             Manifest
             is { Http: [], Triggers: [], Timer: null, DeadLettersOf: null }

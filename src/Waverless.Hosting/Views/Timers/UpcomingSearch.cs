@@ -97,7 +97,8 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
                 && (_text is null || Contains(function))
             )
             {
-                await AddMessagesAsync(partition, function, kind, ct);
+                await AddMessagesAsync(partition, function, kind, 0, ct);
+                await AddMessagesAsync(partition, function, kind, HeldEvent.QuietOffsetMs, ct);
             }
         }
     }
@@ -106,11 +107,12 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
         PartitionId partition,
         string function,
         string kind,
+        long offsetMs,
         CancellationToken ct
     )
     {
         var delayed = new EventQuery(function, EventState.Delayed);
-        var last = default(EventPosition);
+        var last = new EventPosition(offsetMs, 0, 0, 0);
         while (
             await node.Engine.ReadEventsAsync(partition, delayed, last, BatchSize, ct)
                 is [_, ..] batch
@@ -119,8 +121,11 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
             foreach (var message in batch)
             {
                 last = message.Position;
-                var due = DateTimeOffset.FromUnixTimeMilliseconds(last.DueMs);
-                if (IsFull && due > _found.Max!.Next)
+                var due = DateTimeOffset.FromUnixTimeMilliseconds(last.DueMs - offsetMs);
+                if (
+                    last.DueMs - offsetMs >= HeldEvent.ReplacementMs
+                    || (IsFull && due > _found.Max!.Next)
+                )
                 {
                     return;
                 }

@@ -17,19 +17,19 @@ public sealed class KeyedWorkflowTests
                 await shop.SendAsync(
                     "c",
                     new(),
-                    WorkflowMessage.Start(Flow, "w", Of("c")),
+                    WorkflowMessage.Start(KeyedShop.Flow, "w", Of("c")),
                     Event("w", "1"),
                     Event("w", "2"),
-                    WorkflowMessage.Start(Flow, "x", Of("c"))
+                    WorkflowMessage.Start(KeyedShop.Flow, "x", Of("c"))
                 );
                 await shop.Sim.DelayAsync(500);
 
                 Assert.Equal("a:12", await shop.FinishAsync("w"));
-                Assert.NotEmpty((await shop.Flows.ReadHistoryAsync(Flow, "w"))!);
-                Assert.True(await shop.Flows.CancelAsync(Flow, "x"));
+                Assert.NotEmpty((await shop.Flows.ReadHistoryAsync(KeyedShop.Flow, "w"))!);
+                Assert.True(await shop.Flows.CancelAsync(KeyedShop.Flow, "x"));
                 Assert.Equal(
                     WorkflowState.Cancelled,
-                    (await shop.Flows.WaitAsync(Flow, "x"))!.State
+                    (await shop.Flows.WaitAsync(KeyedShop.Flow, "x"))!.State
                 );
                 Assert.Equal("1,yes,1,", await shop.ReadAsync("n_a", "done_a", "total", "n_c"));
                 await shop.Sim.DelayAsync(130_000);
@@ -45,7 +45,7 @@ public sealed class KeyedWorkflowTests
         Run(async shop =>
         {
             var id = await shop.Flows.StartAsync(
-                Flow,
+                KeyedShop.Flow,
                 new ReadOnlyMemory<byte>(Of("a")),
                 new() { PartitionKey = "a" }
             );
@@ -89,7 +89,12 @@ public sealed class KeyedWorkflowTests
                         await shop.SendAsync(
                             tenant,
                             new(),
-                            WorkflowMessage.Create(Flow, "w", WorkflowMessage.Restart, Of(tenant))
+                            WorkflowMessage.Create(
+                                KeyedShop.Flow,
+                                "w",
+                                WorkflowMessage.Restart,
+                                Of(tenant)
+                            )
                         );
                         await shop.Sim.DelayAsync(500);
                     }
@@ -111,10 +116,10 @@ public sealed class KeyedWorkflowTests
             async shop =>
             {
                 await StartAsync(shop, "w", "a");
-                await shop.Flows.TerminateAsync(Flow, "w");
+                await shop.Flows.TerminateAsync(KeyedShop.Flow, "w");
                 await shop.Sim.DelayAsync(1_000);
 
-                Assert.True(await shop.Flows.RetryAsync(Flow, "w", step: 0));
+                Assert.True(await shop.Flows.RetryAsync(KeyedShop.Flow, "w", step: 0));
                 await shop.Sim.DelayAsync(200_000);
 
                 Assert.Equal("a:", await shop.FinishAsync("w"));
@@ -137,7 +142,7 @@ public sealed class KeyedWorkflowTests
                 await shop.SendAsync(
                     "b",
                     new(),
-                    WorkflowMessage.Start(Flow, "w", Of("b")),
+                    WorkflowMessage.Start(KeyedShop.Flow, "w", Of("b")),
                     Event("w", "1")
                 );
                 await shop.Sim.DelayAsync(500);
@@ -165,13 +170,13 @@ public sealed class KeyedWorkflowTests
                         tenant,
                         new(),
                         WorkflowMessage.Create(
-                            Flow,
+                            KeyedShop.Flow,
                             "w",
                             WorkflowMessage.Announce(start.Step, delay),
                             "child"u8.ToArray()
                         ),
                         WorkflowMessage.Create(
-                            Flow,
+                            KeyedShop.Flow,
                             "w",
                             start with
                             {
@@ -206,7 +211,7 @@ public sealed class KeyedWorkflowTests
             await shop.SendAsync(
                 "a",
                 new(),
-                WorkflowMessage.Start(Flow, id, Of("a")),
+                WorkflowMessage.Start(KeyedShop.Flow, id, Of("a")),
                 Event(id, "1"),
                 Event(id, "2"),
                 Event(id, "3"),
@@ -222,7 +227,7 @@ public sealed class KeyedWorkflowTests
 
         foreach (var id in ids)
         {
-            var ended = await shop.Flows.WaitAsync(Flow, id);
+            var ended = await shop.Flows.WaitAsync(KeyedShop.Flow, id);
             Assert.Equal((won[id] ? "b" : "a", "123"), (ended!.PartitionKey, ended.Result?.Text));
         }
 
@@ -239,7 +244,7 @@ public sealed class KeyedWorkflowTests
         WorkflowOptions? options = null
     ) =>
         shop.Flows.TryStartAsync(
-            Flow,
+            KeyedShop.Flow,
             new ReadOnlyMemory<byte>(Of(tenant)),
             (options ?? new()) with
             {

@@ -136,7 +136,7 @@ public sealed class WorkPlacementTests
             {
                 var delay = TimeSpan.FromSeconds(ids.IndexOf(id) % 2 * 10);
                 await shop.Flows.TryStartAsync(
-                    Flow,
+                    KeyedShop.Flow,
                     new ReadOnlyMemory<byte>(Of($"t{id}")),
                     new() { Id = id, Delay = delay }
                 );
@@ -174,7 +174,7 @@ public sealed class WorkPlacementTests
         {
             shop.UseOnePartition();
             await shop.Flows.TryStartAsync(
-                Flow,
+                KeyedShop.Flow,
                 new ReadOnlyMemory<byte>(Of("a")),
                 new() { Id = "w" }
             );
@@ -183,7 +183,7 @@ public sealed class WorkPlacementTests
             var to = shop.Next(64);
             var call = Plain with
             {
-                Key = new ReplyAddress(FunctionAddress.Parse(Flow), 0, "w", 1).Encode(),
+                Key = new ReplyAddress(FunctionAddress.Parse(KeyedShop.Flow), 0, "w", 1).Encode(),
             };
             var reply = Plain with
             {

@@ -21,7 +21,7 @@ internal readonly struct DelayedLimit(IStorageEngine engine, DeferredBounds defe
         bool isRoot
     )
     {
-        if (message.Options.Delay <= TimeSpan.Zero || engine.As<IDeferredWork>() is not { } work)
+        if (!message.Options.IsDeferred || engine.As<IDeferredWork>() is not { } work)
         {
             return null;
         }

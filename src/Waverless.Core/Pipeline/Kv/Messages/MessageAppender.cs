@@ -31,7 +31,7 @@ internal readonly ref struct MessageAppender(
         var delayed = 0;
         foreach (var message in messages)
         {
-            delayed += message.Options.Delay > TimeSpan.Zero ? 1 : 0;
+            delayed += message.Options.IsDeferred ? 1 : 0;
             Append(message);
         }
 
@@ -69,7 +69,7 @@ internal readonly ref struct MessageAppender(
         PartitionId? elsewhere = home == partition ? null : home;
         var function = Encoding.UTF8.GetBytes(target.Function);
         var delayMs = (long)Math.Ceiling(options.Delay.TotalMilliseconds);
-        var isDelayed = delayMs > 0;
+        var isDelayed = delayMs > 0 || options.Debounce?.Quiet > TimeSpan.Zero;
         RecordRelation(target, home, isDelayed);
         var isRoot = isDelayed || message.LeavesCascade;
         var step =
@@ -84,7 +84,11 @@ internal readonly ref struct MessageAppender(
             : EventState.Ready;
         var partitionKey =
             message.PartitionKey
-            ?? (layout.Count > 1 || deployed.Declared.Count > 1 ? options.PartitionKey : null);
+            ?? (
+                layout.Count > 1 || deployed.Declared.Count > 1 || options.Debounce is not null
+                    ? options.PartitionKey
+                    : null
+            );
         var priority = (byte?)options.NamedPriority ?? origin.Trace.Priority;
         var trace = origin.Trace with
         {
@@ -105,6 +109,12 @@ internal readonly ref struct MessageAppender(
             Flags = message.Flags,
         };
         var dueMs = isDelayed ? nowMs + delayMs : 0;
+        if (options.Debounce is { } debounce && !isTooDeep)
+        {
+            record = HeldEvent.Arriving(record, debounce.Times, priority);
+            (state, dueMs, priority) = HeldEvent.Arrival;
+        }
+
         if (message.Job is { } job && elsewhere is null)
         {
             jobs.Enqueued(commit, home, target.Function, record, job, dueMs);

@@ -198,6 +198,7 @@ internal sealed class ClockCorrection(
         if (
             EventRecord.Decode(item.Record.Span) is not { } record
             || record.CreatedMs <= note.NowMs
+            || position.DueMs is HeldEvent.ArrivalMs or HeldEvent.ReplacementMs
             || position.DueMs <= parts.NowMs + DueSoonMs
             || parts.Events.Lane(partition, function).HasTaken(position)
         )
@@ -223,5 +224,13 @@ internal sealed class ClockCorrection(
                     record.Source ?? new EventId(partition, position.Revision, position.Ordinal),
             }
         );
+        if (HeldEvent.IsHeld(EventState.Delayed, position))
+        {
+            new DebounceStore(parts.Engine, partition, function).MoveSlot(
+                commit,
+                record,
+                position.DueMs - note.AheadMs
+            );
+        }
     }
 }

@@ -1,0 +1,106 @@
+using System.Text;
+using Waverless.Apps;
+
+namespace Waverless.Events;
+
+/// <summary>A debounced event that is stored outside of its lane.</summary>
+/// <remarks>
+/// Held events are delayed events with due times that no clock reaches. Every engine and every release
+/// therefore stores, counts, sends and deletes them, but only a <see cref="Debouncer"/> releases them. A held
+/// event has no cascade, and those fields of its record contain its priority and times.
+/// </remarks>
+internal readonly record struct HeldEvent(EventPosition Position, EventRecord Record)
+{
+    /// <summary>Stored due time of an event whose record replaces that of an event in the lane.</summary>
+    public const long ReplacementMs = 1L << 47;
+
+    /// <summary>Stored due time of the events that are not merged yet. They sort in commit order.</summary>
+    public const long ArrivalMs = ReplacementMs + 1;
+
+    /// <summary>Added to the due time of an event that waits for the end of its quiet period.</summary>
+    public const long QuietOffsetMs = ReplacementMs + 2;
+
+    // Messages have no key revision and key events no ordering key, so these fields mark debounced events.
+    private const ulong MessageMark = ulong.MaxValue;
+
+    /// <summary>The place at which senders store debounced events.</summary>
+    public static (EventState State, long DueMs, byte Priority) Arrival =>
+        (EventState.Delayed, ArrivalMs, EventPosition.NormalPriority);
+
+    public byte Priority => (byte)Record.Cascade.RootNode;
+
+    /// <summary>Time at which the event is due if no later event arrives, in Unix milliseconds.</summary>
+    public long DueMs => Math.Min(Record.CreatedMs + QuietMs, DeadlineMs);
+
+    /// <summary>The record with which the function runs.</summary>
+    public EventRecord Released => Record with { Cascade = new(0, 0, 0, Record.Cascade.Depth) };
+
+    private long QuietMs => (long)(Record.Cascade.BootId >> 32);
+
+    private long DelayMaxMs => (uint)Record.Cascade.BootId;
+
+    private long DeadlineMs => Record.CreatedMs + DelayMaxMs;
+
+    public static bool IsHeld(EventState state, EventPosition position) =>
+        state == EventState.Delayed && position.DueMs >= ReplacementMs;
+
+    /// <summary>Returns whether a record belongs to a debounced event, held or released.</summary>
+    public static bool IsDebounced(EventRecord record) =>
+        record.KeyRevision == MessageMark
+        || (record.Kind.IsKeyChange() && !record.OrderingKey.IsEmpty);
+
+    /// <summary>Returns the record that a sender stores at <see cref="ArrivalMs"/>.</summary>
+    public static EventRecord Arriving(EventRecord record, FunctionDebounce times, byte priority)
+    {
+        var quietMs = (long)Math.Ceiling(times.Quiet.TotalMilliseconds);
+        var delayMaxMs = (long)Math.Ceiling(times.DelayMax.TotalMilliseconds);
+
+        // Without a quiet period, only the depth limit ends an endless cycle.
+        var depth = quietMs == 0 ? record.Cascade.Depth : 0;
+        var cascade = new CascadeRef(priority, Pack(quietMs, delayMaxMs), 0, depth);
+        return record.Kind.IsKeyChange()
+            ? record with
+            {
+                Cascade = cascade,
+                OrderingKey = "d"u8.ToArray(),
+            }
+            : record with
+            {
+                Cascade = cascade,
+                KeyRevision = MessageMark,
+            };
+    }
+
+    /// <summary>Returns the key of a message within its tenant. No UTF-8 text contains 0xFF.</summary>
+    public static byte[] ScopedKey(EventRecord message, string? partitionKey) =>
+        [
+            .. Encoding.UTF8.GetBytes(partitionKey ?? ""),
+            0xFF,
+            .. Encoding.UTF8.GetBytes(message.Trace.For(partitionKey).FairnessKey ?? ""),
+            0xFF,
+            .. message.OrderingKey.Span,
+        ];
+
+    /// <summary>Returns the last of the events of one key, with their earliest deadline.</summary>
+    public static HeldEvent Merge(List<HeldEvent> events, long nowMs)
+    {
+        // The clock of a sender can be ahead.
+        var deadlineMs = events.Min(one => Math.Min(one.DeadlineMs, nowMs + one.DelayMaxMs));
+        var (position, last) = events[^1];
+        var sentMs = Math.Min(last.CreatedMs, nowMs);
+        var times = Pack(events[^1].QuietMs, Math.Max(0, deadlineMs - sentMs));
+        return new(
+            position,
+            last with
+            {
+                CreatedMs = sentMs,
+                Cascade = last.Cascade with { BootId = times },
+                KeyRevision = last.KeyRevision == 0 ? position.Revision : last.KeyRevision,
+                Source = null,
+            }
+        );
+    }
+
+    private static ulong Pack(long quietMs, long delayMaxMs) =>
+        ((ulong)quietMs << 32) | (uint)delayMaxMs;
+}
