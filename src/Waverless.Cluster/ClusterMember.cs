@@ -257,6 +257,7 @@ internal sealed class ClusterMember : IClusterMember
         new CreditPeers(_connection, _services.Limiter).Serve(_requests);
         new CascadeRequests(_services.Cascades).Serve(_requests);
         new DeadLetterRequests(_services.DeadLetters).Serve(_requests);
+        new BacklogReports(_services, Peers, Self, PresentNodes).Serve(_requests);
         new WarmRequests(warming.Chains, Peers, _connection.Picker).Serve(_requests);
         _requests.OnRequest(
             ClusterMessages.View,

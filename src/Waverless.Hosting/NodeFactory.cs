@@ -86,6 +86,7 @@ internal static class NodeFactory
                 {
                     NodeId = cluster?.Self.Value ?? 1,
                     BacklogSoftMax = options.BacklogMax,
+                    BacklogPerKeyMax = options.BacklogPerKeyMax,
                     // Functions copy their payloads, for example into strings of twice the size.
                     BufferedBytesMax =
                         options.BufferedBytesMax

@@ -41,10 +41,18 @@ public sealed class WaverlessOptions
 
     /// <summary>
     /// Maximum number of waiting events of an app. At this limit, calls that do not come from a
-    /// function are rejected with <c>Overloaded</c>.
+    /// function are rejected with <c>Overloaded</c>. Events with a fairness key and those of paused
+    /// functions are counted separately.
     /// </summary>
     /// <value>Default: 100,000. At least 1.</value>
     public long BacklogMax { get; set; } = 100_000;
+
+    /// <summary>
+    /// Maximum number of waiting and running events of one fairness key, for each function that declares no
+    /// quota. At this limit, new work with that key for that function is rejected.
+    /// </summary>
+    /// <value>Default: null, which means <see cref="BacklogMax"/>. At least 1.</value>
+    public long? BacklogPerKeyMax { get; set; }
 
     /// <summary>
     /// Maximum total size in bytes of the request and response bodies that the node holds in memory. At

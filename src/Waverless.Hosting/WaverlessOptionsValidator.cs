@@ -40,6 +40,11 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
 
         CheckPackages(defects, options.Packages);
         options.Limits?.Resolve(defects);
+        if (options.BacklogPerKeyMax is < 1 and var perKey)
+        {
+            Add(defects, nameof(options.BacklogPerKeyMax), perKey, "1 or more");
+        }
+
         if (options.BacklogMax < 1)
         {
             Add(defects, nameof(options.BacklogMax), options.BacklogMax, "1 or more");

@@ -137,4 +137,7 @@ internal static class ClusterMessages
 
     /// <summary>Asks the receiver to report its use of named limits early.</summary>
     public const ushort CreditRecall = 81;
+
+    /// <summary>Reports the sender's largest backlogs of fairness keys, and needs no reply.</summary>
+    public const ushort Backlogs = 88;
 }

@@ -162,6 +162,9 @@ public static class WaverlessTelemetry
     /// <summary>Gauge: waiting and running events, by app.</summary>
     public const string EventBacklog = "waverless.event.backlog";
 
+    /// <summary>Counter: commits that a backlog quota has refused, by app and function.</summary>
+    public const string QuotaRejections = "waverless.event.quota_rejections";
+
     /// <summary>
     /// Histogram in seconds: how long an event waits for its first run, by app and function. The wait
     /// starts when the event is committed or becomes due.

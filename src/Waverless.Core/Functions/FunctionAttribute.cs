@@ -39,6 +39,10 @@ public sealed class FunctionAttribute(string? name = null) : Attribute
     /// <value>0 to 1,048,576. Default: 1,024.</value>
     public int Queue { get; set; }
 
+    /// <summary>Number of events of one fairness key at which new work with that key is rejected.</summary>
+    /// <value>1 to 5,000,000. Default: the host's setting <c>BacklogPerKeyMax</c>.</value>
+    public int BacklogPerKey { get; set; }
+
     /// <summary>Maximum size of the payload in bytes.</summary>
     /// <value>0 to 1 GiB. Default: 16 MiB.</value>
     public long Body { get; set; }

@@ -105,6 +105,8 @@ internal sealed class Node : IAsyncDisposable
 
     public Backlog Backlog => _node.Backlog;
 
+    public BacklogQuotas Quotas => _events.Quotas;
+
     public CascadeRegistry Cascades => _node.Cascades;
 
     public FunctionInvoker Invoker => _execution.Invoker;

@@ -53,6 +53,8 @@ internal sealed class NodeEvents
             Stopping = node.Stopping,
         };
         Queues = new EventQueues(Parts, new DeadLetterKeeper(Parts));
+        Quotas = new BacklogQuotas(Parts, settings.BacklogPerKeyMax ?? settings.BacklogSoftMax);
+        node.Backlog.CountShared = Quotas.CountShared;
         Handover = new PartitionHandover(Parts, Queues);
         DeadLetters = new DeadLetters(Parts, Queues.Keeper, node.Readiness);
     }
@@ -64,6 +66,8 @@ internal sealed class NodeEvents
     public EventParts Parts { get; }
 
     public EventQueues Queues { get; }
+
+    public BacklogQuotas Quotas { get; }
 
     public PartitionHandover Handover { get; }
 

@@ -43,6 +43,8 @@ internal sealed class NodeServices(
 
     public BlobStore Blobs => writes.Blobs;
 
+    public Backlog Backlog => node.Backlog;
+
     public CascadeRegistry Cascades => node.Cascades;
 
     public BackgroundTasks Tasks => node.Tasks;

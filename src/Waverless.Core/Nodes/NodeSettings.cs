@@ -21,6 +21,9 @@ internal sealed record NodeSettings
 
     public long BacklogSoftMax { get; init; } = Backlog.SoftMaxDefault;
 
+    /// <summary>Default backlog quota of a fairness key. Null for the soft limit.</summary>
+    public long? BacklogPerKeyMax { get; init; }
+
     public long BacklogHardMax { get; init; } = Backlog.HardMaxDefault;
 
     /// <summary>Maximum size of the streamed payloads in memory. See <c>PayloadBudget</c>.</summary>

@@ -34,6 +34,7 @@ internal sealed class NodeWrites
         )
         {
             Jobs = events.Jobs,
+            Quotas = events.Quotas,
         };
         Jobs = new JobRuns(
             parts.Engine,

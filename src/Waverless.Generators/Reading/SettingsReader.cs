@@ -125,7 +125,7 @@ internal static class SettingsReader
             "TimeoutMs" => $".Timeout({Milliseconds(value.Value)})",
             "OnPoison" => $".OnPoison((global::Waverless.Apps.PoisonPolicy){Number(value.Value)})",
             "ValueAtEvent" => value.Value is true ? ".ValueAtEvent()" : null,
-            "Concurrency" or "Queue" => $".{name}({Number(value.Value)})",
+            "Concurrency" or "Queue" or "BacklogPerKey" => $".{name}({Number(value.Value)})",
             "Isolation" or "Idempotent" => $".{name}({AppSettingsReader.CodeOf(value)})",
             "Body" => $".Body({Number(value.Value)}L)",
             "Commit" => $".Commit((global::Waverless.Apps.CommitMode){Number(value.Value)})",

@@ -139,7 +139,7 @@ internal sealed class NodeAlerts(Node node, NodeDetails facts, StoreHealth store
 
         foreach (var (app, count) in node.Backlog.All)
         {
-            if (!node.Backlog.HasRoomForTimers(app))
+            if (node.Backlog.IsLarge(app))
             {
                 yield return new Alert(false, "backlog", "Many events are waiting.")
                 {

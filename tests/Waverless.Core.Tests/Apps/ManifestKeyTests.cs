@@ -101,6 +101,7 @@ public sealed class ManifestKeyTests
         ["Limits.timeout"] = "fns: {f: {limits: {«timeout: 1s»}}}",
         ["Limits.concurrency"] = "fns: {f: {limits: {«concurrency: 1»}}}",
         ["Limits.queue"] = "fns: {f: {limits: {«queue: 1»}}}",
+        ["Limits.backlog_per_key"] = "fns: {f: {limits: {«backlog_per_key: 1»}}}",
         ["Limits.body"] = "fns: {f: {limits: {«body: 1MiB»}}}",
         ["Quota.bytes"] = "fns: {f: }\nquota: {«bytes: 1MiB»}",
         ["Quota.keys"] = "fns: {f: }\nquota: {«keys: 1»}",

@@ -31,6 +31,9 @@ public sealed record FunctionLimits
     /// <summary>Largest allowed value of <see cref="Queue"/>.</summary>
     public const int QueueMax = 1_048_576;
 
+    /// <summary>Largest allowed value of <see cref="BacklogPerKey"/>.</summary>
+    internal const int BacklogPerKeyMax = 5_000_000;
+
     /// <summary>Default value of <see cref="Body"/>: 16 MiB.</summary>
     public const long BodyDefault = 16L << 20;
 
@@ -66,4 +69,8 @@ public sealed record FunctionLimits
 
     /// <summary>Maximum size of a request body in bytes. Default: 16 MiB.</summary>
     public long Body { get; init; } = BodyDefault;
+
+    /// <summary>Backlog quota of each fairness key. Null for the host's setting.</summary>
+    /// <remarks>Not public, because the public properties are part of the hashes of stored apps.</remarks>
+    internal int? BacklogPerKey { get; init; }
 }

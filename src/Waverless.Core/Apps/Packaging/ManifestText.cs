@@ -79,6 +79,11 @@ internal static class ManifestText
     {
         Line(text, $"function {function.Name} rpc {function.Rpc}");
         Line(text, $"limits {function.Limits}");
+        if (function.Limits.BacklogPerKey is { } quota)
+        {
+            Line(text, $"backlog per key {quota}");
+        }
+
         Line(text, $"modes {function.Instance} {function.Commit} {function.Isolation}");
         // If the manifest uses the Windows name of a time zone, hash that name instead of the IANA
         // name. Otherwise, the hashes of stored packages would change.

@@ -80,7 +80,7 @@ internal static class ManifestKeys
     public static ImmutableArray<string> Affinity { get; } = ["tags", "nodes"];
 
     public static ImmutableArray<string> Limits { get; } =
-    ["memory", "timeout", "concurrency", "queue", "body"];
+    ["memory", "timeout", "concurrency", "queue", "body", "backlog_per_key"];
 
     public static ImmutableArray<string> LimitValues { get; } = ["rate", "period", "concurrency"];
 

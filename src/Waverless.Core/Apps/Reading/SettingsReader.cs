@@ -115,6 +115,9 @@ internal static class LimitsReader
                 ?? defaults.Concurrency,
             Queue = scalars.Integer(fields["queue"], 0, FunctionLimits.QueueMax) ?? defaults.Queue,
             Body = scalars.Size(fields["body"], 0, FunctionLimits.BodyMax) ?? defaults.Body,
+            BacklogPerKey =
+                scalars.Integer(fields["backlog_per_key"], 1, FunctionLimits.BacklogPerKeyMax)
+                ?? defaults.BacklogPerKey,
         };
     }
 }

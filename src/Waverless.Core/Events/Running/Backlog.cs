@@ -6,7 +6,8 @@ namespace Waverless.Events;
 /// <summary>
 /// Counts the waiting and running events of each app. Calls that would create more events are
 /// rejected at the soft limit, so that the existing events can finish. The hard limit applies to
-/// all new events and protects the disk.
+/// all new events and protects the disk. Events with a fairness key and those of paused functions have
+/// their own quotas instead of the soft limit, up to half of the hard limit.
 /// </summary>
 internal sealed class Backlog(long softMax, long hardMax)
 {
@@ -22,11 +23,29 @@ internal sealed class Backlog(long softMax, long hardMax)
     public IEnumerable<(string App, long Count)> All =>
         _counters.Select(item => (item.Key, Volatile.Read(ref item.Value.Count)));
 
+    /// <summary>
+    /// Returns the number of an app's events that count toward the soft limit. Null if all of them do.
+    /// </summary>
+    public Func<string, long?>? CountShared { get; set; }
+
+    /// <summary>Called after events were added, possibly under a lock.</summary>
+    public Action? Grown { get; set; }
+
+    public long SoftMax => softMax;
+
+    public long HardMax => hardMax;
+
     public long Of(string app) =>
         _counters.TryGetValue(app, out var counter) ? Volatile.Read(ref counter.Count) : 0;
 
-    public void Add(string app, long count) =>
+    public void Add(string app, long count)
+    {
         Interlocked.Add(ref _counters.GetOrAdd(app, static _ => new Counter()).Count, count);
+        if (count > 0)
+        {
+            Grown?.Invoke();
+        }
+    }
 
     /// <summary>
     /// Sets whether an app has suspended functions. Such an app is exempt from the soft backlog
@@ -39,13 +58,17 @@ internal sealed class Backlog(long softMax, long hardMax)
         );
 
     /// <summary>Returns whether calls to an app may create more events.</summary>
-    public bool HasRoom(string app) => Of(app) < SoftMaxOf(app);
+    public bool HasRoom(string app) => IsBelow(app, Of(app), SoftMaxOf(app), hardMax / 2);
 
     /// <summary>
     /// Returns whether timers and expiring keys may create more events. Many of them can fire at
     /// once, so they may use only half of the soft limit. The other half is reserved for calls.
     /// </summary>
-    public bool HasRoomForTimers(string app) => Of(app) < Math.Max(1, SoftMaxOf(app) / 2);
+    public bool HasRoomForTimers(string app) =>
+        IsBelow(app, Of(app), TimersMaxOf(app), hardMax / 4);
+
+    /// <summary>Returns whether operators should know of an app's backlog, whatever its keys.</summary>
+    public bool IsLarge(string app) => Of(app) >= TimersMaxOf(app);
 
     /// <summary>
     /// Returns the rejection for a commit that creates events. Null if the commit is allowed.
@@ -59,7 +82,13 @@ internal sealed class Backlog(long softMax, long hardMax)
         }
 
         var max = SoftMaxOf(app);
-        return isRoot && count >= max ? KvRejection.Backlog(app, count, max) : null;
+        return isRoot && !IsBelow(app, count, max, hardMax / 2)
+            ? KvRejection.Backlog(
+                app,
+                count,
+                count < hardMax / 2 ? max : Math.Max(max, hardMax / 2)
+            )
+            : null;
     }
 
     /// <summary>Deletes the counter of a removed app, unless events are waiting.</summary>
@@ -70,6 +99,11 @@ internal sealed class Backlog(long softMax, long hardMax)
             _counters.TryRemove(app, out _);
         }
     }
+
+    private bool IsBelow(string app, long count, long sharedMax, long totalMax) =>
+        count < sharedMax || (count < totalMax && CountShared?.Invoke(app) < sharedMax);
+
+    private long TimersMaxOf(string app) => Math.Max(1, SoftMaxOf(app) / 2);
 
     private long SoftMaxOf(string app) =>
         _counters.TryGetValue(app, out var counter) && Volatile.Read(ref counter.IsSuspended)

@@ -15,6 +15,7 @@ internal sealed class EventMetrics
     private readonly Counter<long> _absorbed;
     private readonly Counter<long> _deadLetters;
     private readonly Counter<long> _removed;
+    private readonly Counter<long> _overQuota;
 
     public EventMetrics(IMeterFactory meters, MetricLabels labels)
     {
@@ -34,6 +35,11 @@ internal sealed class EventMetrics
             WaverlessTelemetry.DeadLettersAdded,
             "{event}",
             "Events that became dead letters."
+        );
+        _overQuota = _meter.CreateCounter<long>(
+            WaverlessTelemetry.QuotaRejections,
+            "{commit}",
+            "Commits that a backlog quota has refused."
         );
         _removed = _meter.CreateCounter<long>(
             WaverlessTelemetry.DeadLettersRemoved,
@@ -192,6 +198,12 @@ internal sealed class EventMetrics
     {
         var labels = _labels.Function(function);
         _absorbed.Add(count, new("app", labels.App), new("function", labels.Function));
+    }
+
+    public void OverQuota(FunctionAddress function)
+    {
+        var labels = _labels.Function(function);
+        _overQuota.Add(1, new TagList { { "app", labels.App }, { "function", labels.Function } });
     }
 
     public void DeadLettered(FunctionAddress function, ErrorClass error) =>

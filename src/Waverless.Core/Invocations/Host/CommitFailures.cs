@@ -14,6 +14,8 @@ internal static class CommitFailures
             _ => result.Rejection switch
             {
                 CommitRejection.StorageFull => InvocationStatus.StorageFull,
+                CommitRejection.Overloaded when KvRejection.IsOverQuota(result.Reason) =>
+                    InvocationStatus.QueueFull,
                 CommitRejection.Overloaded => InvocationStatus.Overloaded,
                 CommitRejection.TooLarge => InvocationStatus.TooLarge,
                 CommitRejection.CrossPartition => InvocationStatus.PermissionDenied,

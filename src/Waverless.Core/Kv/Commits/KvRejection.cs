@@ -7,6 +7,7 @@ namespace Waverless.Kv;
 internal static class KvRejection
 {
     private const int ShownKeyBytesMax = 80;
+    private const string OverQuota = "Backlog quota reached:";
 
     public static CommitResult KeyLength(ReadOnlySpan<byte> key, int max) =>
         CommitResult.Rejected(
@@ -40,6 +41,29 @@ internal static class KvRejection
             CommitRejection.Overloaded,
             $"App '{app}' has a backlog of {backlog} events, and the limit is {max}. Try again later."
         );
+
+    public static CommitResult KeyBacklog(
+        FunctionAddress function,
+        string key,
+        long count,
+        long max
+    ) =>
+        CommitResult.Rejected(
+            CommitRejection.Overloaded,
+            $"{OverQuota} the key '{key}' has {count} events for '{function}', and its quota is {max}. "
+                + "Try again later, or raise the function's BacklogPerKey or the key's own quota."
+        );
+
+    public static CommitResult PausedBacklog(FunctionAddress function, long count, long max) =>
+        CommitResult.Rejected(
+            CommitRejection.Overloaded,
+            $"{OverQuota} '{function}' is paused with {count} events, and the limit is {max}. "
+                + "Resume the function, or raise Waverless:BacklogMax."
+        );
+
+    /// <summary>Returns whether an overload affects only one key or function.</summary>
+    public static bool IsOverQuota(string? reason) =>
+        reason?.StartsWith(OverQuota, StringComparison.Ordinal) == true;
 
     public static CommitResult BacklogHard(string app, long backlog, long max) =>
         CommitResult.Rejected(

@@ -38,6 +38,8 @@ internal sealed class CommitPipeline(
     /// <summary>Writes the status of jobs.</summary>
     public required JobRecords Jobs { get; init; }
 
+    public required BacklogQuotas Quotas { get; init; }
+
     /// <summary>Time for which idempotency keys are kept.</summary>
     public TimeSpan Retention => retention;
 
@@ -177,7 +179,7 @@ internal sealed class CommitPipeline(
         }
 
         commit.Stamp(default, Math.Max(nowMs, commit.StoreTimeMs), snapshot.Version);
-        commit.IsRoot = origin.IsRoot;
+        commit.IsRoot = origin.IsRoot && !origin.Trace.FollowsEvent;
         var rides = HasRoomToSpare(commit, origin);
         origin.Guard?.AppendTo(commit, partition);
         var finished = rides ? completions.TakeInto(commit, partition) : null;
@@ -211,7 +213,10 @@ internal sealed class CommitPipeline(
         CancellationToken ct
     )
     {
-        if (commit.EventCount > 0 && backlog.GetRejection(partition.App, isRoot) is { } overloaded)
+        if (
+            commit.EventCount > 0
+            && Quotas.CheckForwarded(partition.App, commit, isRoot) is { } overloaded
+        )
         {
             return new ValueTask<CommitResult>(overloaded);
         }
@@ -435,6 +440,7 @@ internal sealed class CommitPipeline(
 
             var overloaded =
                 backlog.GetRejection(message.Resolve(app).App, origin.IsRoot)
+                ?? Quotas.Check(app, message, origin.Trace)
                 ?? new DelayedLimit(engine, deferred).Check(
                     snapshot,
                     app,
@@ -478,15 +484,8 @@ internal sealed class CommitPipeline(
         }
 
         var before = commit.EventCount;
-        delayed += new EventMatcher(
-            Catalog,
-            triggers,
-            partition,
-            commit,
-            completions,
-            origin,
-            nowMs
-        ).Run();
-        return commit.EventCount == before ? null : backlog.GetRejection(app, origin.IsRoot);
+        var all = new EventMatcher(this, triggers, partition, commit, completions, origin, nowMs);
+        return all.Run(ref delayed)
+            ?? (commit.EventCount == before ? null : backlog.GetRejection(app, origin.IsRoot));
     }
 }

@@ -12,7 +12,7 @@ namespace Waverless.Kv;
 /// earlier changes are never visible.
 /// </summary>
 internal readonly ref struct EventMatcher(
-    CatalogSnapshot catalog,
+    CommitPipeline pipeline,
     KeyPatternIndex triggers,
     PartitionId partition,
     Commit commit,
@@ -32,10 +32,9 @@ internal readonly ref struct EventMatcher(
     /// </summary>
     private const int NameBytesMax = 512;
 
-    /// <summary>Adds the events, and returns the number of debounced ones.</summary>
-    public int Run()
+    /// <summary>Adds the events. Returns the rejection by a backlog quota, or null.</summary>
+    public CommitResult? Run(ref int debounced)
     {
-        var debounced = 0;
         var lastOfKey = commit.MutationCount > LookAheadMax ? LastMutations() : null;
         var reader = commit.Read();
         var count = commit.OperationCount;
@@ -58,12 +57,19 @@ internal readonly ref struct EventMatcher(
                     break;
                 }
 
-                Append(target, operation);
+                var key = Append(target, operation).FairnessKey;
                 debounced += target.Debounce is null ? 0 : 1;
+                if (
+                    !origin.Trace.FollowsEvent
+                    && pipeline.Quotas.Check(target.Function, key) is { } refusal
+                )
+                {
+                    return refusal;
+                }
             }
         }
 
-        return debounced;
+        return null;
     }
 
     private bool IsLikelyToCommit => commit.ConditionCount == 0 || origin.IsTransaction;
@@ -109,7 +115,7 @@ internal readonly ref struct EventMatcher(
         return last;
     }
 
-    private void Append(TriggerTarget target, in CommitOperation operation)
+    private EventRecord Append(TriggerTarget target, in CommitOperation operation)
     {
         var function = target.Function;
         origin.Function?.Profile?.RecordTrigger(target.Hash, target.AppHash, origin.AfterMicros);
@@ -137,7 +143,7 @@ internal readonly ref struct EventMatcher(
                 : EventFlags.None,
             LastError = depth > CascadeLimits.DepthMax ? CascadeLimits.DepthExceeded : null,
         };
-        if (catalog.TryFind(function.App, function.Function, out var deployed))
+        if (pipeline.Catalog.TryFind(function.App, function.Function, out var deployed))
         {
             record = record.WithPartitionKey(WorkKeys.Of(deployed, record));
         }
@@ -175,6 +181,7 @@ internal readonly ref struct EventMatcher(
             record,
             operation.Number
         );
+        return record;
     }
 
     private static bool CarriesValue(TriggerTarget target, in CommitOperation operation) =>

@@ -29,11 +29,13 @@ internal sealed class KeyExpiry(DeadlineParts parts)
         // The clock may have been set back since the keys were found to be expired. Make sure that
         // the commit's timestamp is not earlier than any key's deadline.
         commit.Stamp(default, keys.Max(key => key.DeadlineMs), 0);
+
+        // The commit contains the keys of many tenants, so the quota of one must not refuse it.
         var result = await parts.Commits.CommitAsync(
             partition.App,
             partition,
             commit,
-            default,
+            new(null, default, new() { FollowsEvent = true }),
             CancellationToken.None
         );
         if (!result.IsCommitted && !PartitionFence.IsReason(result.Reason))

@@ -210,6 +210,9 @@ public sealed class FunctionBuilder
     /// </param>
     public FunctionBuilder Queue(int invocations) => With(Editor.SetQueue(invocations));
 
+    /// <summary>Sets the backlog quota of each fairness key, from 1 to 5,000,000 events.</summary>
+    public FunctionBuilder BacklogPerKey(int events) => With(Editor.SetBacklogPerKey(events));
+
     /// <summary>Sets the maximum size of the payload.</summary>
     /// <param name="bytes">Number of bytes from 0 to 1 GiB. Default: 16 MiB.</param>
     public FunctionBuilder Body(long bytes) => With(Editor.SetBody(bytes));

@@ -41,6 +41,11 @@ internal sealed class FunctionDefaults(string app)
             {
                 Limits = to.Limits with { Queue = of.Limits.Queue },
             },
+        [nameof(FunctionBuilder.BacklogPerKey)] = (to, of) =>
+            to with
+            {
+                Limits = to.Limits with { BacklogPerKey = of.Limits.BacklogPerKey },
+            },
         [nameof(FunctionBuilder.Body)] = (to, of) =>
             to with
             {

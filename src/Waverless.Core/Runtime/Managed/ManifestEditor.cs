@@ -199,6 +199,12 @@ internal readonly struct ManifestEditor(FunctionAddress address, FunctionManifes
         return manifest with { Limits = manifest.Limits with { Queue = invocations } };
     }
 
+    public FunctionManifest SetBacklogPerKey(int events)
+    {
+        CheckRange("backlog per key", events, 1, FunctionLimits.BacklogPerKeyMax);
+        return manifest with { Limits = manifest.Limits with { BacklogPerKey = events } };
+    }
+
     public FunctionManifest SetBody(long bytes)
     {
         CheckRange("body", bytes, 0, FunctionLimits.BodyMax);

@@ -1,0 +1,191 @@
+using System.Text;
+using Waverless.Apps;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Messages;
+
+namespace Waverless.Events;
+
+/// <summary>Refuses new work for a fairness key or a paused function with a full backlog. Thread-safe.</summary>
+/// <remarks>
+/// Work that follows an event is exempt. Refusing it would repeat the event's effects, and an event that
+/// sends to its own function would wait for itself.
+/// </remarks>
+/// <param name="parts">Components of the node.</param>
+/// <param name="keyMax">Quota for functions that declare none.</param>
+internal sealed class BacklogQuotas(EventParts parts, long keyMax)
+{
+    /// <summary>Maximum number of counts that a node reports to the other nodes.</summary>
+    public const int ReportedKeysMax = 1_024;
+
+    // Unreported counts add up to less than a quota divided by this number.
+    private const int ReportDivisor = 10;
+
+    // A key with the hard limit divided by this number is refused by all functions of the app.
+    private const int FloodDivisor = 10;
+
+    private volatile Dictionary<(FunctionAddress, string), long>? _elsewhere;
+
+    /// <summary>Replaces the counts of the other nodes.</summary>
+    public void SetElsewhere(IEnumerable<KeyBacklog> counts)
+    {
+        var sums = new Dictionary<(FunctionAddress, string), long>();
+        foreach (var (function, key, count) in counts)
+        {
+            sums[(function, key)] = sums.GetValueOrDefault((function, key)) + count;
+        }
+
+        _elsewhere = sums.Count == 0 ? null : sums;
+    }
+
+    /// <summary>Returns the counts that other nodes need, those closest to their quotas first.</summary>
+    public List<KeyBacklog> Report(int nodes)
+    {
+        var factor = ReportDivisor * nodes;
+        var lowest = parts.Rules.All.Min(rule => rule.Value.BacklogMax) ?? long.MaxValue;
+        bool MayReport(DeployedFunction function) =>
+            KeyedCountOf(function.Address) * factor >= Math.Min(DeclaredBy(function), lowest);
+        var catalog = parts.Catalog.Current;
+        var counts =
+            from app in parts.Backlog.All
+            where app.Count > 0
+            let functions = catalog.Apps.GetValueOrDefault(app.App)?.Functions
+            where functions is not null && functions.Values.Any(MayReport)
+            from queue in parts.Functions.Describe(app.App, ReportedKeysMax)
+            where functions.ContainsKey(queue.Function.Function)
+            from key in queue.Keys.Select(state => state.Key).OfType<string>()
+            let count = parts.Functions.CountOf(queue.Function, key)
+            let fill = (double)count / QuotaOf(functions[queue.Function.Function], key)
+            where fill * factor >= 1
+            orderby fill descending
+            select new KeyBacklog(queue.Function, key, count);
+        return [.. counts.Take(ReportedKeysMax)];
+    }
+
+    /// <inheritdoc cref="Backlog.CountShared"/>
+    public long? CountShared(string app)
+    {
+        if (!parts.Catalog.Current.Apps.TryGetValue(app, out var deployed))
+        {
+            return null;
+        }
+
+        var (shared, hasOthers) = (0L, false);
+        foreach (var function in deployed.Functions.Values)
+        {
+            var isPaused = parts.Rules.IsPaused(function.Address);
+            hasOthers = hasOthers || isPaused || KeyedCountOf(function.Address) > 0;
+            shared += isPaused ? 0 : parts.Functions.CountOf(function.Address, null);
+        }
+
+        return hasOthers ? shared : null;
+    }
+
+    /// <summary>Returns the rejection of a new event. Null if the event is allowed.</summary>
+    public CommitResult? Check(FunctionAddress address, string? key)
+    {
+        if (key is null)
+        {
+            return parts.Rules.IsPaused(address) ? CheckPaused(address) : null;
+        }
+
+        if (!parts.Catalog.Current.TryFind(address.App, address.Function, out var function))
+        {
+            return null;
+        }
+
+        var (total, flood) = (parts.Backlog.Of(address.App), parts.Backlog.HardMax / FloodDivisor);
+        var refusal = Check(function, key, total, least: 0);
+        if (total >= flood)
+        {
+            // The key's events multiply on their way, and would fill the app for all keys.
+            foreach (var other in function.App.Functions.Values)
+            {
+                refusal ??= Check(other, key, total, flood);
+            }
+        }
+
+        return refusal;
+    }
+
+    /// <summary>Returns the rejection of a bound message, or null. A running workflow gets all.</summary>
+    public CommitResult? Check(string app, Message message, in TraceRef sender) =>
+        sender.FollowsEvent || !message.TakesKey
+            ? null
+            : Check(message.Resolve(app), message.FairnessKeyWith(sender.FairnessKey));
+
+    /// <summary>Returns the rejection of a commit with events from another node, or null.</summary>
+    public CommitResult? CheckForwarded(string app, Commit commit, bool isRoot) =>
+        parts.Backlog.GetRejection(app, isRoot) ?? (isRoot ? Check(app, commit) : null);
+
+    private CommitResult? Check(string app, Commit commit)
+    {
+        var reader = commit.Read();
+        while (reader.TryRead(out var operation))
+        {
+            if (
+                operation.Tag == CommitTag.Event
+                && EventRecord.Decode(operation.Value) is { } record
+                && WorkflowInput.Of(record) is not { IsStart: false }
+                && Check(
+                    new FunctionAddress(
+                        operation.PeerApp.IsEmpty
+                            ? app
+                            : Encoding.UTF8.GetString(operation.PeerApp),
+                        Encoding.UTF8.GetString(operation.Function)
+                    ),
+                    record.FairnessKey
+                )
+                    is { } refusal
+            )
+            {
+                return refusal;
+            }
+        }
+
+        return null;
+    }
+
+    private CommitResult? Check(DeployedFunction function, string key, long total, long least)
+    {
+        var (address, quota) = (function.Address, QuotaOf(function, key));
+        var (max, elsewhere) = (
+            Math.Max(quota, least),
+            _elsewhere?.GetValueOrDefault((address, key)) ?? 0
+        );
+
+        // The app's total needs no lock, and is usually far below the quota.
+        var count = total + elsewhere < max ? 0 : parts.Functions.CountOf(address, key) + elsewhere;
+        if (count < max)
+        {
+            return null;
+        }
+
+        parts.Metrics.OverQuota(address);
+        return KvRejection.KeyBacklog(address, key, count, quota);
+    }
+
+    private CommitResult? CheckPaused(FunctionAddress function)
+    {
+        var count = parts.Functions.CountOf(function, null);
+        if (count < parts.Backlog.SoftMax)
+        {
+            return null;
+        }
+
+        parts.Metrics.OverQuota(function);
+        return KvRejection.PausedBacklog(function, count, parts.Backlog.SoftMax);
+    }
+
+    private long KeyedCountOf(FunctionAddress function) =>
+        parts.Functions.CountOf(function) - parts.Functions.CountOf(function, null);
+
+    private long DeclaredBy(DeployedFunction function) =>
+        function.Manifest.Limits.BacklogPerKey ?? keyMax;
+
+    private long QuotaOf(DeployedFunction function, string key) =>
+        parts.Rules.BacklogMaxOf(function.Address, key) ?? DeclaredBy(function);
+}
+
+/// <summary>The number of waiting and running events of a fairness key on one node.</summary>
+internal sealed record KeyBacklog(FunctionAddress Function, string Key, long Count);
