@@ -52,6 +52,8 @@ internal sealed class NodeEvents
             IsLocal = node.IsLocal,
             Stopping = node.Stopping,
         };
+        node.Rules.Changed += Parts.Functions.Reconsider;
+        node.Catalog.Changed += Parts.Functions.Reconsider;
         Queues = new EventQueues(Parts, new DeadLetterKeeper(Parts));
         Quotas = new BacklogQuotas(Parts, settings.BacklogPerKeyMax ?? settings.BacklogSoftMax);
         node.Backlog.CountShared = Quotas.CountShared;

@@ -147,7 +147,7 @@ public sealed class EventOrderTests
             await node.Store("app").CommitAsync(batch);
             await node.DrainedAsync("app");
 
-            Assert.Equal(32, most);
+            Assert.Equal(100, most);
         });
     }
 

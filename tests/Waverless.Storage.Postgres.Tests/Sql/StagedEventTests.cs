@@ -15,7 +15,7 @@ public sealed class StagedEventTests
     [Fact]
     public async Task Further_events_start_up_to_the_limit_and_each_takes_effect_once()
     {
-        const int Limit = DrainCount.RunningMax + DrainCount.StagedMax;
+        const int Limit = Apps.FunctionLimits.ConcurrencyDefault;
         var database = SharedServer.NewSchema();
         await SqlDatabase.RunAsync(database, SqlDatabase.Tables);
         await using var host = await PostgresHost.StartAsync(

@@ -2,15 +2,18 @@ namespace Waverless.Events;
 
 /// <summary>
 /// Tracks a lane's postponed events until they finish, so that an event is not queued twice when it
-/// is read from disk again. Not thread-safe: callers must hold the lane's lock.
+/// is read from disk again. Not thread-safe: callers must hold the queue's lock.
 /// </summary>
 internal sealed class PostponedEvents(int countMax, int bytesMax)
 {
-    private readonly Dictionary<(ulong Revision, int Ordinal), PendingEvent> _known = [];
+    /// <summary>Number of retries that a fairness key can have when half of the room is used.</summary>
+    private const int ReservedPerKey = 16;
+
+    private readonly HashSet<CommitOrder> _known = [];
 
     // Events that ended during the current read. The page that is being read may still contain
     // them. Null if no read is running.
-    private HashSet<(ulong Revision, int Ordinal)>? _removedInRead;
+    private HashSet<CommitOrder>? _removedInRead;
 
     public int Count => _known.Count;
 
@@ -31,42 +34,43 @@ internal sealed class PostponedEvents(int countMax, int bytesMax)
     public LaneReadLimit ReadMax { get; } =
         new(Math.Clamp(countMax / 4, 1, 1_024), Math.Max(1, bytesMax / 4));
 
+    public bool IsHalfFull => _known.Count >= countMax / 2 || Bytes >= bytesMax / 2;
+
+    /// <summary>Returns whether a share can start its next event. One key cannot use all the room.</summary>
+    public bool Allows(LaneShare share) =>
+        !IsHalfFull
+        || share.HasReadyRetry
+        || (!IsFull && (share.Account.Key is null || share.PostponedCount < ReservedPerKey));
+
+    /// <summary>Returns false if an event from disk is already in memory or has ended.</summary>
+    public bool IsNew(PendingEvent pending) =>
+        _removedInRead?.Contains(pending.Order) != true && !_known.Contains(pending.Order);
+
     public void Add(PendingEvent pending)
     {
-        _known.Remove(Key(pending), out var former);
-        _known.Add(Key(pending), pending);
-        Bytes += pending.Bytes - (former?.Bytes ?? 0);
+        _known.Add(pending.Order);
+        (pending.IsPostponed, pending.Stage) = (true, EventStage.Postponed);
+        pending.Share!.PostponedCount++;
+        Bytes += pending.Bytes;
     }
 
-    /// <summary>
-    /// Adds an event that was read from disk. Returns false if the event is already in memory or
-    /// has ended.
-    /// </summary>
-    public bool AddRead(PendingEvent pending)
+    /// <summary>Removes an event. Returns false if it was not postponed.</summary>
+    public bool Remove(PendingEvent pending)
     {
-        if (_removedInRead?.Contains(Key(pending)) == true || !_known.TryAdd(Key(pending), pending))
+        _removedInRead?.Add(pending.Order);
+        if (!pending.IsPostponed)
         {
             return false;
         }
 
-        Bytes += pending.Bytes;
+        _known.Remove(pending.Order);
+        pending.IsPostponed = false;
+        pending.Share!.PostponedCount--;
+        Bytes -= pending.Bytes;
         return true;
-    }
-
-    /// <summary>Returns whether the given object is the latest version of the event.</summary>
-    public bool IsCurrent(PendingEvent pending) =>
-        _known.TryGetValue(Key(pending), out var known) && known == pending;
-
-    public void Remove(PendingEvent pending)
-    {
-        Bytes -= _known.Remove(Key(pending), out var former) ? former.Bytes : 0;
-        _removedInRead?.Add(Key(pending));
     }
 
     public void BeginRead() => _removedInRead = [];
 
     public void EndRead() => _removedInRead = null;
-
-    private static (ulong, int) Key(PendingEvent pending) =>
-        (pending.Position.Revision, pending.Position.Ordinal);
 }

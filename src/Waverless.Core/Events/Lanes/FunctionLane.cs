@@ -1,102 +1,105 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Waverless.Apps;
+using Waverless.Flow;
 using Waverless.Kv;
 
 namespace Waverless.Events;
 
 /// <summary>
-/// Runs the events of one function in one partition. Events with the same ordering key run in order,
-/// and other events run in parallel. A limited number of processing loops (drains) run on
-/// the <see cref="LaneDispatcher"/>. Each loop runs until no event is left.
+/// Holds the events of one function in one partition, until the <see cref="FunctionQueue"/> starts them.
+/// Events with the same ordering key run in commit order. Thread-safe, unless a member requires the lock.
 /// </summary>
 internal sealed class FunctionLane : IDisposable
 {
-    private readonly Lock _lock = new();
+    /// <summary>Smallest number of ended events after which the lane stores its cursors.</summary>
+    public const int EventsPerCursor = 1_024;
+
     private readonly EventParts _parts;
-    private readonly LaneQueue _queue;
     private readonly PostponedEvents _postponed;
-    private readonly LaneReader _reader;
     private readonly LaneBatch _batch;
     private readonly LaneDelays _delays;
-    private readonly LanePolling _polling;
-    private bool _isSuspended;
 
-    public FunctionLane(PartitionInbox inbox, string function, EventParts parts)
+    // Shares that have left the schedule because this lane cannot start their events.
+    private readonly HashSet<LaneShare> _withdrawn = [];
+    private bool _wasClosed;
+    private int _endedSinceCursor;
+    private (ulong Version, PartitionKeySource? Source) _scope;
+
+    public FunctionLane(PartitionInbox inbox, FunctionQueue queue, EventParts parts)
     {
-        Inbox = inbox;
-        Function = function;
-        Utf8Function = Encoding.UTF8.GetBytes(function);
-        _parts = parts;
-        _queue = new LaneQueue(parts.Bounds.LaneMemoryMax, parts.Bounds.LaneBytesMax);
+        (Inbox, Queue, _parts) = (inbox, queue, parts);
+        Utf8Function = Encoding.UTF8.GetBytes(Function);
+        Events = new LaneQueue(this, queue.Schedule, parts.Bounds.LaneBytesMax);
+        Spill = new LaneSpill(this, queue.Schedule, parts.Bounds);
         _postponed = new PostponedEvents(parts.Bounds.LanePostponedMax, parts.Bounds.LaneBytesMax);
-        _reader = new LaneReader(inbox, this, parts, _queue, _postponed, _lock);
-        _batch = new LaneBatch(this, parts, _queue);
+        Reader = new LaneReader(this, parts, _postponed);
+        _batch = new LaneBatch(this, parts, Events, _postponed);
         _delays = new LaneDelays(inbox, this, parts);
-        _polling = new LanePolling(_queue, parts.Tasks);
     }
 
     public PartitionInbox Inbox { get; }
 
-    public string Function { get; }
+    public FunctionQueue Queue { get; }
+
+    public LaneQueue Events { get; }
+
+    public LaneSpill Spill { get; }
+
+    public LaneReader Reader { get; }
+
+    public FunctionAddress Address => Queue.Address;
+
+    public string Function => Address.Function;
 
     public byte[] Utf8Function { get; }
 
-    public DrainCount Drains { get; } = new();
+    /// <summary>Number of running invocations. Requires the lock.</summary>
+    public int Running { get; set; }
 
-    public FunctionAddress Address => new(Inbox.Id.App, Function);
+    public bool IsDisposed { get; private set; }
+
+    public long NowMs => _parts.NowMs;
+
+    public long NextDelayedMs => _delays.NextMs;
 
     /// <summary>Whether no event of the lane is running.</summary>
     public bool IsIdle
     {
         get
         {
-            lock (_lock)
-            {
-                return Drains.All == 0;
-            }
+            using var locked = Queue.Lock.EnterScope();
+            return Running == 0;
         }
     }
 
     /// <summary>Whether the lane is suspended until its app has room for dead letters.</summary>
     public bool IsSuspended
     {
-        get => Volatile.Read(ref _isSuspended);
-        set => Volatile.Write(ref _isSuspended, value);
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
-    /// <inheritdoc cref="LaneQueue.HasBacklog"/>
+    /// <summary>Whether events wait in memory or on disk.</summary>
     public bool HasBacklog
     {
         get
         {
-            lock (_lock)
-            {
-                return _queue.HasBacklog;
-            }
+            using var locked = Queue.Lock.EnterScope();
+            return Events.Count > 0 || Spill.Ranges.Count > 0 || Spill.HasUnseen;
         }
     }
 
-    private bool IsHeld => _parts.Switch.IsHeld || Inbox.IsHeld || IsSuspended;
+    /// <summary>Whether the lane can start events. Requires the lock.</summary>
+    public bool IsOpen => !Inbox.IsHeld && !IsSuspended && _batch.IsOpen;
 
-    /// <summary>
-    /// Prepares the lane for an event whose commit is about to be written. If the lane has been
-    /// idle for a while, a processing loop starts during the write and briefly polls for the event.
-    /// </summary>
-    public void ExpectEvent()
+    /// <summary>Takes the lock. When it is released, the drains and reads that are needed start.</summary>
+    /// <param name="isAlive">False if the lane is disposed and must not change.</param>
+    /// <param name="isByDrain">Whether the caller takes the next event itself.</param>
+    public ChangeScope Change(out bool isAlive, bool isByDrain = false)
     {
-        lock (_lock)
-        {
-            if (Drains.All > 0 || _polling.IsAwake || IsHeld || !_batch.IsOpen)
-            {
-                return;
-            }
-
-            BeginDrain();
-            _polling.IsPolling = true;
-        }
-
-        StartDrain();
+        Queue.Lock.Enter();
+        isAlive = !IsDisposed;
+        return new ChangeScope(this, isByDrain);
     }
 
     /// <summary>Adds a newly committed event. Calls for the same partition never overlap.</summary>
@@ -108,189 +111,210 @@ internal sealed class FunctionLane : IDisposable
             return;
         }
 
-        var (isDue, wake, read) = (pending.State == EventState.Due, false, false);
-        bool isTaken;
-        lock (_lock)
+        using (Change(out var isAlive))
         {
-            isTaken = isDue ? _postponed.AddRead(pending) : _queue.Committed(pending);
-            if (isTaken)
+            if (isAlive && pending.State != EventState.Due)
             {
-                Inbox.Recovered(pending);
-            }
-
-            if (!isDue)
-            {
-                _polling.OnArrived();
-                (wake, read) = (NeedsDrain(returning: 0), _reader.TryBegin());
-            }
-        }
-
-        if (isDue && isTaken)
-        {
-            WaitUntilDue(pending, pending.Position.DueMs);
-        }
-
-        StartWork(wake, read);
-    }
-
-    /// <summary>
-    /// Returns whether a delayed message has become due and was passed to the lane, but is not
-    /// completely processed yet.
-    /// </summary>
-    public bool HasTaken(EventPosition position) => _delays.HasTaken(position);
-
-    public long NextDelayedMs => _delays.NextMs;
-
-    /// <summary>Adds delayed messages that have become ready.</summary>
-    public void EnqueueDelayed(List<PendingEvent> due)
-    {
-        lock (_lock)
-        {
-            foreach (var pending in due)
-            {
-                _queue.EnqueueDelayed(pending);
-            }
-        }
-
-        Wake();
-    }
-
-    /// <summary>Queues an event whose retry is due.</summary>
-    public void EnqueueDue(PendingEvent pending)
-    {
-        lock (_lock)
-        {
-            if (!_postponed.IsCurrent(pending))
-            {
-                // The event was dropped or rescheduled while it waited.
+                Spill.Committed(pending);
                 return;
             }
 
-            _queue.EnqueueDue(pending);
+            if (!isAlive || !TryAddRetry(pending))
+            {
+                return;
+            }
         }
 
-        Wake();
+        WaitUntilDue(pending, pending.Position.DueMs);
+    }
+
+    /// <summary>Adds a stored retry, unless it is already in memory. Requires the lock.</summary>
+    public bool TryAddRetry(PendingEvent pending)
+    {
+        if (!_postponed.IsNew(pending))
+        {
+            return false;
+        }
+
+        Scope(pending);
+        Events.Track(pending, Spill.OpenShare(pending));
+        _postponed.Add(pending);
+        if (!Events.TryHold(pending) && pending.IsParked)
+        {
+            Events.Enqueue(pending);
+        }
+
+        Inbox.Recovered(pending);
+        return true;
+    }
+
+    /// <summary>Adds the partition key of a message to its ordering key. Requires the lock.</summary>
+    public void Scope(PendingEvent pending)
+    {
+        // A spilled event must have the same ordering key when it is read again.
+        if (
+            _parts.Catalog.Current is var catalog
+            && catalog.Version != _scope.Version
+            && Spill.Ranges.Count == 0
+        )
+        {
+            _scope = (
+                catalog.Version,
+                catalog.TryFind(Address.App, Function, out var found)
+                    ? found.Manifest.PartitionBy
+                    : null
+            );
+        }
+
+        pending.ScopeOrder(_scope.Source);
+    }
+
+    /// <inheritdoc cref="LaneDelays.HasTaken"/>
+    public bool HasTaken(EventPosition position) => _delays.HasTaken(position);
+
+    /// <summary>Adds delayed messages that are due. From now on, they count toward the backlog.</summary>
+    public void EnqueueDelayed(List<PendingEvent> due)
+    {
+        Inbox.AdjustBacklog(due.Count);
+        using var change = Change(out var isAlive);
+        foreach (var pending in isAlive ? due : [])
+        {
+            Scope(pending);
+            Events.Add(pending, Spill.OpenShare(pending));
+        }
+    }
+
+    /// <summary>Queues an event whose retry is due, unless it was dropped or rescheduled.</summary>
+    public void EnqueueDue(PendingEvent pending)
+    {
+        using var change = Change(out var isAlive);
+        if (isAlive && pending.IsPostponed)
+        {
+            Events.Enqueue(pending);
+            SkipBatchWindow();
+        }
     }
 
     /// <summary>Returns the number and size of the lane's events in memory.</summary>
     public LaneCounts Counts()
     {
         var (delayed, bytes) = (_delays.Count, _delays.Bytes);
-        lock (_lock)
+        using var locked = Queue.Lock.EnterScope();
+        return new LaneCounts(Events.Count, _postponed.Count, delayed)
         {
-            return new LaneCounts(_queue.Count, _postponed.Count, delayed)
-            {
-                Bytes = Math.Max(bytes, Math.Max(_queue.Bytes, _postponed.Bytes)),
-                OldestMs = _queue.OldestMs,
-            };
-        }
+            Bytes = Math.Max(bytes, Math.Max(Events.Bytes, _postponed.Bytes)),
+            OldestMs =
+                Events
+                    .Tracked.All.Where(pending =>
+                        pending.Stage is EventStage.Ready or EventStage.Blocked
+                    )
+                    .Min(pending => (long?)pending.SinceMs)
+                ?? 0,
+        };
     }
 
     /// <summary>Prevents new events from overtaking the events already on disk.</summary>
     public void BeginRecovery()
     {
-        lock (_lock)
-        {
-            _reader.BeginRecovery();
-        }
+        using var locked = Queue.Lock.EnterScope();
+        Reader.BeginRecovery();
     }
 
     /// <summary>Starts to run the events that are already on disk.</summary>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
-    public Task RecoverAsync(CancellationToken ct)
+    public async Task RecoverAsync(CancellationToken ct)
     {
+        await Reader.RecoverAsync(ct);
         _delays.Recover();
-        return _reader.ReadAsync(ct);
     }
 
-    /// <summary>Stops the timers for delayed messages and batch windows.</summary>
+    /// <summary>Stops the lane's timers, and removes its events from the function's queue.</summary>
     public void Dispose()
     {
         _delays.Dispose();
-        lock (_lock)
+        using (Change(out var isAlive))
         {
+            IsDisposed = true;
             _batch.Dispose();
-        }
-    }
-
-    /// <summary>
-    /// Takes the next event or batch of events for a processing loop. If there is none, returns
-    /// false, and the loop must end.
-    /// </summary>
-    public bool TryTake(
-        [NotNullWhen(true)] out PendingEvent? pending,
-        out List<PendingEvent>? batch
-    )
-    {
-        if (_polling.IsPolling)
-        {
-            _polling.Poll();
-        }
-
-        bool read;
-        bool taken;
-        lock (_lock)
-        {
-            _polling.IsPolling = false;
-            (pending, batch) = (null, null);
-            var onlyHeld = _postponed.IsFull;
-            var isOpen = !IsHeld && _batch.IsOpen && Drains.Free >= 0;
-            taken = isOpen && _queue.TryTake(onlyHeld, out pending);
-            if (taken)
+            foreach (var share in isAlive ? Spill.Bands.SelectMany(band => band.Shares.Values) : [])
             {
-                batch = _batch.Fill(pending!, onlyHeld);
-            }
-
-            read = _reader.TryBegin();
-            if (!taken)
-            {
-                Drains.All--;
-                _polling.OnIdle();
+                Queue.Schedule.Close(share);
             }
         }
 
-        StartWork(wake: false, read);
-        if (!taken)
-        {
-            _parts.Activity?.Exit();
-        }
-
-        return taken;
+        _parts.Functions.RemoveLane(this);
     }
 
-    /// <summary>
-    /// Postpones an event to a time in Unix milliseconds, without releasing its ordering key.
-    /// </summary>
-    public void Postpone(PendingEvent pending, long dueMs)
+    /// <summary>Returns whether a share can start an event, or withdraws it. Requires the lock.</summary>
+    public bool KeepsEligible(LaneShare share)
     {
-        lock (_lock)
+        var isOpen = IsOpen;
+        if (isOpen && _postponed.Allows(share))
         {
-            _postponed.Add(pending);
+            return true;
         }
 
-        AddDue(pending, dueMs);
+        _wasClosed |= !isOpen;
+        _withdrawn.Add(share);
+        Queue.Schedule.Withdraw(share);
+        return false;
     }
 
-    /// <summary>
-    /// Replaces an event with its rescheduled version, which runs at the given due time.
-    /// </summary>
+    /// <summary>Returns why a ready event waits, if no pause or limit applies. Requires the lock.</summary>
+    public WaitReason ReasonOf(LaneShare? share) =>
+        Inbox.IsHeld ? WaitReason.Partition
+        : IsSuspended ? WaitReason.Suspended
+        : !_batch.IsOpen ? WaitReason.Batch
+        : (share is null ? _postponed.IsFull : !_postponed.Allows(share)) ? WaitReason.RetriesFull
+        : WaitReason.Concurrency;
+
+    /// <summary>Takes the next event or batch of a share. Requires the lock.</summary>
+    public PendingEvent Take(LaneShare share, LimitPermit? permit, out List<PendingEvent>? batch)
+    {
+        if (_withdrawn.Count > 0)
+        {
+            _withdrawn.Remove(share);
+        }
+
+        var pending = Events.Take(share);
+        pending.Permit = permit;
+        batch = _batch.Fill(pending);
+        return pending;
+    }
+
+    /// <summary>Postpones an event to a time in Unix milliseconds. It keeps its ordering key.</summary>
+    public void Postpone(PendingEvent pending, long dueMs) => Postpone(pending, pending, dueMs);
+
+    /// <summary>Replaces an event with its rescheduled version, which runs at the given due time.</summary>
     public void Postpone(PendingEvent former, PendingEvent pending, long dueMs)
     {
-        bool isCursorDue;
-        lock (_lock)
+        using (Change(out var isAlive))
         {
-            isCursorDue = _queue.Cursors.Untrack(former);
+            if (!isAlive || former.Share is not { } share)
+            {
+                return;
+            }
+
+            _postponed.Remove(former);
+            if (former != pending)
+            {
+                pending.Chain = former.Chain;
+                Events.Track(pending, share);
+                Events.Untrack(former);
+            }
+
             _postponed.Add(pending);
         }
 
-        _delays.Untrack(former);
+        if (former != pending)
+        {
+            _delays.Untrack(former);
+        }
+
         WaitUntilDue(pending, dueMs);
-        AddCursor(isCursorDue);
     }
 
-    /// <summary>
-    /// Schedules an event for its due time, or adds it to <see cref="ParkedEvents"/> if it is parked.
-    /// </summary>
+    /// <summary>Schedules an event for its due time, or adds it to <see cref="ParkedEvents"/>.</summary>
     public void WaitUntilDue(PendingEvent pending, long dueMs)
     {
         if (pending.IsParked)
@@ -299,81 +323,76 @@ internal sealed class FunctionLane : IDisposable
         }
         else
         {
-            AddDue(pending, dueMs);
+            _parts.Due.Add(this, pending, pending.DueBy(_parts.NowMs, dueMs));
         }
     }
 
     /// <summary>Releases a finished event's ordering key, so that later events can run.</summary>
     public void Release(PendingEvent pending)
     {
-        bool wake;
-        bool read;
-        lock (_lock)
+        if (pending.IsOrdered)
         {
-            _queue.Release(pending);
-            (wake, read) = (NeedsDrain(returning: 1), _reader.TryBegin());
+            using var change = Change(
+                out var isAlive,
+                isByDrain: pending.Stage == EventStage.Running
+            );
+            if (isAlive)
+            {
+                Events.Release(pending);
+            }
         }
-
-        StartWork(wake, read);
     }
 
     /// <summary>Releases a finished batch's ordering keys, so that later events can run.</summary>
     public void Release(IReadOnlyList<PendingEvent> batch)
     {
-        bool wake;
-        bool read;
-        lock (_lock)
+        using var change = Change(out var isAlive, isByDrain: true);
+        foreach (var pending in isAlive ? batch.Where(pending => !pending.FollowsSameKey) : [])
         {
-            _queue.Release(batch);
-            (wake, read) = (NeedsDrain(returning: 1), _reader.TryBegin());
+            Events.Release(pending);
         }
-
-        StartWork(wake, read);
     }
 
-    /// <summary>
-    /// Requeues events from a batch, so that they run again in order. The events must all have the
-    /// same ordering key. This method does not release the key.
-    /// </summary>
-    /// <param name="first">
-    /// Event that holds the ordering key and runs next. Null if another event holds the key.
-    /// </param>
-    /// <param name="rest">Later events with the same ordering key, in order.</param>
+    /// <summary>Requeues the events of one ordering key from a batch, without releasing the key.</summary>
+    /// <param name="first">Event that holds the key and runs next. Null if another event holds it.</param>
+    /// <param name="rest">The later events.</param>
     public void Return(PendingEvent? first, ReadOnlySpan<PendingEvent> rest)
     {
-        lock (_lock)
+        using var change = Change(out var isAlive);
+        foreach (var pending in isAlive ? rest : [])
         {
-            foreach (var pending in rest)
-            {
-                _queue.ReturnBlocked(pending);
-            }
-
-            if (first is not null)
-            {
-                _queue.ReturnHeld(first);
-            }
+            pending.HoldsKey = false;
+            Events.Enqueue(pending);
         }
 
-        Wake();
+        if (isAlive && first is not null)
+        {
+            Events.Enqueue(first);
+            SkipBatchWindow();
+        }
     }
 
     /// <summary>Stops tracking events that have ended and whose records are deleted.</summary>
     public void Untrack(IReadOnlyList<PendingEvent> events)
     {
-        bool wake;
-        bool read;
-        var isCursorDue = false;
-        lock (_lock)
+        bool isCursorDue;
+        using (Change(out var isAlive))
         {
-            var wasFull = _postponed.IsFull;
-            for (var index = 0; index < events.Count; index++)
+            var before = (_postponed.IsFull, _postponed.IsHalfFull);
+            for (var index = 0; isAlive && index < events.Count; index++)
             {
-                _postponed.Remove(events[index]);
-                isCursorDue |= _queue.Cursors.Untrack(events[index]);
+                if (_postponed.Remove(events[index]))
+                {
+                    Queue.Schedule.Offer(events[index].Share!);
+                }
+
+                Events.Untrack(events[index]);
             }
 
-            wake = wasFull && NeedsDrain(returning: 0);
-            read = _reader.TryBegin();
+            _wasClosed |= before != (_postponed.IsFull, _postponed.IsHalfFull);
+            _endedSinceCursor += events.Count;
+            isCursorDue = _endedSinceCursor >= Math.Max(EventsPerCursor, Events.Tracked.Count / 8);
+            _endedSinceCursor = isCursorDue ? 0 : _endedSinceCursor;
         }
 
         for (var index = 0; index < events.Count; index++)
@@ -381,120 +400,78 @@ internal sealed class FunctionLane : IDisposable
             _delays.Untrack(events[index]);
         }
 
-        StartWork(wake, read);
-        AddCursor(isCursorDue);
+        if (isCursorDue)
+        {
+            Inbox.Completions.AddCursor(this);
+        }
     }
 
-    /// <summary>
-    /// Adds cursors to a commit. A cursor is a position below which the function has no ready
-    /// events, so later reads can start there.
-    /// </summary>
+    /// <inheritdoc cref="LaneSpill.AddCursors"/>
     public void AddCursors(Commit commit)
     {
-        lock (_lock)
-        {
-            _queue.Cursors.AddTo(commit, Utf8Function);
-        }
+        using var locked = Queue.Lock.EnterScope();
+        Spill.AddCursors(commit);
     }
 
-    /// <summary>
-    /// Starts a processing loop for each ready event, so that a slow event does not delay the others.
-    /// </summary>
-    public void Wake()
-    {
-        var drains = 0;
-        lock (_lock)
-        {
-            while (NeedsDrain(returning: drains))
-            {
-                drains++;
-            }
-        }
-
-        while (drains-- > 0)
-        {
-            StartDrain();
-        }
-    }
+    /// <summary>Starts the events that were held back.</summary>
+    public void Wake() => Change(out _).Dispose();
 
     /// <summary>Returns the events in memory that wait behind a running event, in order.</summary>
     /// <param name="running">The running event.</param>
     /// <param name="arrived">Runs once in the background when a further event begins to wait.</param>
     public List<PendingEvent> Watch(PendingEvent running, Func<Task> arrived)
     {
-        lock (_lock)
-        {
-            return _queue.Keys.Watch(running.OrderingKey, () => _parts.Tasks.Start(arrived));
-        }
+        using var locked = Queue.Lock.EnterScope();
+        var chain = running.Chain;
+        chain?.Watcher = () => _parts.Tasks.Start(arrived);
+        return
+        [
+            .. chain?.Waiting.TakeWhile(next => !next.LacksPayload && Events.IsInOrder(chain, next))
+                ?? [],
+        ];
     }
 
     public void Unwatch(PendingEvent running)
     {
-        lock (_lock)
-        {
-            _queue.Keys.Unwatch(running.OrderingKey);
-        }
+        using var locked = Queue.Lock.EnterScope();
+        running.Chain?.Watcher = null;
     }
 
-    /// <summary>Stops waiting for more events, so that the current batch can start.</summary>
-    public void CloseBatch()
+    /// <summary>Lets the next batch start at once, for an event that has already waited.</summary>
+    public void SkipBatchWindow() => _batch.Skip();
+
+    /// <summary>Holds the queue's lock for a change of the lane.</summary>
+    public readonly ref struct ChangeScope(FunctionLane lane, bool isByDrain)
     {
-        lock (_lock)
+        public void Dispose()
         {
-            _batch.Close();
-        }
+            bool drain,
+                read;
+            try
+            {
+                if (!lane.IsDisposed && lane.IsOpen && lane._wasClosed)
+                {
+                    lane._withdrawn.ToList().ForEach(lane.Queue.Schedule.Offer);
+                    lane._withdrawn.Clear();
+                    lane._wasClosed = false;
+                }
 
-        Wake();
-    }
+                (drain, read) = (!isByDrain && lane.Queue.NeedsDrain(), lane.Reader.TryBegin());
+            }
+            finally
+            {
+                lane.Queue.Lock.Exit();
+            }
 
-    /// <summary>Returns whether another processing loop is needed. If so, counts the new loop.</summary>
-    /// <param name="returning">Number of loops that are about to take their next event.</param>
-    private bool NeedsDrain(int returning)
-    {
-        var open = _queue.ReadyCount - returning - (_polling.IsPolling ? 1 : 0);
-        if (IsHeld || Drains.Free <= 0 || (Drains.All > 0 ? open <= 0 : open < 0))
-        {
-            return false;
-        }
+            if (drain)
+            {
+                lane.Queue.StartDrain();
+            }
 
-        if (_queue.ReadyCount == 0 || !_batch.IsOpen)
-        {
-            return false;
-        }
-
-        BeginDrain();
-        return true;
-    }
-
-    private void BeginDrain()
-    {
-        Drains.All++;
-        _parts.Activity?.Enter();
-    }
-
-    private void StartWork(bool wake, bool read)
-    {
-        if (wake)
-        {
-            StartDrain();
-        }
-
-        if (read)
-        {
-            _reader.Start();
+            if (read)
+            {
+                lane.Reader.Start();
+            }
         }
     }
-
-    private void AddCursor(bool isDue)
-    {
-        if (isDue)
-        {
-            Inbox.Completions.AddCursor(this);
-        }
-    }
-
-    private void AddDue(PendingEvent pending, long dueMs) =>
-        _parts.Due.Add(this, pending, pending.DueBy(_parts.NowMs, dueMs));
-
-    private void StartDrain() => _parts.Switch.Start(this);
 }

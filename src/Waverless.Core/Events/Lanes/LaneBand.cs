@@ -1,35 +1,25 @@
 namespace Waverless.Events;
 
-/// <summary>
-/// Tracks which ready events of one priority are in memory and whether there are more on disk. Not
-/// thread-safe: callers hold the lock of the lane.
-/// </summary>
+/// <summary>The events of a lane that have the same priority. They are adjacent on disk.</summary>
 internal sealed class LaneBand(byte priority)
 {
-    /// <summary>Priority of the events.</summary>
     public byte Priority => priority;
 
-    /// <summary>
-    /// Highest position of any event that has been held in memory. Reads from disk continue after
-    /// this position.
-    /// </summary>
-    public EventPosition Last { get; set; } = new(0, priority, 0, 0);
+    /// <summary>The shares by fairness key. The empty text stands for no key.</summary>
+    public Dictionary<string, LaneShare> Shares { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Whether there are events after <see cref="Last"/> that are only on disk.</summary>
-    public bool IsSpilled { get; set; }
+    /// <summary>Number of events in memory that are ready or wait for their ordering key.</summary>
+    public int Count { get; set; }
 
-    /// <summary>
-    /// Whether an event was spilled (stored only on disk) since the current page read began. The page
-    /// may be missing that event.
-    /// </summary>
-    public bool SpilledSinceRead { get; set; }
+    /// <summary>The last event that was assigned to its share.</summary>
+    public CommitOrder Seen { get; set; }
 
-    /// <summary>Positions of the events in memory whose records are not deleted yet.</summary>
-    public OutstandingPositions Outstanding { get; } = new();
+    /// <summary>Whether events after <see cref="Seen"/> can be on disk.</summary>
+    public bool HasUnseen { get; set; }
 
-    public bool WasLoaded(in EventPosition position) =>
-        (position.Revision, position.Ordinal).CompareTo((Last.Revision, Last.Ordinal)) <= 0;
+    /// <summary>Whether the current read can miss an unseen event, which was committed later.</summary>
+    public bool HasGrown { get; set; }
 
-    /// <summary>Records that an event is stored only on disk and not in memory.</summary>
-    public void Spill() => IsSpilled = SpilledSinceRead = true;
+    public LaneShare? ShareOf(PendingEvent pending) =>
+        Shares.TryGetValue(pending.Record.FairnessKey ?? "", out var share) ? share : null;
 }

@@ -7,9 +7,14 @@ namespace Waverless.Events;
 /// <summary>
 /// Collects events into batches for a function with the <c>batch</c> setting. A batch runs when it
 /// is full or when its maximum delay has elapsed. Not thread-safe: callers must hold the lock of
-/// the <see cref="FunctionLane"/>.
+/// the <see cref="FunctionQueue"/>.
 /// </summary>
-internal sealed class LaneBatch(FunctionLane lane, EventParts parts, LaneQueue queue) : IDisposable
+internal sealed class LaneBatch(
+    FunctionLane lane,
+    EventParts parts,
+    LaneQueue queue,
+    PostponedEvents postponed
+) : IDisposable
 {
     // A reference to the snapshot would keep removed apps in memory while the lane is idle.
     private ulong _catalogVersion;
@@ -17,6 +22,7 @@ internal sealed class LaneBatch(FunctionLane lane, EventParts parts, LaneQueue q
     private DeployedFunction? _keyed;
     private bool _hasElapsed;
     private bool _isWaiting;
+    private int _skips;
     private ITimer? _timer;
 
     /// <summary>
@@ -32,17 +38,15 @@ internal sealed class LaneBatch(FunctionLane lane, EventParts parts, LaneQueue q
                 return true;
             }
 
-            // Skip the batch delay if a queued event already holds its ordering key. Delaying that
-            // event would block all later events with the same key.
-            if (_hasElapsed || queue.NextCount > 0 || queue.ReadyCount >= batch.Events)
+            if (_hasElapsed || _skips > 0 || queue.AvailableCount >= batch.Events)
             {
                 return true;
             }
 
-            if (queue.ReadyCount > 0 && !_isWaiting)
+            if (queue.AvailableCount > 0 && !_isWaiting)
             {
                 _isWaiting = true;
-                _timer ??= parts.Tasks.CreateTimer(lane.CloseBatch);
+                _timer ??= parts.Tasks.CreateTimer(Close);
                 _timer.Change(batch.Within, Timeout.InfiniteTimeSpan);
             }
 
@@ -72,15 +76,11 @@ internal sealed class LaneBatch(FunctionLane lane, EventParts parts, LaneQueue q
 
     public void Dispose() => _timer?.Dispose();
 
-    /// <summary>
-    /// Stops waiting for the batch to fill, so that the events collected so far can run.
-    /// </summary>
-    public void Close() => (_hasElapsed, _isWaiting) = (queue.ReadyCount > 0, false);
+    /// <summary>Lets one more batch start without waiting for further events.</summary>
+    public void Skip() => _skips = Math.Min(_skips + 1, queue.AvailableCount);
 
-    /// <summary>
-    /// Returns the batch of events that starts with the given event. Null if the event runs alone.
-    /// </summary>
-    public List<PendingEvent>? Fill(PendingEvent first, bool onlyHeld)
+    /// <summary>Returns the batch that starts with an event. Null if the function has no batches.</summary>
+    public List<PendingEvent>? Fill(PendingEvent first)
     {
         if (Batch is not { } batch)
         {
@@ -88,17 +88,94 @@ internal sealed class LaneBatch(FunctionLane lane, EventParts parts, LaneQueue q
         }
 
         var events = new List<PendingEvent>(Math.Min(batch.Events, queue.Count + 1)) { first };
-        first.BatchFilter = _keyed is null ? null : HasKeyOf(_keyed, first.Record);
-        queue.FillBatch(events, batch.Events, onlyHeld);
+        first.BatchFilter = FilterFor(first);
+        var bytes = (long)first.StoredBytes;
+        var followers = new PriorityQueue<PendingEvent, CommitOrder>();
+        AddFollower(first);
+        foreach (var share in SharesFor(first).TakeWhile(_ => HasRoom()))
+        {
+            while (HasRoom() && TakeNext(share) is { } next)
+            {
+                next.Permit = first.Permit;
+                bytes += next.StoredBytes;
+                events.Add(next);
+                AddFollower(next);
+            }
+        }
 
-        // The events of other partition keys have waited too, and must not wait again for each key.
-        _hasElapsed = _keyed is not null && events.Count < batch.Events && queue.ReadyCount > 0;
+        // The events of other keys have waited too, and must not wait again for each key.
+        var hasKeys = _keyed is not null || lane.Spill.Room.ShareCount > 1;
+        _hasElapsed = hasKeys && events.Count < batch.Events && queue.AvailableCount > 0;
+        _skips = Math.Clamp(
+            _skips - events.Count(pending => !pending.FollowsSameKey),
+            0,
+            queue.AvailableCount
+        );
         return events;
+
+        bool HasRoom() => events.Count < batch.Events && bytes < parts.Bounds.LaneBytesMax;
+
+        void AddFollower(PendingEvent pending)
+        {
+            if (queue.NextOf(pending.Chain) is { } next && first.SharesBatch(next))
+            {
+                followers.Enqueue(next, next.Order);
+            }
+        }
+
+        PendingEvent? TakeNext(LaneShare share)
+        {
+            if (
+                share.ReadyCount > 0
+                && postponed.Allows(share)
+                && first.SharesBatch(share.First)
+                && !(followers.TryPeek(out _, out var order) && order < share.First.Order)
+            )
+            {
+                return queue.Take(share);
+            }
+
+            if (followers.TryDequeue(out var follower, out _))
+            {
+                queue.TakeFollower(follower.Chain!);
+            }
+
+            return follower;
+        }
     }
 
-    private static Func<EventRecord, bool> HasKeyOf(DeployedFunction function, EventRecord first)
+    /// <summary>Returns whether only partition keys, which the app does not declare, separate events.</summary>
+    private bool CanMix(PendingEvent pending) =>
+        _keyed is null
+        && !lane.Queue.HasLimits
+        && pending.Record.Trace.FairnessKey is null
+        && !lane.Queue.IsKeyPaused(pending.Record.FairnessKey);
+
+    private IEnumerable<LaneShare> SharesFor(PendingEvent first) =>
+        (
+            first.RunsAlone ? []
+            : CanMix(first) ? lane.Spill.Bands.SelectMany(band => band.Shares.Values)
+            : lane.Spill.Bands.Select(band => band.ShareOf(first)).OfType<LaneShare>()
+        ).Prepend(first.Share!);
+
+    private Func<PendingEvent, bool> FilterFor(PendingEvent first)
     {
-        var key = WorkKeys.Of(function, first);
-        return other => WorkKeys.Of(function, other) == key;
+        var (canMix, key) = (CanMix(first), PartitionKeyOf(first));
+        return other =>
+            (other.Share!.Account == first.Share!.Account || (canMix && CanMix(other)))
+            && Equals(PartitionKeyOf(other), key);
+    }
+
+    /// <summary>Returns the declared partition key, or the event itself if its key is only on disk.</summary>
+    private object? PartitionKeyOf(PendingEvent pending) =>
+        _keyed is null ? null
+        : pending is { LacksPayload: true, Record.Kind: EventKind.Message or EventKind.Timer }
+            ? pending.Record.PartitionKey ?? (object)pending
+        : WorkKeys.Of(_keyed, pending.Record);
+
+    private void Close()
+    {
+        using var change = lane.Change(out _);
+        (_hasElapsed, _isWaiting) = (queue.AvailableCount > 0, false);
     }
 }

@@ -26,6 +26,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
 
     // Position up to which all messages have been passed to the lane.
     private EventPosition _floor;
+    private DueSpill? _spill;
     private ITimer? _timer;
     private long _nextMs = long.MaxValue;
     private long _cutoffMs;
@@ -123,6 +124,11 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     /// <summary>Removes a message whose record was deleted or rescheduled for a retry.</summary>
     public void Untrack(PendingEvent pending)
     {
+        if (pending.State != EventState.Delayed)
+        {
+            return;
+        }
+
         lock (_lock)
         {
             if (!_delivered.Remove(Key(pending), out var bytes))
@@ -339,9 +345,9 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     {
         if (due.Count > 0)
         {
-            // Delayed messages count toward the node's backlog only once they are due.
-            inbox.AdjustBacklog(due.Count);
-            lane.EnqueueDelayed(due);
+            LazyInitializer
+                .EnsureInitialized(ref _spill, () => new(lane, this, parts))
+                .Deliver(due);
         }
     }
 }

@@ -1,481 +1,249 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
-using Waverless.Kv;
 
 namespace Waverless.Events;
 
-/// <summary>
-/// The in-memory queue of one function's events in one partition. Not thread-safe: callers must
-/// hold the lane's lock.
-/// </summary>
+/// <summary>The events of a lane that are in memory. Callers must hold the queue's lock.</summary>
 /// <remarks>
-/// An event is either ready or blocked. It is blocked while another event holds its ordering key.
-/// Blocked events can use at most half of the queue's memory. Events that do not fit stay on disk
-/// until there is room.
+/// A waiting event is ready in its <see cref="LaneShare"/>, or blocked in the <see cref="KeyChain"/> of its
+/// ordering key. <see cref="LaneSpill"/> decides which events are in memory.
 /// </remarks>
-internal sealed class LaneQueue(int memoryMax, int bytesMax)
+internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int bytesMax)
 {
-    private readonly LaneFrontier _frontier = new();
-    private readonly SpilledKeys _spilled = new();
-    private readonly PriorityQueue<PendingEvent, (byte, ulong, int)> _ready = new();
+    // Ordering keys that no event holds, because an earlier event can be on disk.
+    private readonly HashSet<KeyChain> _stalled = [];
+    private long _payloadBytes;
 
-    // Events that already hold their ordering key. They run first.
-    private readonly Queue<PendingEvent> _next = new();
+    public OrderingKeys Keys { get; } = new();
 
-    // Number of events in _ready for each ordering key. Later events must not overtake them.
-    private readonly Dictionary<KvKey, int> _readyOfKey = [];
-    private long _readyBytes;
+    public TrackedEvents Tracked { get; } = new();
 
-    public OrderingKeys Keys { get; } = new(memoryMax, bytesMax);
+    /// <summary>Number of ready and blocked events.</summary>
+    public int Count { get; private set; }
 
-    public LaneCursors Cursors => field ??= new(_frontier, _spilled);
+    /// <summary>Estimated size of the ready and blocked events.</summary>
+    public long Bytes { get; private set; }
 
-    /// <summary>Number of events in memory that are waiting to run.</summary>
-    public int Count => _ready.Count + _next.Count + Keys.Count;
+    /// <summary>Number of ready events, and of the blocked events behind them.</summary>
+    public int AvailableCount { get; private set; }
 
-    /// <summary>Estimated size in bytes of the events in memory that are waiting to run.</summary>
-    public long Bytes => _readyBytes + Keys.Bytes;
-
-    /// <summary>
-    /// Time at which the oldest event began to wait, in Unix milliseconds. 0 if no event waits.
-    /// </summary>
-    public long OldestMs =>
-        _ready
-            .UnorderedItems.Select(item => item.Element)
-            .Concat(_next)
-            .Concat(Keys.Waiting)
-            .Select(pending => pending.SinceMs)
-            .DefaultIfEmpty()
-            .Min();
-
-    /// <summary>
-    /// Number of ready events. Some of them may still have to wait for their ordering key.
-    /// </summary>
-    public int ReadyCount => _ready.Count + _next.Count;
-
-    /// <summary>Number of events that already hold their ordering key.</summary>
-    public int NextCount => _next.Count;
-
-    /// <summary>Number of ordering keys with events that were left on disk to save memory.</summary>
-    public int SpilledKeyCount => _spilled.Count;
-
-    /// <summary>Whether events wait in memory or on disk.</summary>
-    public bool HasBacklog => Count > 0 || _frontier.IsSpilled || SpilledKeyCount > 0;
-
-    /// <summary>Whether events wait on disk and this queue has room for them.</summary>
-    public bool NeedsRead =>
-        _spilled.HasPendingLoads
-        || (_frontier.IsSpilled && ReadyCount <= memoryMax / 4 && _readyBytes <= bytesMax / 4);
-
-    /// <summary>
-    /// Whether the next read from disk must load the events of a single ordering key. Blocked events
-    /// stay on disk when too many are in memory, and are loaded later, one key at a time.
-    /// </summary>
-    public bool NeedsKeyRead => _spilled.HasPendingLoads;
-
-    /// <summary>Maximum number of events and bytes in one read from disk.</summary>
-    public LaneReadLimit ReadMax { get; } =
-        new(Math.Max(1, memoryMax / 4), Math.Max(1, bytesMax / 4));
-
-    /// <summary>
-    /// Queues an event that was just committed. Does nothing if the queue is full, or if the event
-    /// was already read from disk.
-    /// </summary>
-    /// <returns>Whether the event was taken into memory.</returns>
-    public bool Committed(PendingEvent pending)
+    /// <summary>Takes an event into memory, without queuing it.</summary>
+    public void Track(PendingEvent pending, LaneShare share)
     {
-        // An event that needs the key's old value must be read from disk later, because only the
-        // event's stored record contains that value.
-        var isWhole = (pending.Record.Flags & EventFlags.WantsOldValue) == 0;
-        var hasRoom = Count < memoryMax && Bytes + pending.Bytes <= bytesMax;
-        var isTaken = _frontier.TryAdvance(pending.Position, hasRoom && isWhole);
-        if (isTaken)
-        {
-            Enqueue(pending);
-        }
-
-        return isTaken;
+        pending.Share = share;
+        Tracked.Add(pending);
+        schedule.Add(share, 1);
     }
 
-    /// <summary>
-    /// Sets the initial state after a restart: all events are on disk and none is in memory.
-    /// </summary>
-    public void BeginSpilled() => _frontier.BeginSpilled();
-
-    /// <summary>
-    /// Starts reading events from disk. Returns the position to read after. Events that are
-    /// committed during the read may be missing from the page.
-    /// </summary>
-    public EventPosition BeginRead() => _frontier.BeginRead();
-
-    /// <summary>
-    /// Queues the events of a page that was read from disk. Calls <paramref name="isNew"/> for each
-    /// event that was not in memory before.
-    /// </summary>
-    public void EndRead(in EventPage page, Action<PendingEvent> isNew)
+    /// <summary>Removes an event whose record was deleted.</summary>
+    public void Untrack(PendingEvent pending)
     {
-        foreach (var pending in page.Events)
+        if (pending.Share is { } share)
         {
-            if (_frontier.TryAdvanceByRead(pending.Position))
-            {
-                isNew(pending);
-                Enqueue(pending);
-            }
-        }
-
-        _frontier.EndRead(page.Last, page.IsLast);
-    }
-
-    /// <summary>
-    /// Starts to read the events of one ordering key that were left on disk to save memory.
-    /// </summary>
-    public SpilledKeyRead BeginKeyRead() => _spilled.BeginRead(_frontier);
-
-    /// <summary>
-    /// Ends a read that <see cref="BeginKeyRead"/> started. Queues the events in
-    /// <paramref name="page"/> that have the requested ordering key. Events that do not fit stay on
-    /// disk.
-    /// </summary>
-    public void EndKeyRead(in SpilledKeyRead read, in EventPage page)
-    {
-        EventPosition? rest =
-            page.IsLast || !read.Covers(page.Last) ? null : LaneCursors.NextPosition(page.Last);
-        var room = Keys.IsAtCountMax ? 1 : Keys.EventsPerKeyMax;
-        foreach (var pending in page.Events)
-        {
-            if (!read.Covers(pending.Position))
-            {
-                break;
-            }
-
-            if (pending.OrderingKey != read.Key)
-            {
-                continue;
-            }
-
-            if (room-- == 0 || (Keys.IsAtBytesMax && Keys.CountOf(read.Key) > 0))
-            {
-                rest = pending.Position;
-                break;
-            }
-
-            _frontier.BandOf(pending.Position.Priority).Outstanding.AddLate(pending.Position);
-            Keys.Block(pending);
-        }
-
-        _spilled.EndRead(rest);
-        TransferKey(read.Key);
-    }
-
-    /// <summary>
-    /// Ends a read from <see cref="BeginKeyRead"/> that has failed, so that the read is repeated.
-    /// </summary>
-    public void AbandonKeyRead(in SpilledKeyRead read)
-    {
-        _spilled.EndRead(read.Start);
-        TransferKey(read.Key);
-    }
-
-    /// <summary>
-    /// Reserves the ordering key for an event that waits for its retry, unless another event holds
-    /// the key.
-    /// </summary>
-    public void Hold(PendingEvent pending) => pending.HoldsKey = Keys.TryHold(pending);
-
-    /// <summary>
-    /// Queues an event that is due. The event runs as soon as its ordering key is free.
-    /// </summary>
-    public void EnqueueDue(PendingEvent pending)
-    {
-        if (!pending.HoldsKey)
-        {
-            Hold(pending);
-        }
-
-        if (pending.HoldsKey)
-        {
-            MakeNext(pending);
-        }
-        else
-        {
-            Keys.Block(pending);
+            pending.Share = null;
+            Tracked.Remove(pending);
+            schedule.Add(share, -1);
+            lane.Spill.RemoveIfEmpty(share);
         }
     }
 
-    /// <summary>Adds a delayed message that has become ready, ordered by its priority.</summary>
-    public void EnqueueDelayed(PendingEvent pending)
+    /// <summary>Queues a new event. Its payload stays on disk if the lane has no room for it.</summary>
+    public void Add(PendingEvent pending, LaneShare share)
     {
-        if (Keys.IsHeld(pending))
+        // Only the stored record contains the old value of a key.
+        var bytes = pending.Record.Payload.Length;
+        if (
+            pending.State == EventState.Ready
+            && (
+                (pending.Record.Flags & EventFlags.WantsOldValue) != 0
+                || (bytes > 0 && _payloadBytes + bytes > bytesMax / 4 * 3)
+            )
+        )
         {
-            Keys.Block(pending);
+            pending.DropPayload();
+        }
+
+        Track(pending, share);
+        if (
+            pending is { IsOrdered: true, State: EventState.Ready }
+            && lane.Spill.MayOvertake(pending)
+        )
+        {
+            pending.MayOvertake = true;
+            share.OvertakingCount++;
+        }
+
+        Enqueue(pending);
+    }
+
+    /// <summary>Queues a tracked event. It is ready if it holds its ordering key or can take it.</summary>
+    public void Enqueue(PendingEvent pending)
+    {
+        if (pending.HoldsKey || TryHold(pending))
+        {
+            MakeReady(pending);
             return;
         }
 
-        MakeReady(pending);
+        var chain = Keys.Open(pending);
+        pending.Stage = EventStage.Blocked;
+        pending.Share!.BlockedCount++;
+        Measure(pending, 1);
+        AvailableCount += chain.IsReady ? 1 : 0;
+        chain.Enqueue(pending);
+        Advance(chain);
     }
 
-    /// <summary>
-    /// Takes the next event whose ordering key is not held by another event. Returns false if there
-    /// is none.
-    /// </summary>
-    /// <param name="onlyHeld">Whether to take only events that hold their ordering key.</param>
-    /// <param name="pending">The event.</param>
-    public bool TryTake(bool onlyHeld, [NotNullWhen(true)] out PendingEvent? pending)
+    /// <summary>Gives an event its ordering key, unless the key is in use.</summary>
+    public bool TryHold(PendingEvent pending)
     {
-        while (_next.TryDequeue(out pending))
+        if (pending.IsOrdered)
         {
-            _readyBytes -= pending.Bytes;
-            // A parked event keeps its ordering key and does not run.
-            if (!pending.IsParked)
+            var chain = Keys.Open(pending);
+            if (chain is not { IsHeld: false, Count: 0, Ranges: null } || pending.MayOvertake)
             {
-                pending.FollowsSameKey = false;
-                return true;
+                // The chain can end before the event is queued.
+                pending.Chain = null;
+                return false;
             }
+
+            chain.IsHeld = true;
         }
 
-        while (!onlyHeld && _ready.Count > 0)
-        {
-            pending = TakeReady();
-            _readyBytes -= pending.Bytes;
-            if (Keys.TryHold(pending))
-            {
-                (pending.HoldsKey, pending.FollowsSameKey) = (true, false);
-                return true;
-            }
+        return pending.HoldsKey = true;
+    }
 
-            BlockOrSpill(pending);
+    /// <summary>Removes the first ready event of a share.</summary>
+    public PendingEvent Take(LaneShare share)
+    {
+        var pending = share.Dequeue();
+        (pending.Stage, pending.FollowsSameKey) = (EventStage.Running, false);
+        Measure(pending, -1);
+        schedule.ReadyCount--;
+        AvailableCount -= 1 + (pending.Chain?.Count ?? 0);
+        pending.Chain?.IsReady = false;
+        if (share.ReadyCount == 0)
+        {
+            schedule.Withdraw(share);
         }
 
-        pending = null;
-        return false;
+        lane.Spill.Request(share.Spilled);
+        return pending;
     }
 
-    /// <summary>
-    /// Adds events to a batch that already contains its first event. Later events with the same
-    /// ordering key are added first, then events with other keys. Events that failed before are not
-    /// added, because they run alone.
-    /// </summary>
-    public void FillBatch(List<PendingEvent> batch, int eventsMax, bool onlyHeld)
+    /// <summary>Returns the next event of an ordering key. Null if it is not in memory.</summary>
+    public PendingEvent? NextOf(KeyChain? chain) =>
+        chain?.First is { } next && IsInOrder(chain, next) ? next : null;
+
+    /// <summary>Removes the next event of an ordering key for the batch that holds the key.</summary>
+    public void TakeFollower(KeyChain chain)
     {
-        // The ordering keys that this batch holds. The set is created on first use.
-        HashSet<KvKey>? keys = null;
-        TakeSameKey(batch, batch[0], eventsMax);
-        while (batch.Count < eventsMax)
-        {
-            var isHeld = _next.TryPeek(out var next);
-            if (isHeld && next!.IsParked)
-            {
-                _next.Dequeue();
-                _readyBytes -= next.Bytes;
-                continue;
-            }
-
-            if (!isHeld && (onlyHeld || !_ready.TryPeek(out next, out _)))
-            {
-                return;
-            }
-
-            if (!batch[0].SharesBatch(next!))
-            {
-                return;
-            }
-
-            _readyBytes -= next!.Bytes;
-            if (isHeld)
-            {
-                batch.Add(_next.Dequeue());
-                next!.FollowsSameKey = false;
-                keys?.Add(next.OrderingKey);
-                TakeSameKey(batch, next, eventsMax);
-                continue;
-            }
-
-            TakeReady();
-            if (Keys.TryHold(next))
-            {
-                // No event held the ordering key, so no other events are waiting for it.
-                (next.HoldsKey, next.FollowsSameKey) = (true, false);
-                batch.Add(next);
-                keys?.Add(next.OrderingKey);
-                continue;
-            }
-
-            keys ??= [.. batch.Select(item => item.OrderingKey)];
-            if (keys.Contains(next.OrderingKey) && IsFirstOfKey(next.OrderingKey))
-            {
-                TakeSameKey(batch, next);
-            }
-            else
-            {
-                BlockOrSpill(next);
-            }
-        }
+        var next = Unblock(chain);
+        (next.Stage, next.FollowsSameKey) = (EventStage.Running, true);
     }
-
-    /// <summary>
-    /// Puts an event back into the queue, where the event waits until its ordering key is free.
-    /// </summary>
-    public void ReturnBlocked(PendingEvent pending)
-    {
-        pending.HoldsKey = false;
-        pending.FollowsSameKey = false;
-        Keys.Block(pending);
-    }
-
-    /// <summary>
-    /// Queues an event that already holds its ordering key, so that it runs next.
-    /// </summary>
-    public void ReturnHeld(PendingEvent pending) => MakeNext(pending);
 
     /// <summary>Passes the ordering key of an ended event to the next waiting event.</summary>
     public void Release(PendingEvent pending)
     {
-        pending.HoldsKey = false;
-        if (Keys.IsHeld(pending))
+        var chain = Keys.Find(pending);
+        (pending.HoldsKey, pending.Chain) = (false, null);
+        if (chain is not null)
         {
-            TransferKey(pending.OrderingKey);
+            (chain.IsHeld, chain.Watcher) = (false, null);
+            Advance(chain);
         }
     }
 
-    /// <summary>Passes the ordering keys of a finished batch to the next waiting events.</summary>
-    public void Release(IReadOnlyList<PendingEvent> batch)
+    /// <summary>Checks the ordering keys that waited for events on disk, after a read.</summary>
+    public void AdvanceStalled()
     {
-        // Several events in a batch can share an ordering key. Only the first of them releases the
-        // key. Iterate in reverse, so that the later events are no longer marked as holding the key
-        // when it is released.
-        for (var index = batch.Count - 1; index >= 0; index--)
+        foreach (var chain in _stalled.ToArray())
         {
-            var pending = batch[index];
-            if (pending.FollowsSameKey)
+            Advance(chain);
+        }
+    }
+
+    /// <summary>Returns whether no earlier event with the same ordering key is only on disk.</summary>
+    public bool IsInOrder(KeyChain chain, PendingEvent pending)
+    {
+        foreach (var range in CollectionsMarshal.AsSpan(chain.Ranges))
+        {
+            if (range.From <= pending.Order)
             {
-                (pending.FollowsSameKey, pending.HoldsKey) = (false, false);
-            }
-            else
-            {
-                Release(pending);
+                return false;
             }
         }
+
+        return !pending.MayOvertake || !lane.Spill.MayOvertake(pending);
     }
 
-    private bool MustWait(PendingEvent pending) =>
-        Keys.IsHeld(pending) && !_readyOfKey.ContainsKey(pending.OrderingKey);
-
-    /// <summary>Removes the first ready event.</summary>
-    private PendingEvent TakeReady()
+    private void Advance(KeyChain chain)
     {
-        var pending = _ready.Dequeue();
-        if (
-            pending.IsOrdered
-            && _readyOfKey.Remove(pending.OrderingKey, out var count)
-            && count > 1
-        )
+        if (chain.IsHeld)
         {
-            _readyOfKey.Add(pending.OrderingKey, count - 1);
-        }
-
-        return pending;
-    }
-
-    private void Enqueue(PendingEvent pending)
-    {
-        var position = pending.Position;
-        if (MustWait(pending))
-        {
-            if (MustSpill(pending.OrderingKey))
-            {
-                _spilled.Add(pending.OrderingKey, position);
-                return;
-            }
-
-            Keys.Block(pending);
-        }
-        else
-        {
-            MakeReady(pending);
-        }
-
-        _frontier.BandOf(position.Priority).Outstanding.Add(position);
-    }
-
-    private bool IsFirstOfKey(in KvKey key) => !_spilled.Contains(key) && Keys.CountOf(key) == 0;
-
-    /// <summary>
-    /// Returns whether further events that wait for the given ordering key must stay on disk instead
-    /// of being queued in memory.
-    /// </summary>
-    private bool MustSpill(in KvKey key) =>
-        _spilled.Contains(key)
-        || Keys.IsAtCountMax
-        || Keys.IsAtBytesMax
-        || Keys.CountOf(key) >= Keys.EventsPerKeyMax;
-
-    private void BlockOrSpill(PendingEvent pending)
-    {
-        // A scan later reloads the spilled events from disk, but it reads only events in the Ready
-        // state. Events in other states must therefore stay in memory.
-        if (pending.State != EventState.Ready || !MustSpill(pending.OrderingKey))
-        {
-            Keys.Block(pending);
             return;
         }
 
-        _frontier.BandOf(pending.Position.Priority).Outstanding.Remove(pending.Position);
-        _spilled.Add(pending.OrderingKey, pending.Position);
+        if (_stalled.Count > 0)
+        {
+            _stalled.Remove(chain);
+        }
+
+        if (NextOf(chain) is not null)
+        {
+            chain.IsHeld = true;
+            MakeReady(Unblock(chain));
+            lane.SkipBatchWindow();
+        }
+        else if (chain is { Count: 0, Ranges: null })
+        {
+            Keys.Remove(chain);
+        }
+        else
+        {
+            _stalled.Add(chain);
+        }
+
+        foreach (var range in CollectionsMarshal.AsSpan(chain.Ranges))
+        {
+            lane.Spill.Request(range);
+        }
+    }
+
+    private PendingEvent Unblock(KeyChain chain)
+    {
+        var next = chain.Dequeue();
+        var share = next.Share!;
+        share.BlockedCount--;
+        share.OvertakingCount -= next.MayOvertake ? 1 : 0;
+        (next.HoldsKey, next.MayOvertake) = (true, false);
+        Measure(next, -1);
+        lane.Spill.Request(share.Spilled);
+        return next;
     }
 
     private void MakeReady(PendingEvent pending)
     {
-        var position = pending.Position;
-        _ready.Enqueue(pending, (position.Priority, position.Revision, position.Ordinal));
-        _readyBytes += pending.Bytes;
-        if (pending.IsOrdered)
+        if (pending.IsParked)
         {
-            CollectionsMarshal.GetValueRefOrAddDefault(_readyOfKey, pending.OrderingKey, out _)++;
+            // A parked event keeps its ordering key and does not run.
+            pending.Stage = EventStage.Postponed;
+            return;
         }
+
+        pending.Stage = EventStage.Ready;
+        Measure(pending, 1);
+        schedule.ReadyCount++;
+        AvailableCount += 1 + (pending.Chain?.Count ?? 0);
+        pending.Chain?.IsReady = true;
+        pending.Share!.Enqueue(pending);
+        schedule.Offer(pending.Share);
     }
 
-    private void MakeNext(PendingEvent pending)
+    private void Measure(PendingEvent pending, int sign)
     {
-        _next.Enqueue(pending);
-        _readyBytes += pending.Bytes;
-    }
-
-    /// <summary>
-    /// Passes a held ordering key to the next event, or releases the key if no event waits for it.
-    /// </summary>
-    private void TransferKey(in KvKey key)
-    {
-        if (Keys.TakeNext(key) is { } next)
-        {
-            next.HoldsKey = true;
-            MakeNext(next);
-        }
-        else if (_spilled.Contains(key))
-        {
-            _spilled.RequestLoad(key);
-        }
-        else
-        {
-            Keys.Release(key);
-        }
-    }
-
-    private void TakeSameKey(List<PendingEvent> batch, PendingEvent first, int eventsMax)
-    {
-        while (
-            first.IsOrdered
-            && batch.Count < eventsMax
-            && Keys.TakeNext(first.OrderingKey, batch[0]) is { } next
-        )
-        {
-            TakeSameKey(batch, next);
-        }
-    }
-
-    private static void TakeSameKey(List<PendingEvent> batch, PendingEvent next)
-    {
-        next.HoldsKey = true;
-        next.FollowsSameKey = true;
-        batch.Add(next);
+        Count += sign;
+        pending.Share!.Band.Count += sign;
+        Bytes += sign * pending.Bytes;
+        _payloadBytes += sign * pending.Record.Payload.Length;
     }
 }

@@ -6,7 +6,7 @@ namespace Waverless.Events;
 internal interface ILaneDispatcher
 {
     /// <summary>Starts to run the waiting events of a lane.</summary>
-    void Start(FunctionLane lane);
+    void Start(FunctionQueue queue);
 }
 
 /// <summary>
@@ -40,5 +40,5 @@ internal sealed class LaneSwitch(BackgroundTasks tasks)
     public void End() => _hasEnded = true;
 
     /// <summary>Starts a lane. Call this only if <see cref="IsHeld"/> was false.</summary>
-    public void Start(FunctionLane lane) => _dispatcher!.Start(lane);
+    public void Start(FunctionQueue queue) => _dispatcher!.Start(queue);
 }

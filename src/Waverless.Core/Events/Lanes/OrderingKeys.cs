@@ -1,96 +1,78 @@
+using System.Runtime.InteropServices;
 using Waverless.Kv;
 
 namespace Waverless.Events;
 
-/// <summary>
-/// The ordering keys that events of a lane hold, and the events in memory that wait for them. These events
-/// use at most half of the lane's memory. Not thread-safe: callers must hold the lane's lock.
-/// </summary>
-internal sealed class OrderingKeys(int memoryMax, int bytesMax)
+/// <summary>The ordering keys in use in a lane. Callers must hold the queue's lock.</summary>
+internal sealed class OrderingKeys
 {
-    // The ordering keys in use, each with its queue of waiting events. The queue is null if no event
-    // waits for the key.
-    private readonly Dictionary<KvKey, PriorityQueue<PendingEvent, (ulong, int)>?> _held = [];
+    private readonly Dictionary<KvKey, KeyChain> _chains = [];
 
-    // Callbacks of running events that want to know when another event waits for their key.
-    private readonly Dictionary<KvKey, Action> _watchers = [];
+    /// <summary>Returns the chain of an event's ordering key. Null if the key is not in use.</summary>
+    public KeyChain? Find(PendingEvent pending) =>
+        pending.Chain
+        ?? (
+            pending.IsOrdered && _chains.TryGetValue(pending.OrderingKey, out var chain)
+                ? chain
+                : null
+        );
 
-    /// <summary>Number of waiting events.</summary>
-    public int Count { get; private set; }
+    public KeyChain Open(PendingEvent pending) =>
+        pending.Chain ??= CollectionsMarshal.GetValueRefOrAddDefault(
+            _chains,
+            pending.OrderingKey,
+            out _
+        ) ??= new(pending.OrderingKey);
 
-    /// <summary>Estimated size of the waiting events.</summary>
-    public long Bytes { get; private set; }
+    public void Remove(KeyChain chain) => _chains.Remove(chain.Key);
+}
 
-    public int EventsPerKeyMax { get; } = Math.Max(1, memoryMax / 4);
+/// <summary>The events of a lane that wait for one ordering key, in commit order.</summary>
+internal sealed class KeyChain(KvKey key)
+{
+    private PriorityQueue<PendingEvent, CommitOrder>? _waiting;
 
-    public bool IsAtCountMax => Count >= Math.Max(1, memoryMax / 2);
+    public KvKey Key => key;
 
-    public bool IsAtBytesMax => Bytes >= Math.Max(1, bytesMax / 2);
+    /// <summary>Whether a ready, running or postponed event holds the key.</summary>
+    public bool IsHeld { get; set; }
+
+    /// <summary>Whether the event that holds the key is ready.</summary>
+    public bool IsReady { get; set; }
+
+    /// <summary>The key's events that were left on disk, one range per share. Null if there are none.</summary>
+    public List<SpilledRange>? Ranges { get; set; }
+
+    /// <summary>Called once when a further event begins to wait.</summary>
+    public Action? Watcher { get; set; }
+
+    /// <summary>Number of waiting events in memory.</summary>
+    public int Count => _waiting?.Count ?? 0;
+
+    public PendingEvent? First => Count > 0 ? _waiting!.Peek() : null;
 
     public IEnumerable<PendingEvent> Waiting =>
-        _held
-            .Values.OfType<PriorityQueue<PendingEvent, (ulong, int)>>()
-            .SelectMany(waiting => waiting.UnorderedItems.Select(item => item.Element));
+        _waiting?.UnorderedItems.OrderBy(item => item.Priority).Select(item => item.Element) ?? [];
 
-    /// <summary>Takes the key of an event. Returns false if another event holds the key.</summary>
-    public bool TryHold(PendingEvent pending) =>
-        !pending.IsOrdered || _held.TryAdd(pending.OrderingKey, null);
-
-    public bool IsHeld(PendingEvent pending) =>
-        pending.IsOrdered && _held.ContainsKey(pending.OrderingKey);
-
-    public void Release(in KvKey key) => _held.Remove(key);
-
-    /// <summary>Returns the number of events that wait for a held key.</summary>
-    public int CountOf(in KvKey key) => _held[key]?.Count ?? 0;
-
-    public void Block(PendingEvent pending)
+    public SpilledRange? RangeOf(LaneShare share)
     {
-        var waiting = _held[pending.OrderingKey] ??= new();
-        waiting.Enqueue(pending, (pending.Position.Revision, pending.Position.Ordinal));
-        Count++;
-        Bytes += pending.Bytes;
-        if (_watchers.Count > 0 && _watchers.Remove(pending.OrderingKey, out var arrived))
+        foreach (var range in CollectionsMarshal.AsSpan(Ranges))
         {
-            arrived();
-        }
-    }
-
-    /// <summary>Removes the first event that waits for a held key. Null if there is none.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="batchOf">Event whose batch the result must fit. Null for any event.</param>
-    public PendingEvent? TakeNext(in KvKey key, PendingEvent? batchOf = null)
-    {
-        if (
-            _held[key] is not { } waiting
-            || !waiting.TryPeek(out var next, out _)
-            || batchOf?.SharesBatch(next) == false
-        )
-        {
-            return null;
+            if (range.Share == share)
+            {
+                return range;
+            }
         }
 
-        Count--;
-        Bytes -= next.Bytes;
-        return waiting.Dequeue();
+        return null;
     }
 
-    /// <summary>
-    /// Returns the events in memory that wait for a held key, in order. Calls <paramref name="arrived"/>
-    /// once when a further event begins to wait.
-    /// </summary>
-    public List<PendingEvent> Watch(in KvKey key, Action arrived)
+    public void Enqueue(PendingEvent pending)
     {
-        _watchers[key] = arrived;
-        return _held.GetValueOrDefault(key) is { Count: > 0 } waiting
-            ?
-            [
-                .. waiting
-                    .UnorderedItems.OrderBy(item => item.Priority)
-                    .Select(item => item.Element),
-            ]
-            : [];
+        (_waiting ??= new()).Enqueue(pending, pending.Order);
+        Watcher?.Invoke();
+        Watcher = null;
     }
 
-    public void Unwatch(in KvKey key) => _watchers.Remove(key);
+    public PendingEvent Dequeue() => _waiting!.Dequeue();
 }

@@ -25,8 +25,8 @@ internal sealed class PendingEvent
         Position = position;
         State = state;
         Record = record;
-        Bytes =
-            OverheadBytes + record.Key.Length + record.Payload.Length + record.OrderingKey.Length;
+        StoredBytes = record.Payload.Length;
+        Bytes = BytesOf(record);
         Job = JobTag.Of(record);
         RunsAlone = record.Attempt > 0 || Job is not null;
         Id = record.Source ?? new EventId(home, position.Revision, position.Ordinal);
@@ -34,8 +34,8 @@ internal sealed class PendingEvent
     }
 
     /// <summary>Estimated size in memory in bytes.</summary>
-    /// <remarks>Constant, although a debounced event can get another record before it runs.</remarks>
-    public int Bytes { get; }
+    /// <remarks>Constant while the event waits, although a debounced event can get another record before it runs.</remarks>
+    public int Bytes { get; private set; }
 
     /// <summary>Position of the record in the store.</summary>
     public EventPosition Position { get; }
@@ -48,6 +48,47 @@ internal sealed class PendingEvent
 
     public EventState State { get; }
 
+    public CommitOrder Order => CommitOrder.Of(Position);
+
+    public EventStage Stage { get; set; }
+
+    /// <summary>The share that tracks the event. Null after the record was deleted.</summary>
+    public LaneShare? Share { get; set; }
+
+    /// <summary>Place in the lane's <see cref="TrackedEvents"/>.</summary>
+    public int Slot { get; set; }
+
+    /// <summary>The ordering key that the event holds or waits for. Null if there is none.</summary>
+    public KeyChain? Chain { get; set; }
+
+    /// <summary>Partition key within which the ordering key applies. Null for the whole lane.</summary>
+    public string? OrderScope { get; private set; }
+
+    /// <summary>Whether another share can have an earlier event with the same ordering key on disk.</summary>
+    public bool MayOvertake { get; set; }
+
+    /// <summary>Whether the event counts among the lane's <see cref="PostponedEvents"/>.</summary>
+    public bool IsPostponed { get; set; }
+
+    /// <summary>Whether the payload must be read from disk before the event runs.</summary>
+    public bool LacksPayload { get; private set; }
+
+    /// <summary>Size of the payload, also while it is only on disk.</summary>
+    public int StoredBytes { get; }
+
+    public void DropPayload()
+    {
+        Record = Record with { Payload = default };
+        (LacksPayload, Bytes) = (true, BytesOf(Record));
+    }
+
+    /// <summary>Sets the whole record. Null means that a duplicate run has completed the event.</summary>
+    public void Restore(EventRecord? stored)
+    {
+        Record = stored ?? Record;
+        (LacksPayload, IsConsumed, Bytes) = (false, stored is null, BytesOf(Record));
+    }
+
     public EventRecord Record { get; set; }
 
     public EventId Id { get; }
@@ -58,31 +99,33 @@ internal sealed class PendingEvent
     /// </summary>
     public KvKey OrderingKey { get; set; }
 
-    /// <summary>Adds the partition key of a message to its ordering key, before a lane gets it.</summary>
+    /// <summary>Adds the partition key of a message to its ordering key.</summary>
     /// <remarks>
     /// The result must not depend on the app's layout, because a lane can load events before that is known.
     /// Without a declaration, the key of an old message does depend on it.
     /// </remarks>
-    public void ScopeOrder(CatalogSnapshot catalog, string app, string function)
+    public void ScopeOrder(PartitionKeySource? source)
     {
         if (Record.Kind == EventKind.Message && HeldEvent.IsDebounced(Record))
         {
-            catalog.TryFind(app, function, out var receiver);
-            var tenant = receiver?.Manifest.PartitionBy?.InEvent(Record) ?? Record.PartitionKey;
+            var tenant = source?.InEvent(Record) ?? Record.PartitionKey;
             OrderingKey = new KvKey(HeldEvent.ScopedKey(Record, tenant));
+            OrderScope = Record.FairnessKey;
             return;
         }
 
         // The ordering key of a workflow is its id, which is unique in the whole app.
         if (
-            IsOrdered
+            source is not null
+            && OrderScope is null
+            && IsOrdered
             && Record.Kind == EventKind.Message
             && !WorkflowInput.IsIn(Record.Key.Span)
-            && catalog.TryFind(app, function, out var target)
-            && target.Manifest.PartitionBy is { } source
             && (source.InEvent(Record) ?? Record.PartitionKey) is { } key
         )
         {
+            OrderScope = key;
+
             // No UTF-8 text contains the separator.
             OrderingKey = new KvKey(
                 (byte[])[.. Encoding.UTF8.GetBytes(key), 0xFF, .. Record.OrderingKey.Span]
@@ -127,7 +170,7 @@ internal sealed class PendingEvent
     public bool FollowsSameKey { get; set; }
 
     /// <summary>Limits the events of the batch that begins with this event. Null for no limit.</summary>
-    public Func<EventRecord, bool>? BatchFilter { get; set; }
+    public Func<PendingEvent, bool>? BatchFilter { get; set; }
 
     /// <summary>Returns whether another event can run in the same batch as this event.</summary>
     /// <remarks>
@@ -138,7 +181,7 @@ internal sealed class PendingEvent
         && !other.RunsAlone
         && !other.IsParked
         && Record.Cascade with { Depth = 0 } == other.Record.Cascade with { Depth = 0 }
-        && BatchFilter?.Invoke(other.Record) != false;
+        && BatchFilter?.Invoke(other) != false;
 
     /// <summary>
     /// Returns the due time of the event's retry in Unix milliseconds. If the last failure has a
@@ -155,4 +198,16 @@ internal sealed class PendingEvent
     public bool IsParked => (Record.Flags & EventFlags.Parked) != 0;
 
     public bool IsOrdered => !OrderingKey.Utf8.IsEmpty;
+
+    private static int BytesOf(EventRecord record) =>
+        OverheadBytes + record.Key.Length + record.Payload.Length + record.OrderingKey.Length;
+}
+
+/// <summary>Progress of an event in its lane. The first stage that occurs explains a key's wait.</summary>
+internal enum EventStage : byte
+{
+    Ready,
+    Postponed,
+    Blocked,
+    Running,
 }

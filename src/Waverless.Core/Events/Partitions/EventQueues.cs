@@ -82,7 +82,8 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     {
         if (parts.IsLocal(partition))
         {
-            Inbox(partition).Lane(function).ExpectEvent();
+            var lane = Inbox(partition).Lane(function);
+            lane.Queue.ExpectEvent(lane);
         }
     }
 
@@ -251,9 +252,7 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
             inbox.AdjustBacklog(1);
         }
 
-        var lane = inbox.Lane(operation.Function);
-        pending.ScopeOrder(parts.Catalog.Current, inbox.Id.App, lane.Function);
-        lane.Committed(pending);
+        inbox.Lane(operation.Function).Committed(pending);
     }
 
     /// <summary>

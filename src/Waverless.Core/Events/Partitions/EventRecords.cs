@@ -82,7 +82,6 @@ internal sealed class EventRecords(
             {
                 var pending = new PendingEvent(partition, item.Position, state, record);
                 pending.MayHaveDuplicate = mayHaveRun;
-                pending.ScopeOrder(catalog.Current, partition.App, function);
                 read.Add(pending);
             }
             else

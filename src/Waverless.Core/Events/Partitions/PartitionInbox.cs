@@ -12,6 +12,7 @@ namespace Waverless.Events;
 internal sealed class PartitionInbox : IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan BusyFlushDelay = TimeSpan.FromMilliseconds(10);
 
     private readonly ConcurrentDictionary<string, FunctionLane> _lanes = new(
         StringComparer.Ordinal
@@ -21,6 +22,7 @@ internal sealed class PartitionInbox : IDisposable
     private readonly Lock _countLock = new();
     private long _count;
     private volatile bool _isHeld;
+    private volatile bool _isDisposed;
     private ulong _firstLiveRevision = ulong.MaxValue;
     private ulong _lastRecovered;
     private int _flushing;
@@ -68,9 +70,7 @@ internal sealed class PartitionInbox : IDisposable
         LazyInitializer.EnsureInitialized(ref _debouncers, () => new(this, _parts)).Of(function);
 
     public FunctionLane Lane(string function) =>
-        _lanes.TryGetValue(function, out var lane)
-            ? lane
-            : _lanes.GetOrAdd(function, name => new FunctionLane(this, name, _parts));
+        _lanes.TryGetValue(function, out var lane) ? lane : AddLane(function);
 
     /// <summary>Returns the lane of a function. Allocates no string if the lane exists.</summary>
     public FunctionLane Lane(ReadOnlySpan<byte> function)
@@ -270,10 +270,32 @@ internal sealed class PartitionInbox : IDisposable
         Volatile.Read(ref _timer)?.Dispose();
         _debouncers?.Dispose();
         Ownership.Dispose();
+        _isDisposed = true;
         foreach (var lane in _lanes.Values)
         {
             lane.Dispose();
         }
+    }
+
+    /// <summary>Stores the pending completions shortly, unless another commit includes them.</summary>
+    public void FlushSoon()
+    {
+        if (Completions.Count > 0)
+        {
+            FlushIn(BusyFlushDelay);
+        }
+    }
+
+    private FunctionLane AddLane(string function)
+    {
+        var created = _parts.Functions.AddLane(this, function, _parts);
+        var lane = _lanes.GetOrAdd(function, created);
+        if (lane != created || _isDisposed)
+        {
+            created.Dispose();
+        }
+
+        return lane;
     }
 
     /// <summary>

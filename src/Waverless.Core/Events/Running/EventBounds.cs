@@ -10,6 +10,12 @@ internal sealed record EventBounds
     public int LaneMemoryMax { get; init; } = 4_096;
 
     /// <summary>
+    /// Maximum number of fairness keys with waiting events per function and node. A key counts once per
+    /// partition and priority. Further events wait on disk, in commit order.
+    /// </summary>
+    public int FairKeysMax { get; init; } = 16_384;
+
+    /// <summary>
     /// Maximum size in bytes of the events in memory per function and partition. Further events wait
     /// on disk. Ready events, pending retries and due delayed messages are counted separately.
     /// </summary>

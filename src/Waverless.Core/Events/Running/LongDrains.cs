@@ -11,7 +11,7 @@ namespace Waverless.Events;
 internal sealed class LongDrains(int max)
 {
     private readonly Lock _lock = new();
-    private readonly Queue<FunctionLane> _waiting = new();
+    private readonly Queue<FunctionQueue> _waiting = new();
     private int _running;
 
     /// <summary>Number of threads that are running the events of long-running functions.</summary>
@@ -35,13 +35,13 @@ internal sealed class LongDrains(int max)
     /// Tries to reserve a thread for a lane (an event queue). If no thread is free, adds the lane to
     /// the waiting list and returns false.
     /// </summary>
-    public bool TryEnter(FunctionLane lane)
+    public bool TryEnter(FunctionQueue queue)
     {
         lock (_lock)
         {
             if (_running >= max)
             {
-                _waiting.Enqueue(lane);
+                _waiting.Enqueue(queue);
                 return false;
             }
 
@@ -54,7 +54,7 @@ internal sealed class LongDrains(int max)
     /// Releases the caller's thread. Returns the event queue (lane) that may use the thread next, or
     /// null if none is waiting.
     /// </summary>
-    public FunctionLane? Exit()
+    public FunctionQueue? Exit()
     {
         lock (_lock)
         {

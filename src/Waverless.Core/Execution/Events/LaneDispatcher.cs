@@ -21,25 +21,28 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
     public LongDrains LongDrains { get; } = new(parts.Bounds.LongDrainsMax);
 
     /// <inheritdoc/>
-    public void Start(FunctionLane lane)
+    public void Start(FunctionQueue queue)
     {
         var isSynchronous =
-            parts.Catalog.Current.TryFind(lane.Inbox.Id.App, lane.Function, out var function)
-            && function.App.Loaded.Traits.RunsSynchronously;
+            parts.Catalog.Current.TryFind(
+                queue.Address.App,
+                queue.Address.Function,
+                out var function
+            ) && function.App.Loaded.Traits.RunsSynchronously;
         if (!isSynchronous)
         {
-            parts.Tasks.Start(() => DrainAsync(lane));
+            parts.Tasks.Start(() => DrainAsync(queue));
         }
         else if (function!.Statistics.IsLong && !parts.Tasks.IsStopping)
         {
-            if (LongDrains.TryEnter(lane))
+            if (LongDrains.TryEnter(queue))
             {
-                Queue(new LongDrain(lane, this));
+                Queue(new LongDrain(queue, this));
             }
         }
         else
         {
-            Queue(new LaneDrain(lane, this));
+            Queue(new LaneDrain(queue, this));
         }
     }
 
@@ -47,7 +50,7 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
     /// Runs up to <see cref="EventsPerTurn"/> events of a lane on the current guest thread. Returns
     /// whether there are more events.
     /// </summary>
-    public bool DrainTurn(FunctionLane lane) => _waiter.Wait(DrainTurnAsync(lane, _waiter));
+    public bool DrainTurn(FunctionQueue queue) => _waiter.Wait(DrainTurnAsync(queue, _waiter));
 
     /// <summary>Queues work for a guest thread. Returns false if the queue is full.</summary>
     public bool TryQueue(IThreadWork work) => threads.TryQueue(work);
@@ -82,9 +85,9 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
         });
     }
 
-    private async Task DrainAsync(FunctionLane lane)
+    private async Task DrainAsync(FunctionQueue queue)
     {
-        while (await DrainTurnAsync(lane, waiter: null))
+        while (await DrainTurnAsync(queue, waiter: null))
         {
             await Task.Yield();
         }
@@ -95,29 +98,63 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
     /// to run. If <paramref name="waiter"/> is not null, all work happens on the calling guest
     /// thread.
     /// </summary>
-    private async ValueTask<bool> DrainTurnAsync(FunctionLane lane, ThreadWaiter? waiter)
+    private async ValueTask<bool> DrainTurnAsync(FunctionQueue queue, ThreadWaiter? waiter)
     {
-        var inbox = lane.Inbox;
         for (var i = 0; i < EventsPerTurn; i++)
         {
-            if (!lane.TryTake(out var pending, out var batch))
+            if (!queue.TryTake(out var run))
             {
-                inbox.OnLaneEmpty();
                 return false;
             }
 
-            await (
-                batch is null
-                    ? runner.RunAsync(lane, pending, waiter)
-                    : runner.RunBatchAsync(lane, batch, waiter)
-            );
-            if (inbox.Completions.Count >= CompletionBuffer.FlushThreshold)
+            var (lane, start) = (run.Lane, parts.Tasks.Timestamp);
+            try
             {
-                await waiter.On(inbox.FlushAsync());
+                await (
+                    run.Batch?.Exists(pending => pending.LacksPayload) ?? run.Event.LacksPayload
+                        ? LoadAndRunAsync(run, waiter)
+                        : RunAsync(run, waiter)
+                );
             }
+            catch (Exception failure)
+                when (!parts.Tasks.IsStopping && failure is not OutOfMemoryException)
+            {
+                // The drain continues, because the function would lose its slot.
+                parts.Tasks.Health.Crash("events or the cluster", failure);
+            }
+
+            var elapsed = parts.Tasks.Elapsed(start);
+            run.Permit?.Release();
+            if (lane.Inbox.Completions.Count >= CompletionBuffer.FlushThreshold)
+            {
+                await waiter.On(lane.Inbox.FlushAsync());
+            }
+
+            queue.End(run, elapsed);
         }
 
         return true;
+    }
+
+    private ValueTask RunAsync(in EventRun run, ThreadWaiter? waiter) =>
+        run.Batch is null
+            ? runner.RunAsync(run.Lane, run.Event, waiter)
+            : runner.RunBatchAsync(run.Lane, run.Batch, waiter);
+
+    private async ValueTask LoadAndRunAsync(EventRun run, ThreadWaiter? waiter)
+    {
+        if (!await waiter.On(run.Lane.Reader.LoadPayloadsAsync(run.Batch ?? [run.Event])))
+        {
+            return;
+        }
+
+        if (run.Batch is { Count: > 1 } batch && batch.Exists(pending => pending.IsConsumed))
+        {
+            EventSettlement.RunSingly(run.Lane, batch);
+            return;
+        }
+
+        await RunAsync(run, waiter);
     }
 }
 
@@ -125,11 +162,11 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
 /// Runs a function's queued events on a guest thread. After a limited number of events, this work item
 /// is queued again, so that other work can use the thread.
 /// </summary>
-internal sealed class LaneDrain(FunctionLane lane, LaneDispatcher dispatcher) : IThreadWork
+internal sealed class LaneDrain(FunctionQueue queue, LaneDispatcher dispatcher) : IThreadWork
 {
     public void Run()
     {
-        while (dispatcher.DrainTurn(lane))
+        while (dispatcher.DrainTurn(queue))
         {
             if (dispatcher.TryQueue(this))
             {
@@ -140,14 +177,14 @@ internal sealed class LaneDrain(FunctionLane lane, LaneDispatcher dispatcher) : 
 }
 
 /// <summary>Work item that runs the next events of a long-running function on a guest thread.</summary>
-internal sealed class LongDrain(FunctionLane lane, LaneDispatcher dispatcher) : IThreadWork
+internal sealed class LongDrain(FunctionQueue queue, LaneDispatcher dispatcher) : IThreadWork
 {
     public void Run()
     {
         bool more;
         try
         {
-            more = dispatcher.DrainTurn(lane);
+            more = dispatcher.DrainTurn(queue);
         }
         finally
         {
@@ -156,7 +193,7 @@ internal sealed class LongDrain(FunctionLane lane, LaneDispatcher dispatcher) : 
 
         if (more)
         {
-            dispatcher.Start(lane);
+            dispatcher.Start(queue);
         }
     }
 }

@@ -84,11 +84,6 @@ internal sealed class DatabaseCommit(
         }
         finally
         {
-            if (_released is not null)
-            {
-                run.Attempt.Lane?.Drains.AddStaged(-1);
-            }
-
             var released = _released ?? ReleaseAsync(shared.WhenIdle, release);
             if (shared.WhenIdle.IsCompleted)
             {
@@ -103,15 +98,7 @@ internal sealed class DatabaseCommit(
     }
 
     /// <summary>Lets the next function run on the connection while this commit gets its revision.</summary>
-    private void OnStaged()
-    {
-        _released = ReleaseAsync(shared.WhenIdle, release);
-        if (run.Attempt.Lane is { } lane)
-        {
-            lane.Drains.AddStaged(1);
-            lane.Wake();
-        }
-    }
+    private void OnStaged() => _released = ReleaseAsync(shared.WhenIdle, release);
 
     private static async Task ReleaseAsync(Task idle, Func<ValueTask> release)
     {

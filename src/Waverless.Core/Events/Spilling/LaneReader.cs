@@ -1,0 +1,199 @@
+using Waverless.Kv;
+
+namespace Waverless.Events;
+
+/// <summary>Reads a lane's events from disk. Only one read of pages runs at a time.</summary>
+/// <remarks>Retries are read first, because they block later events with the same ordering key.</remarks>
+internal sealed class LaneReader(FunctionLane lane, EventParts parts, PostponedEvents postponed)
+{
+    // Number of pages that are read before the node starts events. The rest is read in the background.
+    private const int PagesAtStart = 8;
+
+    private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly LaneReadLimit OneEvent = new(1, 1);
+
+    private readonly LaneScan _scan = new(lane, lane.Spill);
+    private bool _isReading;
+    private EventPosition _dueRead;
+    private bool _hasUnreadDue;
+
+    private bool IsStopped =>
+        parts.Tasks.IsStopping || lane.Inbox.Ownership.HasEnded || lane.IsDisposed;
+
+    /// <summary>Makes new events wait behind the events on disk. Requires the queue's lock.</summary>
+    public void BeginRecovery() => _isReading = _hasUnreadDue = lane.Spill.HasUnknownBands = true;
+
+    /// <summary>Reads the first events after <see cref="BeginRecovery"/>.</summary>
+    /// <exception cref="StorageException">The store is closed or failed.</exception>
+    public async Task RecoverAsync(CancellationToken ct)
+    {
+        for (var pages = 0; await ReadNextAsync(ct); pages += _hasUnreadDue ? 0 : 1)
+        {
+            if (pages == PagesAtStart)
+            {
+                Start();
+                return;
+            }
+        }
+    }
+
+    /// <summary>Returns whether the caller must call <see cref="Start"/>. Requires the queue's lock.</summary>
+    public bool TryBegin() =>
+        !_isReading
+        && (_hasUnreadDue ? postponed.HasRoomToRead : _scan.NeedsRead)
+        && !IsStopped
+        && (_isReading = true);
+
+    public void Start() =>
+        parts.Tasks.Start(() =>
+            RetryAsync(async () =>
+            {
+                while (await ReadNextAsync(CancellationToken.None))
+                {
+                    await Task.Yield();
+                }
+            })
+        );
+
+    /// <summary>Reads the payloads that were left on disk. Returns false if the lane has stopped.</summary>
+    public async ValueTask<bool> LoadPayloadsAsync(IEnumerable<PendingEvent> events)
+    {
+        foreach (var pending in events.Where(pending => pending.LacksPayload))
+        {
+            await RetryAsync(async () =>
+            {
+                var page = await ReadPageAsync(
+                    EventState.Ready,
+                    pending.Order.Before(pending.Position.Priority),
+                    OneEvent,
+                    CancellationToken.None
+                );
+                pending.Restore(
+                    page.Events is [var stored] && stored.Position == pending.Position
+                        ? stored.Record
+                        : null
+                );
+            });
+        }
+
+        return !IsStopped;
+    }
+
+    private async Task RetryAsync(Func<Task> read)
+    {
+        while (!IsStopped)
+        {
+            try
+            {
+                await read();
+                break;
+            }
+            catch (StorageException failure)
+            {
+                parts.Records.ReadFailed(lane.Inbox.Id, failure);
+                await parts.Tasks.DelayAsync(ReadRetryDelay);
+            }
+        }
+
+        parts.Records.ReadEnded(lane.Inbox.Id);
+    }
+
+    /// <summary>Reads one page. Returns false if no further read is needed.</summary>
+    private ValueTask<bool> ReadNextAsync(CancellationToken ct) =>
+        IsStopped ? new(false)
+        : _hasUnreadDue ? ReadDueAsync(ct)
+        : lane.Spill.HasUnknownBands ? FindBandsAsync(ct)
+        : ReadReadyAsync(ct);
+
+    private async ValueTask<bool> FindBandsAsync(CancellationToken ct)
+    {
+        var found = new List<byte>();
+        for (var priority = 0; priority <= byte.MaxValue; priority = found[^1] + 1)
+        {
+            var page = await ReadPageAsync(
+                EventState.Ready,
+                new(0, (byte)priority, 0, 0),
+                OneEvent,
+                ct
+            );
+            if (page.IsLast)
+            {
+                break;
+            }
+
+            found.Add(page.Last.Priority);
+        }
+
+        lock (lane.Queue.Lock)
+        {
+            found.ForEach(priority => lane.Spill.BandOf(priority).HasUnseen = true);
+            lane.Spill.HasUnknownBands = false;
+        }
+
+        return true;
+    }
+
+    private async ValueTask<bool> ReadReadyAsync(CancellationToken ct)
+    {
+        LaneScan.Read? read;
+        lock (lane.Queue.Lock)
+        {
+            if (lane.IsDisposed || (read = _scan.Plan()) is null)
+            {
+                return _isReading = false;
+            }
+        }
+
+        var room = new LaneReadLimit(
+            lane.Spill.Room.BandMin,
+            Math.Max(1, parts.Bounds.LaneBytesMax / 4)
+        );
+        var page = await ReadPageAsync(
+            EventState.Ready,
+            read.From.Before(read.Band.Priority),
+            room,
+            ct
+        );
+        using (lane.Change(out var isAlive))
+        {
+            if (isAlive)
+            {
+                _scan.Apply(read, page);
+            }
+        }
+
+        return true;
+    }
+
+    private async ValueTask<bool> ReadDueAsync(CancellationToken ct)
+    {
+        lock (lane.Queue.Lock)
+        {
+            if (!postponed.HasRoomToRead)
+            {
+                return _isReading = false;
+            }
+
+            postponed.BeginRead();
+        }
+
+        var page = await ReadPageAsync(EventState.Due, _dueRead, postponed.ReadMax, ct);
+        List<PendingEvent> waiting;
+        using (lane.Change(out var isAlive))
+        {
+            waiting = isAlive ? page.Events.FindAll(lane.TryAddRetry) : [];
+            postponed.EndRead();
+            (_dueRead, _hasUnreadDue) = (page.Last, !page.IsLast);
+        }
+
+        waiting.ForEach(pending => lane.WaitUntilDue(pending, pending.Position.DueMs));
+        return true;
+    }
+
+    private Task<EventPage> ReadPageAsync(
+        EventState state,
+        EventPosition after,
+        LaneReadLimit room,
+        CancellationToken ct
+    ) => parts.Records.ReadAsync(lane.Inbox.Id, lane.Function, state, after, room, ct);
+}
