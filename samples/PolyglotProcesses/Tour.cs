@@ -32,6 +32,14 @@ internal sealed class Tour(IFunctionInvoker invoker, IReadOnlyList<Language> lan
                 await CountAsync(language),
                 Counts
             );
+            if (language.App is "dotnet_words" or "python_words")
+            {
+                Show(
+                    $"{language.App} adds up a run after its last slice",
+                    await TotalAsync(language),
+                    "60000"
+                );
+            }
         }
 
         // Each app calls the next one. The last one is a WebAssembly guest.
@@ -41,6 +49,15 @@ internal sealed class Tour(IFunctionInvoker invoker, IReadOnlyList<Language> lan
         Show("a chain of all apps", answer, string.Join(", ", answers));
         Console.WriteLine(_passed ? "All steps passed." : "A step failed.");
         return _passed;
+    }
+
+    private async Task<string> TotalAsync(Language language)
+    {
+        var text = Payload.FromText(string.Join(' ', Enumerable.Repeat(Text, 10_000)));
+        var run = await invoker.InvokeAsync(
+            new InvocationRequest($"{language.App}/word_count", text) { WaitForCascade = true }
+        );
+        return await AskAsync($"{language.App}/total", run.Text);
     }
 
     private async Task<string> CountAsync(Language language)

@@ -264,6 +264,12 @@ internal static class Rules
             + "[PartitionBy], or send a message for each key"
     );
 
+    public static readonly DiagnosticDescriptor BadKeySet = Error(
+        "WVL075",
+        "The set of keys is invalid",
+        "The set of keys of '{0}' is invalid; expected {1}"
+    );
+
     private static DiagnosticDescriptor Error(string id, string title, string message) =>
         new(id, title, message, "Waverless", DiagnosticSeverity.Error, isEnabledByDefault: true);
 

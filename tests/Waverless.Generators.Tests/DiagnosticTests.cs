@@ -45,6 +45,16 @@ public sealed class DiagnosticTests
                 "[JsonSerializable(typeof(Random))] to ShopJson"
             },
             { "WVL012", "[Function] public void F(byte[] a, Order b) { }", "'a' and 'b'" },
+            {
+                "WVL075",
+                "[AllKeysTrigger(\"a_{}\", \"b\")] public void F() { }",
+                "same placeholders"
+            },
+            {
+                "WVL075",
+                "[AllKeysTrigger(\"a_{}\", \"b_{}\", Count = 2)] public void F() { }",
+                "one pattern"
+            },
             { "WVL013", "[Function] public void F(KvKey key) { }", "[KvTrigger]" },
             { "WVL013", "[KvTrigger(\"k\")] public void F(Order order) { }", "GetJsonAsync" },
             {

@@ -31,6 +31,8 @@ class SampleTests(unittest.IsolatedAsyncioTestCase):
         self.assertEqual((await host.call("hello")).body, b"hello world")
         text = "The constructor counts; the größte  word\n" * 5000
         run = (await host.call("word_count", text.encode())).body
+        self.assertIn(b"parts_" + run, host.store)
+        del host.store[b"parts_" + run]
         slices = list(host.store)
         self.assertEqual(len(slices), 4)
         for key in slices:
@@ -39,3 +41,5 @@ class SampleTests(unittest.IsolatedAsyncioTestCase):
         counts = json.loads((await host.call("result", run)).body)
         words = {"constructor": 5000, "counts": 5000, "größte": 5000, "word": 5000}
         self.assertEqual(counts, {"the": 10_000} | words)
+        await host.call("add_up", key=b"parts_" + run)
+        self.assertEqual((await host.call("total", run)).body, b"30000")

@@ -41,7 +41,12 @@ internal static class DevBanner
             yield return $"{methods} {new Uri(url, $"{app}/{function.Name}")}";
         }
 
-        foreach (var trigger in function.Triggers)
+        if (function.AllKeys is { } set)
+        {
+            yield return $"all of {set}";
+        }
+
+        foreach (var trigger in function.Triggers.Where(trigger => !trigger.IsOfSet))
         {
             yield return $"{trigger.Kind.ToString().ToLowerInvariant()} of {trigger.Pattern}";
         }

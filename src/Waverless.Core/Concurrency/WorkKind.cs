@@ -55,6 +55,13 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
             "Completed events run again after a restart."
         );
 
+    public static WorkKind KeySets { get; } =
+        new(
+            "key_sets",
+            "Tracking the sets of keys in",
+            "Functions that wait for a set are delayed."
+        );
+
     public static WorkKind EventRead { get; } =
         new("event_read", "Reading the events of", "The events are delayed.");
 

@@ -60,7 +60,8 @@ internal sealed class NodeExecution
             node.Connection?.Placer,
             mayArrive
         );
-        Dispatcher = new LaneDispatcher(events.Parts, runner, parts.Threads);
+        var sets = new SetTracker(events.Parts, settlement, parts.Settings.Kv, node.BootId);
+        Dispatcher = new LaneDispatcher(events.Parts, runner, sets, parts.Threads);
     }
 
     public FunctionFinder Finder { get; }

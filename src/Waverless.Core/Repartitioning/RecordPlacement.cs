@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Timers;
@@ -43,6 +44,11 @@ internal sealed class RecordPlacement(
             return IndexKeys.IsPerPartition(key.Span)
                 ? [new(area, key, IsLeaving: entry is not null && at >= _to.Count, [])]
                 : [To(PartitionOf(key.Span), area, key, entry)];
+        }
+
+        if (key.Span.StartsWith(SetRecords.Prefix))
+        {
+            return [To(PartitionOf(SetRecords.DataKeyOf(key).Span), area, key, entry)];
         }
 
         if (TimerKeys.IsTimer(key.Span))

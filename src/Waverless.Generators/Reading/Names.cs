@@ -11,6 +11,7 @@ internal static class Names
     public const string Http = "Waverless.Functions.HttpTriggerAttribute";
     public const string Rpc = "Waverless.Functions.RpcTriggerAttribute";
     public const string Kv = "Waverless.Functions.KvTriggerAttribute";
+    public const string AllKeys = "Waverless.Functions.AllKeysTriggerAttribute";
     public const string Queue = "Waverless.Functions.QueueTriggerAttribute";
     public const string OnDeadLetter = "Waverless.Functions.OnDeadLetterAttribute";
     public const string Timer = "Waverless.Functions.TimerAttribute";
@@ -71,6 +72,7 @@ internal static class Names
         Http,
         Rpc,
         Kv,
+        AllKeys,
         Queue,
         OnDeadLetter,
         Timer,

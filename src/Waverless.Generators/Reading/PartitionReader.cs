@@ -100,7 +100,7 @@ internal sealed class PartitionReader(IMethodSymbol method, List<Finding> findin
         var places = key.NamedArguments.Count(one => one.Value.Value is string);
         var isFound =
             places > 0
-            || (!IsHttp && method.Find(Names.Kv) is not null)
+            || (!IsHttp && (method.Find(Names.Kv) ?? method.Find(Names.AllKeys)) is not null)
             || isRenamed
             || IsInRoute(name)
             || inputs.Any(one => IsSame(RequestArgument.FactsOf(one).ValueName, name))

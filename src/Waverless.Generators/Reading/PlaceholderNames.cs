@@ -27,7 +27,52 @@ internal sealed class PlaceholderNames
             all._patterns.Add((trigger, names));
         }
 
+        if (method.Find(Names.AllKeys) is { } set)
+        {
+            all._patterns.Add((set, SharedNames(method, set, findings)));
+        }
+
         return all;
+    }
+
+    /// <summary>Returns the placeholders that identify a set of keys, and reports an invalid set.</summary>
+    private static List<string?> SharedNames(
+        IMethodSymbol method,
+        AttributeData set,
+        List<Finding> findings
+    )
+    {
+        var place = Names.LocationOf(set, method);
+        var patterns = SettingsReader.Texts(set).ToList();
+        var counts = set
+            .NamedArguments.Select(named => named.Value.Value)
+            .OfType<object>()
+            .ToList();
+        var all = new List<List<string?>>();
+        foreach (var text in patterns.Concat(counts.OfType<string>()))
+        {
+            if (Check(text, out var names) is { } reason)
+            {
+                findings.Add(Finding.At(Rules.BadPattern, place, text, reason));
+            }
+
+            all.Add(names);
+        }
+
+        List<string?> shared = all.Count == 0 ? [] : [.. all[0].Take(all[0].Count - counts.Count)];
+        var expected =
+            patterns.Count == 0 ? "at least one pattern"
+            : counts.Count > 1 ? "either Count or CountKey"
+            : counts.Count > 0 && patterns.Count > 1 ? "one pattern, because the set has a count"
+            : all.Skip(1).Any(names => !names.SequenceEqual(shared))
+                ? "the same placeholders in the same order in all patterns, and the name of a part last"
+            : null;
+        if (expected is not null)
+        {
+            findings.Add(Finding.At(Rules.BadKeySet, place, method.Name, expected));
+        }
+
+        return shared;
     }
 
     /// <summary>

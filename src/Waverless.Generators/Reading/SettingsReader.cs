@@ -67,6 +67,7 @@ internal static class SettingsReader
             Names.Timer => [Timer(attribute)],
             Names.Kv => [$".{KeyTrigger(attribute)}({Text(attribute)})"],
             Names.Debounce => [Debounce(attribute)],
+            Names.AllKeys => [AllKeys(attribute)],
             Names.Retry => [RetrySetting.Read(attribute)],
             Names.Batch => [Batch(attribute)],
             Names.Sends => Texts(attribute).Select(target => $".Sends({Names.Literal(target)})"),
@@ -109,6 +110,16 @@ internal static class SettingsReader
         from argument in attribute.NamedArguments
         where argument is { Key: "RespondAsync", Value.Value: false }
         select ".DisableRespondAsync()";
+
+    private static string AllKeys(AttributeData attribute) =>
+        attribute
+            .NamedArguments.Select(named => named.Value.Value)
+            .FirstOrDefault(one => one is not null) switch
+        {
+            null => $".OnAllKeys({Literals(Values(attribute))})",
+            string key => $".OnAllParts({Literals(Values(attribute))}, {Names.Literal(key)})",
+            var count => $".OnAllParts({Literals(Values(attribute))}, {Number(count)})",
+        };
 
     private static string KeyTrigger(AttributeData attribute)
     {

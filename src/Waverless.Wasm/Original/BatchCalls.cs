@@ -269,6 +269,7 @@ internal sealed class BatchCalls
             CommitRejection.Overloaded => InvocationStatus.Overloaded,
             CommitRejection.TooLarge => InvocationStatus.TooLarge,
             CommitRejection.CrossPartition => InvocationStatus.PermissionDenied,
+            CommitRejection.Malformed => InvocationStatus.Failed,
             CommitRejection.QuotaExceeded => InvocationStatus.QuotaExceeded,
             CommitRejection.Closed or CommitRejection.Unavailable => InvocationStatus.Unavailable,
             _ when result.Status == CommitStatus.ConditionFailed => InvocationStatus.Conflict,

@@ -25,12 +25,15 @@ public sealed class ManifestDocumentTests
             .. ManifestKeys.App,
             .. ManifestKeys.Function.Except(ManifestKeys.Http),
             .. ManifestKeys.Limits,
+            "kv_all",
+            "count",
+            "count_key",
             .. ManifestKeys.Operations,
             .. ManifestKeys.TriggerOperations,
         ];
         Assert.All(keys, key => Assert.Contains($"`{key}`", Page, StringComparison.Ordinal));
         Assert.All(
-            ManifestKeys.Condition,
+            ManifestKeys.Condition.Except(["kv_all", "count", "count_key"]),
             key => Assert.Contains($"{{{key}: N}}", Page, StringComparison.Ordinal)
         );
         Assert.All(

@@ -83,6 +83,11 @@ public sealed class ManifestKeyTests
             "fns: {f: {http.get: {call: indirect«, respond_async: false»}}}",
         ["Condition.kv_set"] = "fns: {f: {kvs: {k: [get]}, condition: {«kv_set: 0»}}}",
         ["Condition.kv_new"] = "fns: {f: {kvs: {k: [get]}, condition: {«kv_new: 0»}}}",
+        ["Condition.kv_all"] = "fns: {f: {kvs: {k: [get]}, condition: {«kv_all: [0]»}}}",
+        ["Condition.count"] =
+            "fns: {f: {kvs: {'k{}': [get]}, condition: {kv_all: [0]«, count: 2»}}}",
+        ["Condition.count_key"] =
+            "fns: {f: {kvs: {'k{}': [get], n: [get]}, condition: {kv_all: [0]«, count_key: 1»}}}",
         ["Condition.kv_delete"] = "fns: {f: {kvs: {k: [get]}, condition: {«kv_delete: 0»}}}",
         ["Kv.ops"] = "fns: {f: {kvs: {«k: {ops: [get]}»}}}",
         ["Kv.partition"] = "fns: {f: {kvs: {'k_{}': {ops: [get]«, partition: 0»}}}}",

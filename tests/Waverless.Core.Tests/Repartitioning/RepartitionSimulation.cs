@@ -197,7 +197,9 @@ internal sealed class RepartitionSimulation
                 found.Add($"{entry.Key}={Encoding.UTF8.GetString(entry.Value.Span)}");
             }
 
-            foreach (var prefix in (string[])["move/", "timer/", "alarm/", "debounce/"])
+            foreach (
+                var prefix in (string[])["move/", "timer/", "alarm/", "debounce/", "workflow-set/"]
+            )
             {
                 var left = await node.Engine.ScanAsync(
                     partition,

@@ -25,6 +25,7 @@ internal static class TenantApp
         "job",
         "timer",
         "expired",
+        "joined",
         "call",
         "end",
     ];
@@ -49,6 +50,7 @@ internal static class TenantApp
                         Counts(f)
                             .Rpc()
                             .Writes("temp_{tenant}_{}")
+                            .Writes("parts_{tenant}_{}")
                             .Writes("last_{tenant}_{}")
                             .Deletes("last_{tenant}_{}");
                         f.Sends("newest").Sends("ordered").Sends("late").Sends("job").Sends("flow");
@@ -78,8 +80,13 @@ internal static class TenantApp
                             {
                                 violations.Add($"{order} has overtaken an earlier message");
                             }
+
+                            await context.SetTextAsync(
+                                $"part_{order.Tenant}_{order.Number}_{kind}",
+                                ""
+                            );
                         },
-                        f => Counts(f).OnMessage()
+                        f => Counts(f).OnMessage().Writes("part_{tenant}_{}_{}")
                     )
                 ),
                 FunctionRegistration.ForDelegate(
@@ -105,6 +112,23 @@ internal static class TenantApp
                     (string tenant, FunctionContext context) =>
                         CountAsync(context, tenant, "expired"),
                     f => Counts(f).OnDelete("temp_{tenant}_{}")
+                ),
+                FunctionRegistration.ForDelegate(
+                    "shop/joined",
+                    async (string tenant, int number, FunctionContext context) =>
+                    {
+                        await CountAsync(context, tenant, "joined");
+                        await context.DeleteAsync($"parts_{tenant}_{number}");
+                        foreach (var kind in receivers)
+                        {
+                            await context.DeleteAsync($"part_{tenant}_{number}_{kind}");
+                        }
+                    },
+                    f =>
+                        Counts(f)
+                            .OnAllParts("part_{tenant}_{number}_{kind}", "parts_{tenant}_{number}")
+                            .Deletes("part_{tenant}_{}_{}")
+                            .Deletes("parts_{tenant}_{}")
                 ),
                 WorkflowFunction.Create(
                     "shop/flow",
@@ -139,6 +163,7 @@ internal static class TenantApp
     {
         var (id, delay) = ($"{order.Tenant}-{order.Number}", DelayOf(order));
         await CountAsync(context, order.Tenant, "add");
+        await context.SetTextAsync($"parts_{order.Tenant}_{order.Number}", "6");
         await context.SetTextAsync($"temp_{order.Tenant}_{order.Number}", "", delay);
         await context.SetTextAsync($"last_{order.Tenant}_{order.Number + 1}", "");
         await context.DeleteAsync($"last_{order.Tenant}_{order.Number}");

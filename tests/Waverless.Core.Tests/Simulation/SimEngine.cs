@@ -39,6 +39,9 @@ internal sealed class SimEngine(Sim sim, MemoryDisk disk)
     /// <summary>Number of successful commits.</summary>
     public int Commits { get; private set; }
 
+    /// <summary>Number of single reads and scanned entries.</summary>
+    public int Reads { get; private set; }
+
     /// <summary>Maximum number of expiring keys that were read at once.</summary>
     public int MostExpiring { get; private set; }
 
@@ -107,6 +110,7 @@ internal sealed class SimEngine(Sim sim, MemoryDisk disk)
     )
     {
         await AliveAsync();
+        Reads++;
         return await _inner.GetAsync(p, key, how, into, ct);
     }
 
@@ -118,7 +122,9 @@ internal sealed class SimEngine(Sim sim, MemoryDisk disk)
     )
     {
         await AliveAsync();
-        return await _inner.ScanAsync(p, range, how, ct);
+        var page = await _inner.ScanAsync(p, range, how, ct);
+        Reads += page.Entries.Count;
+        return page;
     }
 
     public async ValueTask<CommitResult> CommitAsync(

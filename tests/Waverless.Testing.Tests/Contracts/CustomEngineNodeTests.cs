@@ -77,6 +77,26 @@ public sealed class CustomEngineNodeTests : IDisposable
     }
 
     [Fact]
+    public async Task A_set_of_keys_is_completed_after_a_restart()
+    {
+        foreach (var key in (string[])["part_a", "part_b"])
+        {
+            await using var node = await StartAsync(
+                false,
+                waverless =>
+                    waverless.AddFunction(
+                        "shop/all",
+                        async (FunctionContext context) =>
+                            await context.SetTextAsync("done_all", ""),
+                        f => f.OnAllParts("part_{}", 2).Writes("done_{}")
+                    )
+            );
+            await node.Store.SetTextAsync(key, "");
+            await node.MarkedAsync(key == "part_b" ? "all" : "");
+        }
+    }
+
+    [Fact]
     public async Task Partitioned_entities_blobs_locks_and_tokens_work()
     {
         await using var node = await StartAsync(false, w => Partition(w, 4));

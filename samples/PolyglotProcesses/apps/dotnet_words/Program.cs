@@ -10,6 +10,8 @@ builder.Services.AddWaverlessFunctions(functions =>
         .Add("relay", RelayAsync)
         .Add("word_count", Words.WordCountAsync)
         .Add("count_slice", Words.CountSliceAsync)
+        .Add("add_up", Words.AddUpAsync)
+        .Add("total", Words.TotalAsync)
         .Add("result", Words.ResultAsync)
 );
 await builder.Build().RunAsync();

@@ -13,10 +13,11 @@ internal static class Words
     public static async Task<string> WordCountAsync(FunctionCall call, CancellationToken ct)
     {
         var run = Guid.NewGuid().ToString();
-        var slices = new KvBatch();
-        foreach (var (number, slice) in Tally.Cut(call.Text, SliceChars).Index())
+        var texts = Tally.Cut(call.Text, SliceChars).ToList();
+        var slices = new KvBatch().Set($"parts_{run}", $"{texts.Count}", _kept);
+        foreach (var (number, slice) in texts.Index())
         {
-            slices.Set($"slice_{run}-{number}", slice);
+            slices.Set($"slice_{run}_{number}", slice);
         }
 
         await call.CommitAsync(slices, ct);
@@ -39,11 +40,27 @@ internal static class Words
         await call.CommitAsync(batch, ct);
     }
 
+    /// <summary>Triggered when all slices of a run are counted: stores the number of words.</summary>
+    public static async Task AddUpAsync(FunctionCall call, CancellationToken ct)
+    {
+        var (run, words) = (call.Key.ToString()["parts_".Length..], 0L);
+        await foreach (var entry in call.ScanAsync($"counted_{run}_", ct: ct))
+        {
+            words += Payload.From(entry.Value).ReadJson(CountsJson.Default.Counts).Values.Sum();
+        }
+
+        await call.CommitAsync(new KvBatch().Set($"total_{run}", $"{words}", _kept), ct);
+    }
+
+    /// <summary>Returns the number of words of a run. Empty until all slices are counted.</summary>
+    public static async Task<string> TotalAsync(FunctionCall call, CancellationToken ct) =>
+        (await call.GetAsync($"total_{call.Text}", ct))?.Text ?? "";
+
     /// <summary>Adds up the counts of a run so far.</summary>
     public static async Task<Payload> ResultAsync(FunctionCall call, CancellationToken ct)
     {
         var total = new Counts();
-        await foreach (var entry in call.ScanAsync($"counted_{call.Text}-", ct: ct))
+        await foreach (var entry in call.ScanAsync($"counted_{call.Text}_", ct: ct))
         {
             var counts = Payload.From(entry.Value).ReadJson(CountsJson.Default.Counts);
             foreach (var (word, count) in counts)

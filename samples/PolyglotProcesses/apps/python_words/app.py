@@ -26,9 +26,10 @@ async def relay(call: Call) -> str:
 async def word_count(call: Call) -> str:
     """Splits a text between words into slices, each of which triggers count_slice."""
     run = str(uuid4())
-    slices = Batch()
-    for number, text in enumerate(re.findall(r"(?s).{1,65536}\S*", call.text())):
-        slices.set(f"slice_{run}-{number}", text)
+    texts = re.findall(r"(?s).{1,65536}\S*", call.text())
+    slices = Batch().set(f"parts_{run}", str(len(texts)), lifetime=timedelta(days=1))
+    for number, text in enumerate(texts):
+        slices.set(f"slice_{run}_{number}", text)
     await call.commit(slices)
     return run
 
@@ -47,9 +48,25 @@ async def count_slice(call: Call) -> None:
 
 
 @app.function
+async def add_up(call: Call) -> None:
+    """Triggered when all slices of a run are counted. The key is parts_{run}."""
+    run = call.key.removeprefix("parts_")
+    words = 0
+    async for counted in call.scan(f"counted_{run}_"):
+        words += sum(counted.json().values())
+    await call.commit(Batch().set(f"total_{run}", str(words), lifetime=timedelta(days=1)))
+
+
+@app.function
+async def total(call: Call) -> str:
+    entry = await call.get(f"total_{call.text()}")
+    return "" if entry is None else entry.text()
+
+
+@app.function
 async def result(call: Call) -> dict[str, int]:
     total = Counter[str]()
-    async for counted in call.scan(f"counted_{call.text()}-"):
+    async for counted in call.scan(f"counted_{call.text()}_"):
         total.update(counted.json())
     return dict(total)
 

@@ -9,6 +9,7 @@ namespace Waverless.Apps;
 internal sealed class CatalogSnapshot
 {
     private readonly Dictionary<string, KeyPatternIndex> _triggers;
+    private readonly bool _hasKeySets;
 
     private CatalogSnapshot(
         ulong version,
@@ -19,6 +20,10 @@ internal sealed class CatalogSnapshot
         Version = version;
         Apps = apps;
         _triggers = triggers;
+        foreach (var app in apps.Values)
+        {
+            _hasKeySets |= app.KeySets.Length > 0;
+        }
     }
 
     public static CatalogSnapshot Empty { get; } =
@@ -47,6 +52,10 @@ internal sealed class CatalogSnapshot
     /// </summary>
     public KeyPatternIndex TriggersOn(string app) =>
         _triggers.TryGetValue(app, out var index) ? index : KeyPatternIndex.Empty;
+
+    /// <summary>Returns an app if one of its functions waits for a set of keys, otherwise null.</summary>
+    public DeployedApp? FindWithKeySets(string app) =>
+        _hasKeySets && Apps.GetValueOrDefault(app) is { KeySets.Length: > 0 } found ? found : null;
 
     /// <summary>Returns a new snapshot in which an app version was added or replaced.</summary>
     public CatalogSnapshot With(DeployedApp app)

@@ -45,6 +45,10 @@ internal sealed class DeployedApp
         foreach (var function in Manifest.Functions)
         {
             Functions.Add(function.Name, Deploy(function, Functions.Count));
+            if (function.AllKeys is not null && KeySets.Length == 0)
+            {
+                KeySets = KeySetTarget.AllOf(Manifest);
+            }
         }
 
         foreach (var function in Functions.Values)
@@ -84,6 +88,9 @@ internal sealed class DeployedApp
 
     /// <summary>The app's functions by name. The dictionary must not be modified.</summary>
     public Dictionary<string, DeployedFunction> Functions { get; }
+
+    /// <summary>The sets of keys for which functions wait. The array must not be modified.</summary>
+    public KeySetTarget[] KeySets { get; } = [];
 
     /// <summary>The layout that this version declares.</summary>
     public KeyPartitioner Declared { get; }

@@ -91,6 +91,7 @@ internal static class GraphJson
             GraphStartKind.Delete => "delete",
             GraphStartKind.Message => "message",
             GraphStartKind.DeadLetter => "dead_letter",
+            GraphStartKind.AllKeys => "all",
             _ => "timer",
         };
 }

@@ -23,7 +23,12 @@ public sealed record GraphStart(FunctionAddress Function, GraphStartKind Kind, s
             yield return new(address, GraphStartKind.Rpc, null);
         }
 
-        foreach (var trigger in function.Triggers)
+        if (function.AllKeys is { } set)
+        {
+            yield return new(address, GraphStartKind.AllKeys, set.ToString());
+        }
+
+        foreach (var trigger in function.Triggers.Where(trigger => !trigger.IsOfSet))
         {
             yield return new(address, KindOf(trigger.Kind), trigger.Pattern.Text);
         }

@@ -26,4 +26,7 @@ public enum GraphStartKind
 
     /// <summary>A dead letter of another function.</summary>
     DeadLetter,
+
+    /// <summary>A write that completes a set of keys.</summary>
+    AllKeys,
 }

@@ -56,6 +56,9 @@ public sealed record FunctionManifest
     /// <summary>Key changes that start the function.</summary>
     public ImmutableArray<KeyTrigger> Triggers { get; init; } = [];
 
+    /// <summary>The set of keys for which the function waits. Null if there is none.</summary>
+    internal KeySet? AllKeys { get; private init; }
+
     /// <summary>
     /// Functions whose dead letters this function handles. An empty array means all functions of the
     /// app. Null if this function handles no dead letters.
@@ -201,4 +204,18 @@ public sealed record FunctionManifest
 
         return null;
     }
+
+    /// <summary>Sets <see cref="AllKeys"/>, and adds its patterns to <see cref="Triggers"/>.</summary>
+    internal FunctionManifest WithAllKeys(KeySet set) =>
+        this with
+        {
+            AllKeys = set,
+            Triggers = Triggers.AddRange(
+                set.Patterns.Select(pattern => new KeyTrigger(KeyTriggerKind.Set, pattern)
+                {
+                    IsOfSet = true,
+                    Line = Line,
+                })
+            ),
+        };
 }

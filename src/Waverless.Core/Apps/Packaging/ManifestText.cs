@@ -125,6 +125,11 @@ internal static class ManifestText
             Line(text, $"debounce {debounce.Quiet} {debounce.DelayMax}");
         }
 
+        if (function.AllKeys is { } set)
+        {
+            Line(text, $"all keys {set}");
+        }
+
         if (function.ContentType is { } type)
         {
             Line(text, $"content type {type}");

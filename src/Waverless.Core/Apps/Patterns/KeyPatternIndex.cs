@@ -91,7 +91,7 @@ internal sealed class KeyPatternIndex
         {
             foreach (var trigger in function.Triggers)
             {
-                if (trigger.Pattern.App == (own ? null : owner.Name))
+                if (!trigger.IsOfSet && trigger.Pattern.App == (own ? null : owner.Name))
                 {
                     var address = new FunctionAddress(user.Name, function.Name);
                     yield return new TriggerTarget(address, trigger)

@@ -11,8 +11,9 @@ internal sealed class ConditionReader(
     ImmutableArray<KeyPatternGrant> grants
 )
 {
-    public ImmutableArray<KeyTrigger> Read(YamlEntry? condition)
+    public ImmutableArray<KeyTrigger> Read(YamlEntry? condition, out KeySet? set)
     {
+        set = null;
         if (condition is null)
         {
             return [];
@@ -34,6 +35,7 @@ internal sealed class ConditionReader(
             }
         }
 
+        set = ReadSet(fields);
         return triggers.ToImmutable();
     }
 
@@ -74,6 +76,48 @@ internal sealed class ConditionReader(
         var name = ((YamlScalar)entry.Value).Kind;
         context.Errors.Add(entry.Value, $"'{entry.Name}' is {name}", expected);
         return null;
+    }
+
+    private KeySet? ReadSet(Fields fields)
+    {
+        if (fields["kv_all"] is not { } all)
+        {
+            if ((fields["count"] ?? fields["count_key"]) is { } unused)
+            {
+                context.Errors.Add(
+                    unused.Key,
+                    $"'{unused.Name}' has no effect alone",
+                    "also 'kv_all'"
+                );
+            }
+
+            return null;
+        }
+
+        if (all.Value is not YamlSequence list)
+        {
+            context.Errors.Add(
+                all.Value,
+                $"'kv_all' is {all.Value.Kind}",
+                "a list of indexes into 'kvs'"
+            );
+            return null;
+        }
+
+        var patterns = list
+            .Items.Select(item => Grant(all with { Value = item })?.Pattern)
+            .ToList();
+        var set = new KeySet(
+            [.. patterns.OfType<KeyPattern>()],
+            context.Scalars.Integer(fields["count"], 1, int.MaxValue),
+            fields["count_key"] is { } key ? Grant(key)?.Pattern : null
+        );
+        if (!patterns.Contains(null) && KeySetRules.FindError(set) is { } reason)
+        {
+            context.Errors.Add(all.Key, $"The set of keys {reason}");
+        }
+
+        return set;
     }
 
     private static KeyTriggerKind? KindOf(string key) =>

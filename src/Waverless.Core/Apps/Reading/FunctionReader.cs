@@ -30,7 +30,10 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
         var what = $"The function '{named.Name}'";
         var fields = Fields.Of(node, ManifestKeys.Function, what, context.Errors);
         var keys = new KvsReader(context, named.Name).Read(fields["kvs"], sorted: false);
-        var conditions = new ConditionReader(context, keys.Grants).Read(fields["condition"]);
+        var conditions = new ConditionReader(context, keys.Grants).Read(
+            fields["condition"],
+            out var set
+        );
         var http = ReadHttp(fields);
         var function = SettingsReader.Apply(context, fields, named) with
         {
@@ -64,7 +67,7 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
             CheckForeignWrites(fields["kvs"], function);
         }
 
-        return function;
+        return set is null ? function : function.WithAllKeys(set);
     }
 
     /// <summary>

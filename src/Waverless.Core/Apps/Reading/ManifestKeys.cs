@@ -65,7 +65,8 @@ internal static class ManifestKeys
 
     public static ImmutableArray<string> HttpCall { get; } = ["call", "answer", "respond_async"];
 
-    public static ImmutableArray<string> Condition { get; } = ["kv_set", "kv_new", "kv_delete"];
+    public static ImmutableArray<string> Condition { get; } =
+    ["kv_set", "kv_new", "kv_delete", "kv_all", "count", "count_key"];
 
     public static ImmutableArray<string> Kv { get; } = ["ops", "partition"];
 

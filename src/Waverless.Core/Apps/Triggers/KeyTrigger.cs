@@ -13,4 +13,7 @@ public sealed record KeyTrigger(KeyTriggerKind Kind, KeyPattern Pattern)
 
     /// <summary>Manifest line of the declaration, starting at 1. 0 if declared in code.</summary>
     public int Line { get; init; }
+
+    /// <summary>Whether the pattern belongs to a set of keys, which must be complete.</summary>
+    internal bool IsOfSet { get; init; }
 }

@@ -66,7 +66,8 @@ internal sealed class LaneBatch(
                     current.TryFind(lane.Inbox.Id.App, lane.Function, out var function)
                     && function.App.Traits.SupportedSettings.HasFlag(RuntimeSettings.Batch)
                         ? function.Manifest.Batch
-                        : null;
+                    : lane.Function == KeySet.Lane ? KeySet.Batch
+                    : null;
                 _keyed = function is { App.Manifest.IsKeyed: true } ? function : null;
             }
 

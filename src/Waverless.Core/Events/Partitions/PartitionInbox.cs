@@ -156,6 +156,13 @@ internal sealed class PartitionInbox : IDisposable
         for (var index = 0; index < events.Count; index++)
         {
             var pending = events[index];
+            if (lane.Function == KeySet.Lane)
+            {
+                // The cascade must not count an invocation.
+                _parts.Cascades.Dropped(pending.Record.Cascade, pending.Id);
+                continue;
+            }
+
             _parts.Cascades.Ended(pending.Record.Cascade, pending.Id, failed: false);
         }
     }

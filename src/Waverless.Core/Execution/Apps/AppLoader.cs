@@ -43,6 +43,7 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
     public void Check(AppManifest manifest)
     {
         SharingRules.Check(manifest, FindManifest);
+        KeySetRules.Check(manifest);
         if (manifest.Scheduler is { } name && Schedulers?.Names.Contains(name) == false)
         {
             throw new AppRejectedException(

@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Invocations;
 
@@ -7,8 +8,12 @@ namespace Waverless.Events;
 /// Runs the events in lanes (the event queues of functions). Synchronous functions run on guest
 /// threads, and asynchronous functions run on the node's task scheduler.
 /// </summary>
-internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGuestThreads threads)
-    : ILaneDispatcher
+internal sealed class LaneDispatcher(
+    EventParts parts,
+    EventRunner runner,
+    SetTracker sets,
+    IGuestThreads threads
+) : ILaneDispatcher
 {
     /// <summary>Number of events that a lane runs before it yields its thread to other lanes.</summary>
     private const int EventsPerTurn = 64;
@@ -137,9 +142,9 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
     }
 
     private ValueTask RunAsync(in EventRun run, ThreadWaiter? waiter) =>
-        run.Batch is null
-            ? runner.RunAsync(run.Lane, run.Event, waiter)
-            : runner.RunBatchAsync(run.Lane, run.Batch, waiter);
+        run.Lane.Function == KeySet.Lane ? sets.RunAsync(run.Lane, run.Batch ?? [run.Event])
+        : run.Batch is null ? runner.RunAsync(run.Lane, run.Event, waiter)
+        : runner.RunBatchAsync(run.Lane, run.Batch, waiter);
 
     private async ValueTask LoadAndRunAsync(EventRun run, ThreadWaiter? waiter)
     {

@@ -22,8 +22,9 @@ internal static class CommitFailures
                 CommitRejection.QuotaExceeded => InvocationStatus.QuotaExceeded,
                 CommitRejection.Closed or CommitRejection.Unavailable =>
                     InvocationStatus.Unavailable,
-                CommitRejection.NotDeliverable or CommitRejection.TransactionFailed =>
-                    InvocationStatus.Failed,
+                CommitRejection.NotDeliverable
+                or CommitRejection.Malformed
+                or CommitRejection.TransactionFailed => InvocationStatus.Failed,
                 CommitRejection.UnknownFunction => InvocationStatus.NotFound,
                 _ => InvocationStatus.StorageFailed,
             },

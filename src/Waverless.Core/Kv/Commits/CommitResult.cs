@@ -49,7 +49,7 @@ public enum CommitRejection
     TooLarge,
 
     /// <summary>
-    /// The commit's bytes are malformed. This is an error in the caller's request.
+    /// The commit's bytes or one of its values are malformed. This is an error in the caller's request.
     /// </summary>
     Malformed,
 

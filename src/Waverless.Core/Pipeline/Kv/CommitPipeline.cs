@@ -152,6 +152,7 @@ internal sealed class CommitPipeline(
         var delayed = 0;
         var refusal =
             AddEvents(app, partition, commit, origin, nowMs, ref delayed)
+            ?? SetMatcher.For(snapshot, app, commit, origin, limits, nowMs)?.Run(backlog)
             ?? AddMessages(snapshot, app, partition, commit, origin, nowMs, ref delayed)
             ?? TimerChange.AddAll(
                 snapshot,
@@ -222,6 +223,11 @@ internal sealed class CommitPipeline(
         }
 
         commit.Restamp(time.GetUtcNow().ToUnixTimeMilliseconds());
+        if (SetMatcher.AddMissing(Catalog, partition.App, commit, limits) is { } invalid)
+        {
+            return new ValueTask<CommitResult>(invalid);
+        }
+
         var forwarded = ForwardedBlobs.Track(partition, commit, blobs.Owners, blobs.Leases);
 
         // Delete completed events only in commits without a command id. A commit with a command id

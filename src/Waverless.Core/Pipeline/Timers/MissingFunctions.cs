@@ -119,7 +119,8 @@ internal sealed class MissingFunctions(DeadlineParts parts)
     }
 
     private bool IsMissing(FunctionAddress function) =>
-        !parts.Catalog.Current.TryFind(function.App, function.Function, out _)
+        function.Function != KeySet.Lane
+        && !parts.Catalog.Current.TryFind(function.App, function.Function, out _)
         && !parts.Catalog.IsRemoved(function.App)
         && parts.Remote?.Exists(function) != true;
 }

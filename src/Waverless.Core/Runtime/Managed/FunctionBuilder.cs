@@ -116,6 +116,17 @@ public sealed class FunctionBuilder
     /// <param name="pattern">Pattern of the keys, for example <c>orders_{}</c>.</param>
     public FunctionBuilder OnDelete(string pattern) => On(KeyTriggerKind.Delete, pattern);
 
+    /// <inheritdoc cref="AllKeysTriggerAttribute" path="/summary"/>
+    public FunctionBuilder OnAllKeys(params string[] patterns) => With(_declared.WaitFor(patterns));
+
+    /// <summary>Like <see cref="OnAllKeys"/>, for parts that differ in the last placeholder.</summary>
+    public FunctionBuilder OnAllParts(string pattern, int count) =>
+        With(_declared.WaitFor([pattern], count));
+
+    /// <summary>Like <see cref="OnAllKeys"/>, for as many parts as a key states in decimal text.</summary>
+    public FunctionBuilder OnAllParts(string pattern, string countKey) =>
+        With(_declared.WaitFor([pattern], countKey: countKey ?? ""));
+
     /// <summary>Triggers the function when an event of another function fails permanently.</summary>
     /// <remarks>
     /// The trigger message is enqueued in the same commit as the dead letter. Its JSON payload
@@ -464,12 +475,8 @@ public sealed class FunctionBuilder
 
     internal FunctionDeclaration Declare() => _declared.Complete(Code);
 
-    private FunctionBuilder On(KeyTriggerKind kind, string pattern)
-    {
-        var template = Editor.Parse(pattern);
-        With(Editor.AddTrigger(new(kind, template.Pattern)));
-        return With(_declared with { Placeholders = _declared.Placeholders.Add(kind, template) });
-    }
+    private FunctionBuilder On(KeyTriggerKind kind, string pattern) =>
+        With(_declared.On(kind, Editor.Parse(pattern)));
 
     private FunctionBuilder Grant(string pattern, KeyOperations operation) =>
         With(_declared.Grant(Editor.Parse(pattern), operation));

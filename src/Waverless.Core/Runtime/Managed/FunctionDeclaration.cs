@@ -75,6 +75,14 @@ internal sealed record FunctionDeclaration(
             Grants = Grants.Add(keys),
         };
 
+    /// <summary>Adds a trigger for changes to the keys of a pattern.</summary>
+    public FunctionDeclaration On(KeyTriggerKind kind, KeyTemplate keys) =>
+        this with
+        {
+            Manifest = new ManifestEditor(Address, Manifest).AddTrigger(new(kind, keys.Pattern)),
+            Placeholders = Placeholders.Add(kind, keys),
+        };
+
     /// <summary>Adds the default triggers, and the values that depend on several settings.</summary>
     /// <param name="code">The user's delegate, whose attributes apply to HTTP requests.</param>
     public FunctionDeclaration Complete(Delegate? code)

@@ -11,7 +11,7 @@ internal sealed class KeyPermissions(
     CommitPipeline commits
 )
 {
-    private TriggerKey _ownKey = new(call.Event, call.EventId);
+    private TriggerKey _ownKey = new(call.Event, call.EventId, call.Function.AllKeys);
 
     // Index of the event that _ownKey belongs to. Used if the function processes a batch of events.
     private int _currentEvent = EventBatch.AllEvents;
@@ -70,7 +70,7 @@ internal sealed class KeyPermissions(
         {
             _currentEvent = batch.Current;
             var begun = batch.Pending[_currentEvent];
-            _ownKey = new TriggerKey(begun.Record, begun.Id);
+            _ownKey = new TriggerKey(begun.Record, begun.Id, call.Function.AllKeys);
         }
 
         Demand(function.Capabilities.Check(key, operation, _ownKey.Key.Span));

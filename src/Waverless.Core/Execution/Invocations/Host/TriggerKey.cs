@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
 
@@ -8,8 +9,14 @@ namespace Waverless.Invocations;
 /// always read this key. Deleting the key removes only the revision that the function has read, so an
 /// unprocessed newer value is not lost.
 /// </summary>
-internal struct TriggerKey(EventRecord? cause, EventId id)
+internal struct TriggerKey(EventRecord? cause, EventId id, KeySet? set)
 {
+    // A newer value of a key in a complete set has no event of its own, so a deletion must remove it.
+    private readonly bool _isOfSet =
+        set is not null
+        && cause is { Kind: EventKind.KeySet }
+        && set.PatternOf(cause.Key.Span) is not null;
+
     private ulong _number = NumberOf(cause, id);
 
     // Whether the function has already written the triggering key in its uncommitted transaction.
@@ -66,7 +73,7 @@ internal struct TriggerKey(EventRecord? cause, EventId id)
     /// </param>
     public Commit Guard(Commit commit, bool isOneCommit)
     {
-        if (Key.IsEmpty)
+        if (Key.IsEmpty || _isOfSet)
         {
             return commit;
         }

@@ -48,6 +48,10 @@ internal sealed class KeyTemplate
         return true;
     }
 
+    /// <summary>Returns the pattern in which only the first placeholders keep their names.</summary>
+    public KeyTemplate WithFirstNames(int count) =>
+        new(Pattern, [.. Names.Select((name, index) => index < count ? name : null)]);
+
     /// <summary>Returns the index of a placeholder, ignoring case. -1 if there is none.</summary>
     public int IndexOf(string name) => Names.IndexOf(name, 0, StringComparer.OrdinalIgnoreCase);
 

@@ -1,0 +1,102 @@
+using System.Buffers.Binary;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Kv;
+
+namespace Waverless.Events;
+
+/// <summary>Kind of a system record of a set. The values are part of the disk format.</summary>
+internal enum SetRecord : byte
+{
+    /// <summary>The <see cref="SetHeader"/>, under the set's anchor.</summary>
+    Header = (byte)'h',
+
+    /// <summary>A <see cref="SetMember"/>.</summary>
+    Member = (byte)'m',
+
+    /// <summary>An empty record that exists while the event of a key's removal waits.</summary>
+    Removal = (byte)'r',
+}
+
+/// <summary>Creates the keys of the records of sets: prefix, hash of the set, kind and data key.</summary>
+internal static class SetRecords
+{
+    /// <remarks>
+    /// The prefix is inside a range that repartitioning copies. A further range would change the stored
+    /// position of a copy, which nodes of earlier releases must be able to continue.
+    /// </remarks>
+    public static ReadOnlySpan<byte> Prefix => "workflow-set/"u8;
+
+    public static KvKey KeyOf(KeySet set, SetRecord kind, KvKey key)
+    {
+        Span<byte> hash = stackalloc byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(hash, FrozenHash.Of(set.Text));
+        return new KvKey((byte[])[.. Prefix, .. hash, (byte)kind, .. key.Span]);
+    }
+
+    public static KvKey DataKeyOf(KvKey record) =>
+        new(record.Utf8[(Prefix.Length + sizeof(ulong) + 1)..]);
+}
+
+/// <summary>The state of a set that has at least one key.</summary>
+/// <param name="Members">Number of member records, including the record of the count key.</param>
+/// <param name="Count">Value of the count key. -1 if the key is absent or not valid.</param>
+/// <param name="IsComplete">Whether the functions have been started for the present keys.</param>
+/// <param name="Stamp">Identifies the node and catalog that last compared the members with the data.</param>
+/// <param name="CheckMs">
+/// Earliest time at which expired keys can make the set incomplete. 0 if no member had an expiry time.
+/// </param>
+internal record struct SetHeader(
+    long Members,
+    int Count,
+    bool IsComplete,
+    ulong Stamp,
+    long CheckMs
+)
+{
+    public static SetHeader Decode(ReadOnlySpan<byte> bytes) =>
+        bytes.IsEmpty
+            ? new(0, -1, false, 0, 0)
+            : new(
+                BinaryPrimitives.ReadInt64LittleEndian(bytes),
+                BinaryPrimitives.ReadInt32LittleEndian(bytes[8..]),
+                bytes[12] != 0,
+                BinaryPrimitives.ReadUInt64LittleEndian(bytes[13..]),
+                BinaryPrimitives.ReadInt64LittleEndian(bytes[21..])
+            );
+
+    public readonly byte[] Encode()
+    {
+        var bytes = new byte[29];
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, Members);
+        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(8), Count);
+        bytes[12] = IsComplete ? (byte)1 : (byte)0;
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(13), Stamp);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(21), CheckMs);
+        return bytes;
+    }
+}
+
+/// <summary>A key that existed after the last change that was applied to its set.</summary>
+/// <param name="Revision">Revision number of the key's value.</param>
+/// <param name="DeadlineMs">Expiry time in Unix milliseconds. 0 if the key does not expire.</param>
+internal readonly record struct SetMember(ulong Revision, long DeadlineMs)
+{
+    public static SetMember? Decode(ReadOnlySpan<byte> bytes) =>
+        bytes.IsEmpty
+            ? null
+            : new(
+                BinaryPrimitives.ReadUInt64LittleEndian(bytes),
+                BinaryPrimitives.ReadInt64LittleEndian(bytes[8..])
+            );
+
+    public bool HasExpired(long timeMs) => DeadlineMs != 0 && DeadlineMs <= timeMs;
+
+    public byte[] Encode()
+    {
+        var bytes = new byte[16];
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes, Revision);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(8), DeadlineMs);
+        return bytes;
+    }
+}

@@ -1,0 +1,130 @@
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Concurrency;
+using Waverless.Kv;
+using Waverless.Kv.Transfer;
+
+namespace Waverless.Events;
+
+/// <summary>Processes the events of <see cref="KeySet.Lane"/>, which start no invocation.</summary>
+/// <remarks>A failed event is repeated without a limit, because later changes depend on it.</remarks>
+internal sealed class SetTracker(
+    EventParts parts,
+    EventSettlement settlement,
+    KvLimits limits,
+    ulong bootId
+)
+{
+    private const int CommitBytesMax = 256 * 1024;
+
+    public async ValueTask RunAsync(FunctionLane lane, List<PendingEvent> events)
+    {
+        var app = parts.Catalog.Current.Apps.GetValueOrDefault(lane.Inbox.Id.App);
+        var isDone = events is [{ IsConsumed: true }];
+        if (!isDone && !lane.Inbox.IsHeld && app?.TryAdmit() != false)
+        {
+            try
+            {
+                isDone = await TryApplyAsync(app, lane, events);
+            }
+            finally
+            {
+                app?.Leave();
+            }
+        }
+
+        if (isDone)
+        {
+            lane.Inbox.Ended(lane, events);
+            lane.Release(events);
+        }
+        else if (IsStopped(lane))
+        {
+            parts.Tasks.Health.Clear(WorkKind.KeySets, lane.Inbox.Id);
+        }
+        else if (events is [var only])
+        {
+            only.RunsAlone = true;
+            settlement.PostponeOverloaded(lane, only);
+        }
+        else
+        {
+            EventSettlement.RunSingly(lane, events);
+        }
+    }
+
+    private bool IsStopped(FunctionLane lane) =>
+        parts.Tasks.IsStopping || lane.Inbox.Ownership.HasEnded;
+
+    private async ValueTask<bool> TryApplyAsync(
+        DeployedApp? app,
+        FunctionLane lane,
+        List<PendingEvent> events
+    )
+    {
+        string? error = null;
+        try
+        {
+            return await ApplyAsync(app, lane, events);
+        }
+        catch (KvWriteException failure)
+            when (failure.Result.Status == CommitStatus.ConditionFailed)
+        {
+            // The first condition fails if a commit with an unknown result has completed the event.
+            return events.Count == 1 && failure.Result.FailedCondition == 0;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            error =
+                IsStopped(lane) || PartitionFence.IsReason(failure.Message)
+                    ? null
+                    : failure.Message;
+            return false;
+        }
+        finally
+        {
+            parts.Tasks.Health.Report(WorkKind.KeySets, lane.Inbox.Id, error);
+        }
+    }
+
+    private async ValueTask<bool> ApplyAsync(
+        DeployedApp? app,
+        FunctionLane lane,
+        List<PendingEvent> events
+    )
+    {
+        var id = app?.Partitions.IdOf(lane.Inbox.Id.Number) ?? lane.Inbox.Id;
+        if (
+            app is not null
+            && MisplacedEvents.ArePossible(app)
+            && await MisplacedEvents.AnyAsync(parts, app, lane, events)
+        )
+        {
+            return events is [var only]
+                && await MisplacedEvents.ForwardAsync(parts, app, lane, only)
+                    is { CompletionCommitted: true };
+        }
+
+        if (parts.Engine is IEarlyEvents { AnnouncesEarly: true } engine)
+        {
+            // Reads return only durable commits.
+            var revision = events.Max(pending => pending.Position.Revision);
+            await engine.ConfirmAsync(lane.Inbox.Id, revision, lane.Inbox.Ownership.Token);
+        }
+
+        var store = new SetStore(
+            parts,
+            lane,
+            id,
+            Math.Min(CommitBytesMax, limits.BatchBytesMax / 4)
+        );
+        foreach (var pending in events)
+        {
+            var stamp = bootId ^ FrozenHash.Mix(parts.Catalog.Current.Version);
+            await new SetUpdate(parts, store, pending).ApplyAsync(stamp);
+        }
+
+        await store.FlushAsync();
+        return true;
+    }
+}
