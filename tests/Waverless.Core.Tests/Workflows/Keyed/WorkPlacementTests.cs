@@ -75,7 +75,7 @@ public sealed class WorkPlacementTests
                 await PlaceAsync(shop, to, 5, "note", Plain with { OrderingKey = "a"u8.ToArray() })
             );
             Assert.Equal(
-                (home, null),
+                (home, "a"),
                 await PlaceAsync(
                     shop,
                     to,
