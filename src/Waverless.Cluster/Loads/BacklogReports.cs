@@ -8,7 +8,7 @@ using Waverless.Nodes;
 
 namespace Waverless.Cluster.Loads;
 
-/// <summary>Exchanges the large backlogs of fairness keys, so that quotas count all nodes. Thread-safe.</summary>
+/// <summary>Exchanges large backlogs of keys, so that quotas count all nodes. Thread-safe.</summary>
 internal sealed class BacklogReports(
     NodeServices node,
     PeerClient peers,

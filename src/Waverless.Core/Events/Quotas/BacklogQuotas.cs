@@ -6,7 +6,7 @@ using Waverless.Kv.Messages;
 
 namespace Waverless.Events;
 
-/// <summary>Refuses new work for a fairness key or a paused function with a full backlog. Thread-safe.</summary>
+/// <summary>Refuses new work for a key or paused function with a full backlog. Thread-safe.</summary>
 /// <remarks>
 /// Work that follows an event is exempt. Refusing it would repeat the event's effects, and an event that
 /// sends to its own function would wait for itself.

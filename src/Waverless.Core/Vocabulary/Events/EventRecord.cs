@@ -84,7 +84,7 @@ public sealed record EventRecord
     /// <summary>Partition key of the event. Null if it has none.</summary>
     internal string? PartitionKey { get; init; }
 
-    /// <summary>Key for fairness and per-key limits. Null if there is none. Depends only on the record.</summary>
+    /// <summary>Key for fairness and per-key limits. Null if there is none.</summary>
     internal string? FairnessKey => Trace.FairnessKey ?? FairnessKeys.Of(PartitionKey);
 
     /// <summary>The trace, fairness key and priority of the events that follow this event.</summary>

@@ -150,7 +150,7 @@ public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Sp
     internal TraceRef Named(string? fairnessKey) =>
         fairnessKey is null ? this : this with { FairnessKey = fairnessKey };
 
-    /// <summary>Returns the trace for a record, without a fairness key that repeats the partition key.</summary>
+    /// <summary>Returns the trace for a record, without a key that repeats the partition key.</summary>
     internal TraceRef For(string? partitionKey) =>
         FairnessKey is { } key && key == FairnessKeys.Of(partitionKey)
             ? this with

@@ -14,7 +14,7 @@ internal static class FairnessKeys
     public static string? Of(string? partitionKey) =>
         partitionKey is ['-', '-', _, ..] ? PartitionKeyText.Display(partitionKey) : partitionKey;
 
-    /// <summary>Returns the reason why a sender cannot name a key. Null if the key is valid or null.</summary>
+    /// <summary>Returns why a sender cannot name a key. Null if the key is valid or null.</summary>
     public static string? FindError(string? key)
     {
         if (key is null)
