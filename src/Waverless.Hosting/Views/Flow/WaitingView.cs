@@ -165,7 +165,8 @@ internal sealed class WaitingView(Node node)
     )
     {
         var pending = new PendingEvent(partition, at.Position, at.State, record);
-        pending.ScopeOrder(node.Catalog.Current, partition.App, function);
+        node.Catalog.Current.TryFind(partition.App, function, out var target);
+        pending.ScopeOrder(target?.Manifest.PartitionBy);
         return node.FunctionQueues.Explain(partition, function, pending) is { } wait
             ? new(
                 pending.Id.ToString(),
