@@ -141,21 +141,15 @@ public sealed class FunctionBuilder
         With(Editor.AddDeadLetters(functions));
 
     /// <summary>Allows the function to read and scan keys.</summary>
-    /// <param name="pattern">
-    /// Pattern of the keys. Use <c>@app/pattern</c> for keys that another app shares.
-    /// </param>
+    /// <param name="pattern">Pattern of the keys, or <c>@app/pattern</c> for shared keys.</param>
     public FunctionBuilder Reads(string pattern) => Grant(pattern, KeyOperations.Get);
 
     /// <summary>Allows the function to write and lock keys.</summary>
-    /// <param name="pattern">
-    /// Pattern of the keys. Use <c>@app/pattern</c> for keys that another app shares.
-    /// </param>
+    /// <param name="pattern">Pattern of the keys, or <c>@app/pattern</c> for shared keys.</param>
     public FunctionBuilder Writes(string pattern) => Grant(pattern, KeyOperations.Set);
 
     /// <summary>Allows the function to delete keys.</summary>
-    /// <param name="pattern">
-    /// Pattern of the keys. Use <c>@app/pattern</c> for keys that another app shares.
-    /// </param>
+    /// <param name="pattern">Pattern of the keys, or <c>@app/pattern</c> for shared keys.</param>
     public FunctionBuilder Deletes(string pattern) => Grant(pattern, KeyOperations.Delete);
 
     /// <summary>Allows the function to read and query entities.</summary>
