@@ -9,7 +9,7 @@ groups:
           summary: "{{ $labels.instance }} does not answer."
       - alert: WaverlessFunctionFails
         expr: |
-          sum by (app, function) (rate(waverless_invocation_count_total{outcome!="Completed"}[5m]))
+          sum by (app, function) (rate(waverless_invocation_count_total{outcome!~"Completed|Throttled"}[5m]))
             / sum by (app, function) (rate(waverless_invocation_count_total[5m])) > 0.05
         for: 5m
         labels: {severity: warning}

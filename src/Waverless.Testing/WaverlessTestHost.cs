@@ -318,7 +318,10 @@ public sealed class WaverlessTestHost : IAsyncDisposable
             : throw new InvocationRefusedException(
                 result.Status,
                 $"The call to '{request.Function}' ended with {result.Status}: {result.Error}"
-            );
+            )
+            {
+                Throttle = result.Throttle,
+            };
     }
 
     private async Task<InvocationResult> RunAsync(InvocationRequest request, CancellationToken ct)

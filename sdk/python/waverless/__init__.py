@@ -6,7 +6,14 @@ from ._blocking import BlockingCall
 from ._call import Call
 from ._direct import DirectCalls
 from ._entry import Entry
-from ._errors import BadPayload, InvocationFailed, RequestRefused, Status, WaverlessError
+from ._errors import (
+    BadPayload,
+    InvocationFailed,
+    RequestRefused,
+    RetryLater,
+    Status,
+    WaverlessError,
+)
 from ._facts import Trigger
 from ._http import HttpHandler
 from ._payload import Payload, Response
@@ -28,6 +35,7 @@ __all__ = [
     "Request",
     "RequestRefused",
     "Response",
+    "RetryLater",
     "Status",
     "Timer",
     "Trigger",

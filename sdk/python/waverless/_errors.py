@@ -61,5 +61,18 @@ class BadPayload(WaverlessError):
         super().__init__(Status.BAD_PAYLOAD, message)
 
 
+class RetryLater(WaverlessError):
+    """The function must run again later. An event uses no attempt, and an HTTP caller gets 429.
+
+    `after` is a number of seconds or the value of a Retry-After header. None means one second.
+    """
+
+    def __init__(self, after: float | str | None = None) -> None:
+        if not isinstance(after, (int, float, str, type(None))):
+            raise TypeError(f"The delay is {after!r}; expected seconds or a Retry-After header.")
+        super().__init__(Status.OVERLOADED, "A later retry was requested.")
+        self.after = after
+
+
 class ProtocolError(Exception):
     """The received data does not follow the protocol."""

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, Protocol
 from ._activity import Activity
 from ._call import Call
 from ._connection import Connection
-from ._errors import BadPayload, RequestRefused, Status
+from ._errors import BadPayload, RequestRefused, RetryLater, Status
 from ._frames import Frame
 from ._functions import Function
 from ._messages import (
@@ -152,6 +152,9 @@ class Session:
                 result.http_status = payload.status
                 result.headers = [Header(name, value) for name, value in payload.headers]
             return result
+        except RetryLater as later:
+            header = Header("Retry-After", "" if later.after is None else str(later.after))
+            return Result(later.status, error=str(later), http_status=429, headers=[header])
         except (RequestRefused, BadPayload) as error:
             return Result(error.status, error=str(error))
         except asyncio.CancelledError:

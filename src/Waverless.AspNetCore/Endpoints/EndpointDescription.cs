@@ -21,6 +21,9 @@ namespace Waverless.AspNetCore.Endpoints;
 /// </summary>
 internal static class EndpointDescription
 {
+    public const string Throttled =
+        "A limit is reached. The header Retry-After contains the seconds to wait.";
+
     private const string Binary = "application/octet-stream";
     private const string Text = "text/plain";
     private const string Problem = "application/problem+json";
@@ -214,6 +217,18 @@ internal static class EndpointDescription
                 typeof(HttpValidationProblemDetails),
                 Problem
             );
+        }
+
+        if (route.IsLimited)
+        {
+            yield return new ProducesResponseTypeMetadata(
+                StatusCodes.Status429TooManyRequests,
+                typeof(ProblemDetails),
+                [Problem]
+            )
+            {
+                Description = Throttled,
+            };
         }
 
         yield return Response(

@@ -25,6 +25,9 @@ internal sealed class OwnRoute(
 
     public EndpointDeclaration Declared => declared;
 
+    /// <summary>Whether a named limit can refuse requests.</summary>
+    public bool IsLimited { get; init; }
+
     /// <summary>
     /// Whether binding is strict. False for a function that reads the request only through its context.
     /// </summary>

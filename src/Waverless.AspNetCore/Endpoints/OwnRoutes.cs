@@ -22,16 +22,27 @@ internal static class OwnRoutes
     public static List<OwnRoute> Find(IServiceProvider services, WaverlessHttpOptions options)
     {
         var known = services.GetService<IServiceProviderIsService>();
+        var sources = services.GetRequiredService<AppSources>();
         List<OwnRoute> own =
         [
-            .. from function in services.GetRequiredService<AppSources>().Functions
+            .. from function in sources.Functions
             from trigger in function.Manifest.Http
             select new OwnRoute(
                 function.Address,
                 trigger,
                 Describe(function, known),
                 options.StrictBinding
-            ),
+            )
+            {
+                IsLimited = !(
+                    sources
+                        .Settings.FirstOrDefault(app => app.Name == function.Address.App)
+                        ?.WithDefaults(function.Declaration)
+                    ?? function.Manifest
+                )
+                    .LimitedBy
+                    .IsEmpty,
+            },
         ];
         foreach (var (function, _) in options.Conventions)
         {

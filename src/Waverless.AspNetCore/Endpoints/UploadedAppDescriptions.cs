@@ -51,18 +51,29 @@ internal sealed class UploadedAppDescriptions(IServiceProvider services)
             where app.Version.Package.Files.Count > 0
             from function in app.Functions.Values
             from trigger in function.Manifest.Http
-            select new ApiDescription
-            {
-                HttpMethod = trigger.Method,
-                RelativePath = $"{prefix}/{function.Address}".TrimStart('/'),
-                ActionDescriptor = new ActionDescriptor
+            select (
+                function.Manifest,
+                new ApiDescription
                 {
-                    RouteValues = { ["controller"] = function.Address.App },
-                    EndpointMetadata = [],
-                },
-            };
-        foreach (var description in descriptions)
+                    HttpMethod = trigger.Method,
+                    RelativePath = $"{prefix}/{function.Address}".TrimStart('/'),
+                    ActionDescriptor = new ActionDescriptor
+                    {
+                        RouteValues = { ["controller"] = function.Address.App },
+                        EndpointMetadata = [],
+                    },
+                }
+            );
+        foreach (var (function, description) in descriptions)
         {
+            if (!function.LimitedBy.IsEmpty)
+            {
+                description.SupportedResponseTypes.Add(new() { StatusCode = 200 });
+                description.SupportedResponseTypes.Add(
+                    new() { StatusCode = 429, Description = EndpointDescription.Throttled }
+                );
+            }
+
             context.Results.Add(description);
         }
     }

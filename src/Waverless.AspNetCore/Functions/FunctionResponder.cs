@@ -159,7 +159,7 @@ internal static class FunctionResponder
         var errors = result.Invalid?.Items ?? [];
         return ProblemWriter.WriteAsync(
             context,
-            new Problem(kind, result.Error) { Errors = errors }
+            new Problem(kind, result.Error) { Errors = errors, RetryAfter = result.RetryAfter }
         );
     }
 

@@ -12,6 +12,9 @@ internal sealed record Problem(ProblemKind Kind, string? Detail)
     /// <summary>Name of the app whose deployment was rejected. Null for other failures.</summary>
     public string? App { get; init; }
 
+    /// <summary>Time to wait before a retry. Null for one second.</summary>
+    public TimeSpan? RetryAfter { get; init; }
+
     /// <summary>All reasons why the deployment was rejected.</summary>
     public IReadOnlyList<string> Reasons { get; init; } = [];
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics;
+using System.Globalization;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -35,7 +36,9 @@ internal static class ProblemWriter
         response.Headers.CacheControl = "no-store";
         if (kind.IsRetryable)
         {
-            response.Headers.RetryAfter = RetryAfterSeconds;
+            response.Headers.RetryAfter = problem.RetryAfter is { } delay
+                ? Math.Ceiling(delay.TotalSeconds).ToString(CultureInfo.InvariantCulture)
+                : RetryAfterSeconds;
         }
 
         var body = new ArrayBufferWriter<byte>(512);

@@ -37,6 +37,12 @@ internal static class StatusTable
         "The app's queue is full",
         IsRetryable: true
     );
+    public static readonly ProblemKind Throttled = new(
+        429,
+        "throttled",
+        "Too many requests",
+        IsRetryable: true
+    );
     public static readonly ProblemKind Overloaded = new(
         503,
         "overloaded",
@@ -364,6 +370,7 @@ internal static class StatusTable
             InvocationStatus.BadPayload => BadPayload,
             InvocationStatus.PayloadTooLarge => PayloadTooLarge,
             InvocationStatus.QueueFull => QueueFull,
+            InvocationStatus.Throttled => Throttled,
             InvocationStatus.Overloaded => Overloaded,
             InvocationStatus.Unavailable => Unavailable,
             InvocationStatus.TimedOut => TimedOut,

@@ -159,7 +159,11 @@ internal static class CallCodec
     /// <summary>Encodes a result without its body.</summary>
     public static CallReply Encode(in InvocationResult result)
     {
-        var wire = new CallReply { Status = (uint)result.Status };
+        var wire = new CallReply
+        {
+            Status = Encode(result.Status),
+            RetryAfter = Encode(result.Throttle),
+        };
         if (result.ContentType is { } type)
         {
             wire.ContentType = type;
@@ -200,7 +204,7 @@ internal static class CallCodec
 
     public static InvocationResult Decode(CallReply wire, ReadOnlyMemory<byte> body) =>
         new(
-            (InvocationStatus)wire.Status,
+            StatusOf(wire.Status, wire.RetryAfter),
             body,
             wire.HasContentType ? wire.ContentType : null,
             wire.HasError ? wire.Error : null,
@@ -219,12 +223,27 @@ internal static class CallCodec
                 : null
         )
         {
+            Throttle = ThrottleOf(wire.RetryAfter),
             Head = wire.HasHttpStatus
                 ? new ResponseHead((int)wire.HttpStatus, Decode(wire.HttpHeaders))
                 : null,
             Invalid =
                 wire.InvalidFields.Count > 0 ? new InvalidFields(Decode(wire.InvalidFields)) : null,
         };
+
+    public static uint Encode(InvocationStatus status) =>
+        (uint)(status == InvocationStatus.Throttled ? InvocationStatus.QueueFull : status);
+
+    public static RetryAfter? Encode(Throttle? throttle) =>
+        throttle is null
+            ? null
+            : new() { DelayMs = throttle.DelayMs, IsRequested = throttle.IsRequested };
+
+    public static InvocationStatus StatusOf(uint status, RetryAfter? retry) =>
+        retry is null ? (InvocationStatus)status : InvocationStatus.Throttled;
+
+    public static Throttle? ThrottleOf(RetryAfter? wire) =>
+        wire is null ? null : Throttle.FromMs(wire.DelayMs, wire.IsRequested);
 
     private static IEnumerable<HttpHeader> Encode(
         ImmutableArray<KeyValuePair<string, string>> values

@@ -77,7 +77,8 @@ internal static class EventCodec
     {
         var wire = new RunReply
         {
-            Status = (uint)outcome.Result.Status,
+            Status = CallCodec.Encode(outcome.Result.Status),
+            RetryAfter = CallCodec.Encode(outcome.Result.Throttle),
             Ended = outcome.CompletionCommitted,
             Conflict = outcome.IsConflict,
         };
@@ -113,13 +114,14 @@ internal static class EventCodec
     {
         var (type, head) = ResponseHead.Split(wire.HasContentType ? wire.ContentType : null);
         var result = new InvocationResult(
-            (InvocationStatus)wire.Status,
+            CallCodec.StatusOf(wire.Status, wire.RetryAfter),
             wire.HasBody ? wire.Body.Memory : default,
             type,
             wire.HasError ? wire.Error : null
         )
         {
             Head = head,
+            Throttle = CallCodec.ThrottleOf(wire.RetryAfter),
             StackTrace = wire.HasStackTrace ? wire.StackTrace : null,
         };
         return new FunctionOutcome(result, wire.Ended, wire.Conflict);

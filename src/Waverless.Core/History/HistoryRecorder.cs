@@ -53,7 +53,7 @@ internal sealed class HistoryRecorder(
             function.Manifest.History == HistoryMode.Off
             || end.Call.Replay?.Preview is not null
             || (
-                end.Result.IsCompleted
+                end.Result.Status is InvocationStatus.Completed or InvocationStatus.Throttled
                 && failure is null
                 && !function.Sampler.ShouldKeep(end.At, end.Ticks)
             )

@@ -48,7 +48,10 @@ public static class FunctionInvokerJsonExtensions
             throw new InvocationRefusedException(
                 result.Status,
                 $"The call to '{address}' ended with {result.Status}: {result.Error}"
-            );
+            )
+            {
+                Throttle = result.Throttle,
+            };
         }
 
         if (result.HttpStatus >= 400)

@@ -32,6 +32,8 @@ internal sealed class NodeExecution
         {
             Blobs = writes.Blobs,
             Jobs = writes.Jobs,
+            Limiter = node.Limiter,
+            StepQueues = new(() => new(node.Limiter, node.Limits, node.Rules, node.Tasks)),
             Retries = events.Retries,
             Transactions = new TransactionMetrics(parts.Meters, parts.Labels),
             Listeners = CreateListeners(node),

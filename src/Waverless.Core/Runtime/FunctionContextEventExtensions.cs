@@ -29,7 +29,7 @@ public static class FunctionContextEventExtensions
     /// Calls a handler for each event of the invocation. If the handler throws, only that event
     /// fails, and the remaining events are still processed. Later events with the same key are
     /// skipped and retried after the failed one. In a function without <c>batch</c>, the exception
-    /// is not caught.
+    /// is not caught. A request for a later retry postpones the event and all remaining events.
     /// </summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="handler">Handler that processes one event.</param>
@@ -52,6 +52,11 @@ public static class FunctionContextEventExtensions
             try
             {
                 await handler(item);
+            }
+            catch (Exception failure)
+                when (Throttle.Of(failure, context.Resources.Environment.Time) is { } later)
+            {
+                batch.RetryRestLater(later.ToResult(failure.Message));
             }
             catch (Exception failure)
                 when (failure is not (OutOfMemoryException or OperationCanceledException))

@@ -1,3 +1,6 @@
+using System.Collections.Immutable;
+using Waverless.Flow;
+
 namespace Waverless.Workflows;
 
 /// <summary>Settings of a step. Immutable.</summary>
@@ -9,6 +12,27 @@ public sealed record StepOptions
     /// </summary>
     /// <value>At least 1. Default: null, for the retry settings of the function.</value>
     public int? Attempts { get; init; }
+
+    /// <summary>
+    /// Named limits of the host against which each attempt counts. A step that waits for a limit uses
+    /// neither an attempt nor its timeout.
+    /// </summary>
+    /// <value>At most 16 different limits. Default: none.</value>
+    public ImmutableArray<LimitUse> Limits
+    {
+        get;
+        init
+        {
+            field = [];
+            foreach (var use in value.IsDefault ? [] : value)
+            {
+                ArgumentNullException.ThrowIfNull(use, nameof(Limits));
+                field = use.FindError(field) is { } error
+                    ? throw new ArgumentException(error, nameof(Limits))
+                    : field.Add(use);
+            }
+        }
+    } = [];
 
     /// <summary>
     /// Time after which an attempt fails, even if its code ignores the cancellation of its token.

@@ -31,6 +31,10 @@ internal static class BatchRun
             {
                 item.Fail(result.Error ?? "The function failed.");
             }
+            else if (result.Status == InvocationStatus.Throttled)
+            {
+                call.Batch!.RetryRestLater(result);
+            }
             else if (!result.IsCompleted)
             {
                 return result;

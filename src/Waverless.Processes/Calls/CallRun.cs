@@ -136,7 +136,7 @@ internal sealed class CallRun(
     /// Some statuses, such as overload, cause a retry that does not count as an attempt. A function
     /// that always returned such a status would be retried forever. The node therefore accepts the
     /// status only if it rejected a request of this call with the same status. Otherwise, the
-    /// invocation counts as an ordinary failure.
+    /// invocation counts as an ordinary failure, unless the function explicitly asks for a later retry.
     /// </remarks>
     private InvocationResult ConvertResult(Result result, ProcessCall running)
     {
@@ -146,10 +146,24 @@ internal sealed class CallRun(
             return response.Error is { } wrong ? Fail(response.Status, wrong) : response;
         }
 
+        if (result is { Status: Status.Overloaded, HttpStatus: 429 })
+        {
+            var header = result.Headers.FirstOrDefault(one =>
+                one.Name.Equals("Retry-After", StringComparison.OrdinalIgnoreCase)
+            );
+            return Throttle.Parse(header?.Value, time.GetUtcNow()).ToResult();
+        }
+
         var error = result.Error.Length == 0 ? "the function returned no reason." : result.Error;
         return result.Status == Status.BadPayload
             ? Fail(InvocationStatus.BadPayload, error)
-            : Fail(running.Requests.FindRejection(result.Status) ?? InvocationStatus.Failed, error);
+            : Fail(
+                running.Requests.FindRejection(result.Status) ?? InvocationStatus.Failed,
+                error
+            ) with
+            {
+                Throttle = running.Requests.Throttle,
+            };
     }
 
     private static InvocationResult ResponseOf(Result result)

@@ -179,6 +179,15 @@ internal static class HostRequests
         var payload = request.HasPayload ? Payload.From(request.Payload.Memory, type) : default;
         var key = request.IdempotencyKey.Length == 0 ? null : request.IdempotencyKey;
         var result = await host.CallAsync(function, payload, key, ct);
+        if (result.Throttle is { } later)
+        {
+            // SDKs pass a refusal on with its status, but report a failed call as their own failure.
+            throw new InvocationRefusedException(result.Status, result.Error ?? "")
+            {
+                Throttle = later,
+            };
+        }
+
         var reply = new Result
         {
             Status = StatusMap.ToWire(result.Status),

@@ -20,6 +20,9 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     private TaskCompletionSource? _idle;
     private bool _isClosed;
 
+    /// <summary>Delay of the last call that was throttled. Null if there is none.</summary>
+    public Throttle? Throttle { get; private set; }
+
     /// <summary>
     /// Finds the latest request that was rejected with the protocol status <paramref name="status"/>.
     /// Returns the original <see cref="InvocationStatus"/> of the rejection, or null if there is
@@ -160,6 +163,7 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
         }
         catch (InvocationRefusedException e)
         {
+            Throttle = e.Throttle ?? Throttle;
             RecordRejection(e.Status);
             return CreateRejection(StatusMap.ToWire(e.Status), e.Message);
         }

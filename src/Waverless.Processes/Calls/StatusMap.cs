@@ -14,7 +14,9 @@ internal static class StatusMap
             InvocationStatus.NotCallable => Status.NotCallable,
             InvocationStatus.BadPayload => Status.BadPayload,
             InvocationStatus.PayloadTooLarge or InvocationStatus.TooLarge => Status.TooLarge,
-            InvocationStatus.QueueFull or InvocationStatus.Overloaded => Status.Overloaded,
+            InvocationStatus.QueueFull
+            or InvocationStatus.Throttled
+            or InvocationStatus.Overloaded => Status.Overloaded,
             InvocationStatus.Unavailable or InvocationStatus.NodeLost => Status.Unavailable,
             InvocationStatus.TimedOut => Status.TimedOut,
             InvocationStatus.Cancelled => Status.Cancelled,

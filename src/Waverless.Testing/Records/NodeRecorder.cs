@@ -83,6 +83,7 @@ internal sealed class NodeRecorder : IInvocationObserver
             record.Kind != EventKind.Message
             || record.Attempt > 0
             || (HeldEvent.IsDebounced(record) && !isArrival)
+            || pending.State == EventState.Due
         )
         {
             return;
@@ -155,6 +156,11 @@ internal sealed class NodeRecorder : IInvocationObserver
 
     private void Add(TestInvocation invocation)
     {
+        if (invocation.Result.Status == InvocationStatus.Throttled)
+        {
+            return;
+        }
+
         lock (_lock)
         {
             (invocation.Result.IsCompleted ? _completed : _failed).Add(invocation);

@@ -14,6 +14,10 @@ internal static class InvocationOutcome
 
     private const int MemoryHeadroomDivisor = 4;
 
+    // EX_TEMPFAIL in sysexits.h.
+    private const int TemporaryFailure = 75;
+    private const string RetryAfter = "Retry-After:";
+
     internal static InvocationResult Of(
         GuestContext guest,
         in GuestInstance instance,
@@ -24,6 +28,16 @@ internal static class InvocationOutcome
         if (guest.ExitCode == 0)
         {
             return InvocationResult.Completed(guest.Output.TakeResult());
+        }
+
+        if (
+            guest.ExitCode == TemporaryFailure
+            && guest.Output.ResultExcerpt is var output
+            && output.StartsWith(RetryAfter, StringComparison.OrdinalIgnoreCase)
+        )
+        {
+            var value = output[RetryAfter.Length..].Split('\n')[0];
+            return Throttle.Parse(value, guest.App.Time.GetUtcNow()).ToResult();
         }
 
         if (guest.TryGetFailure(out var status, out var message))

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Google.Protobuf;
 using Waverless.Processes.Wire;
 
@@ -23,6 +24,21 @@ internal static class Results
     public static Result Of(Exception exception, CancellationToken cancelled) =>
         exception switch
         {
+            RetryLaterException later => new()
+            {
+                Status = Status.Overloaded,
+                Error = later.Message,
+                HttpStatus = 429,
+                Headers =
+                {
+                    new Header
+                    {
+                        Name = "Retry-After",
+                        Value =
+                            later.Delay?.TotalSeconds.ToString(CultureInfo.InvariantCulture) ?? "",
+                    },
+                },
+            },
             RequestRefusedException or BadPayloadException => Fail(
                 (Status)((WaverlessException)exception).Status,
                 exception.Message

@@ -2,6 +2,7 @@ package waverless;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.List;
 
 /** A function of the app with its name. */
 record AppFunction(String name, FunctionHandler handler, Pace pace) {
@@ -9,6 +10,9 @@ record AppFunction(String name, FunctionHandler handler, Pace pace) {
     Result run(CallContext context) {
         try {
             return context.complete(handler.call(context));
+        } catch (RetryLaterException e) {
+            List<Header> headers = List.of(new Header("Retry-After", e.retryAfter));
+            return new Result(Status.OVERLOADED, Answer.NONE, e.getMessage(), 429, headers);
         } catch (BadPayloadException e) {
             return Result.failed(Status.BAD_PAYLOAD, String.valueOf(e.getMessage()));
         } catch (InvocationEndedException | RequestRefusedException e) {

@@ -52,7 +52,7 @@ public sealed record AppManifest
     internal bool IsManaged { get; init; }
 
     /// <summary>Limits that the app declares for its own functions.</summary>
-    internal ImmutableArray<NamedLimit> NamedLimits { get; init; } = [];
+    internal ImmutableArray<AppLimit> NamedLimits { get; init; } = [];
 
     /// <summary>Storage quota of the app. Null if only the node's limits apply.</summary>
     public AppQuota? Quota { get; init; }

@@ -10,7 +10,7 @@ internal sealed class ManifestContext(string app, ErrorList errors)
     public Scalars Scalars { get; } = new(errors);
 
     /// <summary>The limits that the app declares.</summary>
-    public List<NamedLimit> NamedLimits { get; } = [];
+    public List<AppLimit> NamedLimits { get; } = [];
 
     /// <summary>
     /// References to condition functions. <c>Name</c> is the condition, and <c>User</c> is the

@@ -101,6 +101,28 @@ internal sealed class EventBatch
         }
     }
 
+    /// <summary>Ends the current event and all later events, which must run again after a delay.</summary>
+    public void RetryRestLater(in InvocationResult throttled)
+    {
+        var failure = new Failure(throttled);
+        HasFailed = true;
+        foreach (ref var outcome in _failures.AsSpan(Math.Max(0, Current)))
+        {
+            outcome ??= failure;
+        }
+    }
+
+    /// <summary>Returns the outcome for the named limits. One success rules out an outage.</summary>
+    public InvocationResult Summarize(in InvocationResult result) =>
+        !result.IsCompleted || !HasFailed
+            ? result
+            : Array.Find(_failures, one => one?.Result.Throttle is not null)?.Result
+                ?? (
+                    Enumerable.Range(0, _events.Length).Any(Succeeded)
+                        ? result
+                        : FirstFailure!.Value
+                );
+
     public string? FailureOf(FunctionEvent item) => _failures[IndexOf(item)]?.Result.Error;
 
     /// <summary>Returns the failure of an event. Null if the function has not reported one.</summary>

@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Diagnostics;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -36,6 +37,10 @@ internal sealed partial class EventSettlement(
             return default;
         }
 
+        var isAttempt =
+            pending.Permit is not { } permit
+            || result is null
+            || permit.Report(result.Value, function.Retry);
         if (
             pending.Job is { } job
             && outcome is { CompletionCommitted: false, IsConflict: false } ended
@@ -64,7 +69,7 @@ internal sealed partial class EventSettlement(
             case InvocationStatus.Cancelled when parts.Tasks.IsStopping:
                 return default;
             default:
-                return OnFailedAsync(lane, pending, function, result.Value);
+                return OnFailedAsync(lane, pending, function, result.Value, isAttempt);
         }
     }
 
@@ -95,11 +100,22 @@ internal sealed partial class EventSettlement(
             return;
         }
 
+        var isAttempt =
+            events[0].Permit is not { } permit
+            || outcome is null
+            || permit.Report(batch.Summarize(outcome.Value.Result), function.Retry);
         if (isCompleted && !batch.HasFailed)
         {
             OnCompleted(lane, events, outcome!.Value.CompletionCommitted);
             lane.Release(events);
             return;
+        }
+
+        if (outcome?.Result is { Status: InvocationStatus.Throttled } throttled)
+        {
+            batch.Restart();
+            batch.RetryRestLater(throttled);
+            isCompleted = true;
         }
 
         var runsAgainSoon =
@@ -120,7 +136,7 @@ internal sealed partial class EventSettlement(
         {
             if (isCompleted)
             {
-                await SettleGroupAsync(lane, batch, group, function, outcome!.Value);
+                await SettleGroupAsync(lane, batch, group, function, outcome!.Value, isAttempt);
             }
             else
             {
@@ -184,7 +200,8 @@ internal sealed partial class EventSettlement(
         EventBatch batch,
         List<int> group,
         EventTarget function,
-        FunctionOutcome outcome
+        FunctionOutcome outcome,
+        bool isAttempt
     )
     {
         var events = batch.Pending;
@@ -206,7 +223,13 @@ internal sealed partial class EventSettlement(
                     InvocationStatus.Failed,
                     "An earlier event with the same key failed."
                 );
-            await OnFailedAsync(lane, pending, function, failure.WithFunction(function.Address));
+            await OnFailedAsync(
+                lane,
+                pending,
+                function,
+                failure.WithFunction(function.Address),
+                isAttempt
+            );
             return;
         }
 
@@ -275,9 +298,15 @@ internal sealed partial class EventSettlement(
         FunctionLane lane,
         PendingEvent pending,
         EventTarget function,
-        InvocationResult result
+        InvocationResult result,
+        bool isAttempt = true
     )
     {
+        if (result.Throttle is { } later)
+        {
+            return RescheduleAsync(lane, pending, parts.NowMs + later.DelayMs, pending.Record);
+        }
+
         parts.Cascades.Responded(pending.Record.Cascade, result);
         var attempts = pending.Record.Attempt + 1;
         Log.EventFailed(
@@ -291,6 +320,16 @@ internal sealed partial class EventSettlement(
         var error = ErrorClasses.Of(result.Status);
         var text = $"{result.Status}: {result.Error}";
         parts.Metrics.Failed(lane.Address, error);
+        if (!isAttempt)
+        {
+            return RescheduleAsync(
+                lane,
+                pending,
+                parts.NowMs + Throttle.Default.DelayMs,
+                pending.Record
+            );
+        }
+
         if (retries.GetDelay(attempts, function.Retry, error) is { } wait)
         {
             var dueMs = parts.NowMs + (long)wait.TotalMilliseconds;

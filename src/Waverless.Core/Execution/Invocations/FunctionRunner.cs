@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.History;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
@@ -51,6 +52,10 @@ internal sealed class FunctionRunner
     public ExclusiveTurns Turns { get; } = new();
 
     public required HotKeys HotKeys { get; init; }
+
+    public required Limiter Limiter { get; init; }
+
+    public required Lazy<StepQueues> StepQueues { get; init; }
 
     public TimeProvider Time { get; }
 
@@ -150,7 +155,9 @@ internal sealed class FunctionRunner
         using var rerun = new Rerun(this, call);
         while (Waiter.Wait(rerun.PrepareAsync(outcome)))
         {
-            outcome = Waiter.Wait(RunAgainAsync(function, call, rerun));
+            outcome =
+                Waiter.Wait(rerun.AdmitAsync())
+                ?? Waiter.Wait(RunAgainAsync(function, call, rerun));
         }
 
         return outcome;
@@ -210,7 +217,7 @@ internal sealed class FunctionRunner
         using var rerun = new Rerun(this, call);
         while (await rerun.PrepareAsync(outcome))
         {
-            outcome = await RunAgainAsync(function, call, rerun);
+            outcome = await rerun.AdmitAsync() ?? await RunAgainAsync(function, call, rerun);
         }
 
         return outcome;

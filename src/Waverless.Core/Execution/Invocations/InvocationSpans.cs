@@ -62,7 +62,7 @@ internal sealed class InvocationSpans(uint node) : IDisposable
     /// <summary>Ends the span of a local run or of a remote call.</summary>
     public static void End(Activity span, InvocationStatus status)
     {
-        if (status != InvocationStatus.Completed)
+        if (status is not (InvocationStatus.Completed or InvocationStatus.Throttled))
         {
             var name = status.ToString();
             span.SetTag("error.type", name);

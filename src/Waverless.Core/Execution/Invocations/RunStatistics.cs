@@ -57,7 +57,11 @@ internal sealed class RunStatistics
         var runs = function.Runs is { IsEvicted: false } known
             ? known
             : function.Runs = Of(function.Address);
-        runs.Tally.Record((long)end.Micros, !end.Result.IsCompleted, end.IsCold);
+        runs.Tally.Record(
+            (long)end.Micros,
+            end.Result.Status is not (InvocationStatus.Completed or InvocationStatus.Throttled),
+            end.IsCold
+        );
     }
 
     /// <summary>

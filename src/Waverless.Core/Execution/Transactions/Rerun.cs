@@ -73,6 +73,10 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
         return !IsCancelledOrExpired();
     }
 
+    /// <inheritdoc cref="CallLimiter.AdmitRerunAsync"/>
+    public ValueTask<FunctionOutcome?> AdmitAsync() =>
+        new CallLimiter(runner, call.Invocation).AdmitRerunAsync(call.Cancellation);
+
     public void Dispose() => Turn?.Dispose();
 
     private bool IsCancelledOrExpired() =>

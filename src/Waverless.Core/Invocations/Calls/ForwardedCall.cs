@@ -25,5 +25,6 @@ internal readonly record struct ForwardedCall(
         status
             is InvocationStatus.Unavailable
                 or InvocationStatus.Overloaded
-                or InvocationStatus.QueueFull;
+                or InvocationStatus.QueueFull
+                or InvocationStatus.Throttled;
 }

@@ -23,7 +23,10 @@ public static class InvocationResultJsonExtensions
             : throw new InvocationRefusedException(
                 result.Status,
                 $"The result has no value, because the function ended with {result.Status}: {result.Error}"
-            );
+            )
+            {
+                Throttle = result.Throttle,
+            };
 
     /// <inheritdoc cref="ReadJson{T}(InvocationResult, JsonTypeInfo{T})"/>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]

@@ -1,11 +1,13 @@
 using Waverless.Apps;
 using Waverless.Diagnostics;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Runtime;
 
@@ -35,6 +37,12 @@ internal interface IWorkflowHost
 
     /// <summary>Metrics and log entries of workflows.</summary>
     WorkflowReports Reports { get; }
+
+    /// <summary>Queues of the steps that wait for named limits.</summary>
+    Lazy<StepQueues> StepQueues { get; }
+
+    /// <summary>Returns a function that tries once to send a message, also after the invocation.</summary>
+    Func<Task> CreateSender(Message message);
 
     /// <summary>Runs an action after the invocation's final commit, if that commit succeeds.</summary>
     void OnCommitted(Action action);

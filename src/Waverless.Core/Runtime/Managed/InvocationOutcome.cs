@@ -41,6 +41,11 @@ internal static class InvocationOutcome
         CancellationToken caller
     )
     {
+        if (Throttle.Of(exception, environment.Time) is { } later)
+        {
+            return later.ToResult(exception.Message);
+        }
+
         var result = ResultOf(environment, context, exception, caller);
         return IsRoutine(result.Status)
             ? result

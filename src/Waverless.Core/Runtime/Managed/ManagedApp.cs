@@ -66,6 +66,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         {
             Placeholders = function.Placeholders,
         };
+        using var held = HeldLimits.Enter(call.Function.LimitedBy);
         LoggerCapture.Begin(host);
         FairnessScope.Enter(call.Inherited);
         Task<InvocationResult>? leftBehind = null;

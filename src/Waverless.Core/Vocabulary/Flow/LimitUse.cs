@@ -10,6 +10,9 @@ public sealed record LimitUse(string Name, int Cost = 1)
     /// <summary>Maximum number of limits of one function or step.</summary>
     internal const int PerRunMax = 16;
 
+    /// <summary>Whether the run shares the slot and circuit of a permit, and takes only the rates.</summary>
+    internal bool IsRateOnly { get; init; }
+
     /// <summary>Returns why this use cannot be added to the given uses. Null if it can.</summary>
     internal string? FindError(IReadOnlyCollection<LimitUse> others) =>
         NameRules.RefuseFunction(Name ?? "") is { } reason

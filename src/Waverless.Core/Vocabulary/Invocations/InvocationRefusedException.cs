@@ -11,6 +11,12 @@ public sealed class InvocationRefusedException(InvocationStatus status, string m
     /// <summary>Status of the invocation if the function does not handle the exception.</summary>
     public InvocationStatus Status { get; } = status;
 
+    /// <inheritdoc cref="InvocationResult.RetryAfter"/>
+    public TimeSpan? RetryAfter => Throttle?.Delay;
+
+    /// <inheritdoc cref="InvocationResult.Throttle"/>
+    internal Throttle? Throttle { get; init; }
+
     /// <summary>
     /// Fields of the input that are not valid. Null if the exception has another reason.
     /// </summary>

@@ -20,7 +20,7 @@ public readonly record struct InvocationResult(
     CascadeReport? Cascade = null
 )
 {
-    // Holds Head, Invalid or StackTrace. A result has at most one of them, and sharing one field keeps this
+    // Holds Head, Invalid, StackTrace or Throttle. A result has at most one, and sharing a field keeps this
     // frequently copied struct small. Setting such a property to null leaves the field unchanged.
     private readonly object? _details = null;
 
@@ -36,6 +36,17 @@ public readonly record struct InvocationResult(
 
     /// <summary>Headers that the function has set for the HTTP response. Default: none.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> HttpHeaders => Head?.ClientHeaders ?? [];
+
+    /// <summary>Time to wait before a retry. Null unless the call was throttled.</summary>
+    public TimeSpan? RetryAfter => Throttle?.Delay;
+
+    /// <summary>Null unless the status is <see cref="InvocationStatus.Throttled"/>.</summary>
+    internal Throttle? Throttle
+    {
+        get =>
+            Status == InvocationStatus.Throttled ? _details as Throttle ?? Throttle.Default : null;
+        init => _details = value ?? _details;
+    }
 
     /// <summary>Status and headers of the HTTP response. Null if the function has set none.</summary>
     internal ResponseHead? Head

@@ -133,4 +133,10 @@ public enum InvocationStatus
     /// Retry the call if the deadlock was caused by locks that were taken in different orders.
     /// </summary>
     Deadlock,
+
+    /// <summary>
+    /// A named limit has refused the call, or the function has asked for a later retry. Retry after
+    /// <see cref="InvocationResult.RetryAfter"/>.
+    /// </summary>
+    Throttled,
 }

@@ -79,6 +79,9 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// </summary>
     public const string WholeValues = "/whole";
 
+    /// <summary>Value of <see cref="Name"/> for a retry that does not count as an attempt.</summary>
+    public const string Deferral = "/later";
+
     /// <summary>Name of the step or event.</summary>
     public string Name { get; init; } = "";
 
@@ -109,6 +112,8 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
 
     /// <summary>Whether the item is the error of an attempt of a step, or of a call.</summary>
     public bool IsError => Kind is HistoryKind.Failed or HistoryKind.Retrying;
+
+    public bool IsDeferral => Kind == HistoryKind.Retrying && Name == Deferral;
 
     /// <summary>Stack trace of an error. Null if there is none.</summary>
     public string? StackTrace => IsError ? Type : null;

@@ -141,9 +141,13 @@ internal sealed class WorkflowTimeline
                 Error = Encoding.UTF8.GetString(item.Data.Span),
                 StackTrace = StackTraceOf(step, item),
             },
+            HistoryKind.Retrying when item is { IsDeferral: true, Data.IsEmpty: true } => step with
+            {
+                DueAt = Time(item.DueMs),
+            },
             HistoryKind.Retrying => step with
             {
-                FailedAttempts = step.FailedAttempts + 1,
+                FailedAttempts = step.FailedAttempts + (item.IsDeferral ? 0 : 1),
                 Error = Encoding.UTF8.GetString(item.Data.Span),
                 StackTrace = StackTraceOf(step, item),
                 DueAt = Time(item.DueMs),

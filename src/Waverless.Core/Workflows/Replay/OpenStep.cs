@@ -1,3 +1,6 @@
+using System.Collections.Immutable;
+using Waverless.Flow;
+
 namespace Waverless.Workflows;
 
 /// <summary>Runs the code of a step and returns its result as JSON.</summary>
@@ -35,6 +38,23 @@ internal sealed class OpenStep(HistoryItem item)
 
     /// <summary>Maximum duration of an attempt. Null for the timeout of the function.</summary>
     public TimeSpan? Timeout { get; init; }
+
+    public ImmutableArray<LimitUse> Limits { get; init; } = [];
+
+    /// <summary>Names the limits and costs. Steps with the same text wait in one queue.</summary>
+    public string LimitGroup =>
+        field ??= string.Join(
+            ", ",
+            Limits.Select(use =>
+                use.Cost == 1 ? $"'{use.Name}'" : $"'{use.Name}' (cost {use.Cost})"
+            )
+        );
+
+    /// <summary>Whether the step waits for its limits.</summary>
+    public bool IsHeld { get; set; }
+
+    /// <summary>Number of retries that did not count as attempts.</summary>
+    public int Deferrals { get; set; }
 
     /// <summary>Ends the step when its branch has lost a race, or when its token is cancelled.</summary>
     public CancellationTokenRegistration Registration { get; set; }
@@ -105,6 +125,7 @@ internal sealed class OpenStep(HistoryItem item)
         var due = DateTimeOffset.FromUnixTimeMilliseconds(item.DueMs);
         return item
             + (item.DueMs == 0 ? "" : $" until {due:yyyy-MM-dd HH:mm:ss} UTC")
+            + (IsHeld ? $", held back by the limit {LimitGroup}" : "")
             + (IgnoredReason is null ? "" : $". An unreadable event was ignored: {IgnoredReason}");
     }
 }

@@ -10,11 +10,18 @@ internal sealed class OpenSteps
     private readonly SortedDictionary<long, OpenStep> _open = [];
     private readonly SortedDictionary<long, OpenStep> _ready = [];
     private readonly SortedSet<OpenStep> _waits = new(ByDueTime);
+    private Dictionary<string, SortedDictionary<long, OpenStep>>? _held;
 
     /// <summary>The steps in the order in which they began.</summary>
     public IReadOnlyCollection<OpenStep> All => _open.Values;
 
     public bool IsEmpty => _open.Count == 0;
+
+    /// <summary>Whether steps wait for named limits.</summary>
+    public bool HasHeldSteps => _held?.Count > 0;
+
+    /// <summary>The distinct values of <see cref="OpenStep.LimitGroup"/> among the held steps.</summary>
+    public string[] HeldGroups => _held is null ? [] : [.. _held.Keys];
 
     /// <summary>Whether there are steps whose code is ready to be started.</summary>
     public bool HasReadySteps => _ready.Count > 0;
@@ -45,12 +52,37 @@ internal sealed class OpenSteps
     /// <summary>Records a failed attempt. The step is not ready until <see cref="Retry"/>.</summary>
     public void Postpone(OpenStep step, HistoryItem item)
     {
-        step.FailedAttempts++;
+        step.FailedAttempts += item.IsDeferral ? 0 : 1;
+        step.Deferrals += item.IsDeferral ? 1 : 0;
         step.LastError = item.Data;
         _ready.Remove(step.Number);
     }
 
-    public void Retry(OpenStep step) => _ready[step.Number] = step;
+    public void Retry(OpenStep step)
+    {
+        Unhold(step);
+        _ready[step.Number] = step;
+    }
+
+    /// <summary>Keeps a step that was taken, but has no permit, until <see cref="ResumeFirst"/>.</summary>
+    public void Hold(OpenStep step)
+    {
+        if (!(_held ??= []).TryGetValue(step.LimitGroup, out var group))
+        {
+            _held.Add(step.LimitGroup, group = []);
+        }
+
+        (group[step.Number], step.IsHeld) = (step, true);
+    }
+
+    /// <summary>Makes the first held step of a group ready, if there is one.</summary>
+    public void ResumeFirst(string group)
+    {
+        if (_held?.GetValueOrDefault(group) is { } steps)
+        {
+            Retry(steps.Values.First());
+        }
+    }
 
     /// <summary>Removes and returns the next step that is ready to run. Null if there is none.</summary>
     public OpenStep? TakeReadyStep()
@@ -70,6 +102,7 @@ internal sealed class OpenSteps
         _open.Remove(step.Number);
         _ready.Remove(step.Number);
         _waits.Remove(step);
+        Unhold(step);
         step.Registration.Unregister();
         Closed.Add(step);
     }
@@ -93,4 +126,19 @@ internal sealed class OpenSteps
         _open
             .Values.Where(step => step.Item.Kind == HistoryKind.Wait && step.Item.Name == name)
             .MaxBy(step => step.InputsAtStart);
+
+    private void Unhold(OpenStep step)
+    {
+        if (
+            step.IsHeld
+            && _held![step.LimitGroup] is var group
+            && group.Remove(step.Number)
+            && group.Count == 0
+        )
+        {
+            _held.Remove(step.LimitGroup);
+        }
+
+        step.IsHeld = false;
+    }
 }

@@ -1,3 +1,5 @@
+using Waverless.Flow;
+
 namespace Waverless.Workflows;
 
 /// <summary>
@@ -138,6 +140,9 @@ internal sealed class StepAttempt : IDisposable
     public Task<StepEnd>? Ended { get; set; }
 
     public bool IsAbandoned { get; set; }
+
+    /// <summary>Null if the step has no named limits.</summary>
+    public LimitPermit? Permit { get; init; }
 
     public void Cancel()
     {

@@ -44,6 +44,11 @@ internal sealed class StepLoop(
                     Running.CancelAll(abandons: run.HasEnded || progress.Termination is not null);
                 }
 
+                if (run.Open.HasHeldSteps)
+                {
+                    runner.Limits.ResumeSteps();
+                }
+
                 var isReady = !progress.IsEnding && run.Open.HasReadySteps;
                 var mayStart = isReady && !ShouldYield && !Running.HoldsConnection;
                 if (!mayStart && Running.Count == 0)
@@ -60,6 +65,12 @@ internal sealed class StepLoop(
                 if (mayStart)
                 {
                     runner.StartSteps();
+                }
+
+                if (Running.Count == 0)
+                {
+                    // All steps wait for their limits.
+                    continue;
                 }
 
                 await Running.WaitAsync(orForMessage: true);
@@ -125,7 +136,11 @@ internal sealed class StepLoop(
             outcome = outcome with { Kind = HistoryKind.Failed, DueMs = 0 };
         }
 
-        if (outcome.Kind != HistoryKind.Completed && !run.Cancellation.IsPending)
+        if (
+            outcome.Kind != HistoryKind.Completed
+            && !run.Cancellation.IsPending
+            && !(outcome.IsDeferral && end.Thrown is null)
+        )
         {
             turn.Host.Reports.CountStepFailure(turn.Address);
         }

@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Invocations;
 
 namespace Waverless.Workflows;
@@ -12,8 +13,13 @@ internal sealed class StepRunner(
     RunningSteps steps
 )
 {
+    /// <summary>Number of deferrals after which a step's delays grow, to bound its history.</summary>
+    private const int PromptDeferralsMax = 100;
+
     // Completes when the steps that began together on another thread have reached their first await.
     private Task _lastStart = Task.CompletedTask;
+
+    public StepLimits Limits => field ??= new(turn, run.Open, steps);
 
     /// <summary>Starts the steps that are ready.</summary>
     public void StartSteps()
@@ -21,7 +27,20 @@ internal sealed class StepRunner(
         _lastStart = Task.CompletedTask;
         while (run.Open.TakeReadyStep() is { } step)
         {
-            var attempt = new StepAttempt(turn.Function.Resources.InterruptToken);
+            LimitPermit? permit = null;
+            if (
+                !step.Limits.IsEmpty
+                && Limits.FindError(step) is null
+                && (permit = Limits.TryStart(step)) is null
+            )
+            {
+                continue;
+            }
+
+            var attempt = new StepAttempt(turn.Function.Resources.InterruptToken)
+            {
+                Permit = permit,
+            };
             steps.Add(step.Number, attempt);
             if (run.Cancellation.IsPending)
             {
@@ -53,6 +72,12 @@ internal sealed class StepRunner(
         var hasChangedRows = false;
         try
         {
+            if (!step.Limits.IsEmpty && Limits.FindError(step) is { } invalid)
+            {
+                throw new StepFailedException(invalid);
+            }
+
+            using var held = HeldLimits.Enter(step.Limits);
             scope.Enter();
             if (usesSql)
             {
@@ -69,10 +94,21 @@ internal sealed class StepRunner(
                     throw new InvocationRefusedException(failure.Status, failure.Reason);
                 }
             }
+
+            attempt.Permit?.Succeeded();
+        }
+        catch (Exception failure) when (Throttle.Of(failure, turn.Host.Time) is { } later)
+        {
+            attempt.Permit?.Report(later.ToResult(), turn.Call.Function.Retry);
+            outcome = Deferral(step, later, "");
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            (outcome, thrown, hasChangedRows) = (OutcomeOf(step, failure), failure, false);
+            (outcome, thrown, hasChangedRows) = (OutcomeOf(step, attempt, failure), failure, false);
+        }
+        finally
+        {
+            attempt.Permit?.Release();
         }
 
         if (!hasChangedRows)
@@ -146,7 +182,7 @@ internal sealed class StepRunner(
                 $"The result has {result.Length} bytes; expected at most {WorkflowLimits.ResultBytesMax}."
             );
 
-    private HistoryItem OutcomeOf(OpenStep step, Exception failure)
+    private HistoryItem OutcomeOf(OpenStep step, StepAttempt attempt, Exception failure)
     {
         var text = RunFailures.TextOf(failure);
         if (failure is StepFailedException)
@@ -161,6 +197,16 @@ internal sealed class StepRunner(
             : ErrorClass.Failed;
         var attempts = step.FailedAttempts + 1;
         var retry = turn.Call.Function.Retry;
+        var isCancelled = attempt.Token.IsCancellationRequested && error != ErrorClass.TimedOut;
+        if (
+            !isCancelled
+            && PermitReports.MayBeOutage(error, retry)
+            && attempt.Permit?.Failed() == false
+        )
+        {
+            return Deferral(step, Throttle.Default, text);
+        }
+
         if (turn.Host.Retries.GetDelay(attempts, retry, error, step.AttemptsMax) is not { } wait)
         {
             return Failure(step.Number, text);
@@ -172,6 +218,16 @@ internal sealed class StepRunner(
             DueMs = turn.NowMs + (long)wait.TotalMilliseconds,
         };
     }
+
+    private HistoryItem Deferral(OpenStep step, Throttle later, string error) =>
+        new(HistoryKind.Retrying, step.Number, turn.NowMs)
+        {
+            Name = HistoryItem.Deferral,
+            Data = Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(error)),
+            DueMs =
+                turn.NowMs
+                + Math.Max(later.DelayMs, (step.Deferrals - PromptDeferralsMax) * 1_000L),
+        };
 
     private HistoryItem Failure(long step, string text) =>
         HistoryItem.Failure(step, turn.NowMs, text);

@@ -42,6 +42,9 @@ internal sealed class TurnContext
     /// <summary>Whether the workflow's own code has a service that ends with this turn.</summary>
     public bool UsesScope { get; private set; }
 
+    /// <summary>Limit groups for which steps wait after the turn. Null if the code has not run.</summary>
+    public string[]? HeldGroups { get; set; }
+
     public Invocation Call => Function.Call;
 
     public EventRecord Event => Call.Event!;

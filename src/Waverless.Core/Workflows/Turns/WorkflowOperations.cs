@@ -45,6 +45,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 Code = code,
                 AttemptsMax = options?.Attempts,
                 Timeout = options?.Timeout,
+                Limits = options?.Limits ?? [],
             }
         ).Ended;
     }

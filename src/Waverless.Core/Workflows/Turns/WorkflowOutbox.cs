@@ -92,26 +92,30 @@ internal sealed class WorkflowOutbox(FunctionAddress address, PartitionId partit
         WorkflowInput message,
         TimeSpan delay,
         ReadOnlyMemory<byte> payload = default
+    ) => Batch.Add(ToSelf(message, delay, payload));
+
+    public Message ToSelf(
+        WorkflowInput message,
+        TimeSpan delay,
+        ReadOnlyMemory<byte> payload = default
     ) =>
-        Batch.Add(
-            new Message(
-                address,
-                payload,
-                new MessageOptions
-                {
-                    OrderingKey = id,
-                    Delay = delay < MessageLimits.DelayMax ? delay : MessageLimits.DelayMax,
-                }
-            )
+        new(
+            address,
+            payload,
+            new MessageOptions
             {
-                Home = partition,
-                Request = message.Encode(),
-                LeavesCascade = true,
-                IsBound = true,
-                PartitionKey = message.IsStart ? StartKey : null,
-                IsFromWorkflow = true,
+                OrderingKey = id,
+                Delay = delay < MessageLimits.DelayMax ? delay : MessageLimits.DelayMax,
             }
-        );
+        )
+        {
+            Home = partition,
+            Request = message.Encode(),
+            LeavesCascade = true,
+            IsBound = true,
+            PartitionKey = message.IsStart ? StartKey : null,
+            IsFromWorkflow = true,
+        };
 
     public void Reply(
         ReplyAddress parent,

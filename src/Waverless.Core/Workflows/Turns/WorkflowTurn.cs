@@ -88,6 +88,15 @@ internal sealed class WorkflowTurn(
         }
         finally
         {
+            if (turn.Host.StepQueues.IsValueCreated)
+            {
+                turn.Host.StepQueues.Value.EndTurn(
+                    turn.Address,
+                    turn.Id,
+                    journal?.Status.HasEnded == true ? [] : turn.HeldGroups
+                );
+            }
+
             await turn.ReleaseAsync();
 
             // The host masks only the values in this turn's message. An abandoned step can still log, so
@@ -212,12 +221,13 @@ internal sealed class WorkflowTurn(
         await progress.RestoreProgressAsync();
         loaded.Context.Turn.IsReplaying = false;
         var isPaused = false;
+        StepRunner? runner = null;
 
         // The loop also receives the replies that wait behind this one, so that they share a commit.
         var isReply = turn.Input.Kind is WorkflowInputKind.Result or WorkflowInputKind.Failure;
-        if (!progress.IsEnding && (run.Open.HasReadySteps || isReply))
+        if (!progress.IsEnding && (run.Open.HasReadySteps || run.Open.HasHeldSteps || isReply))
         {
-            var runner = new StepRunner(turn, definition, run, progress.Running);
+            runner = new StepRunner(turn, definition, run, progress.Running);
             isPaused = !await new StepLoop(turn, journal, timers, run, progress).RunAsync(runner);
         }
 
@@ -231,6 +241,12 @@ internal sealed class WorkflowTurn(
         foreach (var step in run.HasEnded && !run.Open.IsEmpty ? run.Open.All : [])
         {
             timers.Discard(step.Number, step.Item.DueMs);
+        }
+
+        turn.HeldGroups = progress.IsEnding ? [] : run.Open.HeldGroups;
+        if (turn.HeldGroups is not [])
+        {
+            runner!.Limits.ScheduleCheck();
         }
 
         await timers.DeleteTimeoutsAsync();

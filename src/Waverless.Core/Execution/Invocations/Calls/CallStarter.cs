@@ -1,12 +1,13 @@
 using System.Runtime.CompilerServices;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Invocations.Idempotency;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;
 
-/// <summary>Starts admitted calls on a suitable thread, and at most once per idempotency key.</summary>
+/// <summary>Starts admitted calls within their named limits, and at most once per idempotency key.</summary>
 internal sealed class CallStarter(
     FunctionRunner runner,
     IGuestThreads threads,
@@ -40,6 +41,84 @@ internal sealed class CallStarter(
         );
 
     public ValueTask<InvocationResult> RunAsync(
+        DeployedFunction function,
+        Invocation invocation,
+        ResultSlot? slot,
+        long now,
+        CancellationToken ct
+    ) =>
+        function.Manifest.LimitedBy.IsEmpty
+            ? StartAsync(function, invocation, slot, now, ct)
+            : RunLimitedAsync(function, invocation, slot, ct);
+
+    private async ValueTask<InvocationResult> RunLimitedAsync(
+        DeployedFunction function,
+        Invocation invocation,
+        ResultSlot? slot,
+        CancellationToken ct
+    )
+    {
+        var acquiring = new CallLimiter(runner, invocation).AcquireAsync(
+            ct.CanBeCanceled ? ct : runner.Stopping
+        );
+
+        // A guest that is called by another guest must stay on its caller's thread.
+        var (permit, refusal) =
+            invocation.CallDepth > 0
+            && function.App.Loaded.Traits.RunsSynchronously
+            && threads.IsGuestThread
+                ? runner.Waiter.Wait(acquiring)
+                : await acquiring;
+        if (permit is null)
+        {
+            return runner.Listeners.Rejected(function, refusal);
+        }
+
+        try
+        {
+            var result = await StartAsync(
+                function,
+                invocation,
+                slot,
+                runner.Time.GetTimestamp(),
+                ct
+            );
+
+            // A caller must not be able to open the circuit for others by choosing a short timeout.
+            if (
+                result.Status == InvocationStatus.TimedOut
+                && invocation.Request?.Timeout < function.Manifest.Limits.Timeout / 2
+            )
+            {
+                return result;
+            }
+
+            if (
+                !permit.Report(result, function.Manifest.Retry)
+                && !result.IsCompleted
+                && invocation.CallDepth > 0
+            )
+            {
+                // The circuit is open, so the failure must not cost the calling event an attempt.
+                return Throttle.Default.ToResult(
+                    $"'{function.Address}' is paused after repeated failures; try again later."
+                );
+            }
+
+            return result.Throttle is { IsRequested: true } later
+                ? result with
+                {
+                    Throttle = later with { IsRequested = false },
+                }
+                : result;
+        }
+        finally
+        {
+            permit.Release();
+        }
+    }
+
+    private ValueTask<InvocationResult> StartAsync(
         DeployedFunction function,
         Invocation invocation,
         ResultSlot? slot,

@@ -142,7 +142,12 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
     }
 
     private static bool MayRunAgain(InvocationStatus status) =>
-        status is not (InvocationStatus.TimedOut or InvocationStatus.Cancelled);
+        status
+            is not (
+                InvocationStatus.TimedOut
+                or InvocationStatus.Cancelled
+                or InvocationStatus.Throttled
+            );
 
     /// <summary>
     /// Returns the outcome of a duplicate run: another run has already completed the event. The

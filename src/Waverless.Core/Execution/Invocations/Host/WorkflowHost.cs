@@ -41,6 +41,31 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
         FairnessScope.Enter(run.Call.Inherited);
     }
 
+    public Lazy<StepQueues> StepQueues => run.Runner.StepQueues;
+
+    public Func<Task> CreateSender(Message message)
+    {
+        var (commits, home) = (run.Commits, run.Call.Home);
+        var origin = run.Origin() with { Messages = [message], Cascade = default, Guard = null };
+        return async () =>
+        {
+            try
+            {
+                await commits.CommitAsync(
+                    home.App,
+                    home,
+                    new Commit(),
+                    origin,
+                    CancellationToken.None
+                );
+            }
+            catch (StorageException)
+            {
+                // The store reports its own failures, and a stored message resumes the workflow later.
+            }
+        };
+    }
+
     public void OnCommitted(Action action) => run.EnsureTransaction().Committed += action;
 
     public DeployedFunction Function => run.Function;

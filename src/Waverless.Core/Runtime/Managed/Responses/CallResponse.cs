@@ -115,7 +115,10 @@ internal static class CallResponse
                 caller is null ? result.Status : StatusOfCaller(result.Status),
                 $"The call to '{callee}'{(caller is { } by ? $" by '{by}'" : "")} failed with "
                     + $"{result.Status}: {result.Error}"
-            );
+            )
+            {
+                Throttle = result.Throttle,
+            };
         }
     }
 
@@ -129,6 +132,7 @@ internal static class CallResponse
     private static InvocationStatus StatusOfCaller(InvocationStatus callee) =>
         callee
             is InvocationStatus.QueueFull
+                or InvocationStatus.Throttled
                 or InvocationStatus.Overloaded
                 or InvocationStatus.Unavailable
                 or InvocationStatus.TimedOut

@@ -1,0 +1,149 @@
+using System.Collections.Immutable;
+using Waverless.Apps;
+using Waverless.Flow;
+
+namespace Waverless.Invocations;
+
+/// <summary>Takes the named limits for calls, and for runs that are repeated after a conflict.</summary>
+internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
+{
+    /// <summary>Returns the permit of a call, or null and the call's result.</summary>
+    /// <remarks>
+    /// Only a nested call waits. A call under a limit of its caller shares the caller's slot, because
+    /// callers that hold all slots would otherwise wait forever.
+    /// </remarks>
+    public async ValueTask<(LimitPermit? Permit, InvocationResult Refusal)> AcquireAsync(
+        CancellationToken ct
+    )
+    {
+        var uses = call.Function.LimitedBy;
+        for (var index = 0; index < uses.Length; index++)
+        {
+            if (IsHeldByCaller(uses[index].Name))
+            {
+                uses = uses.SetItem(index, uses[index] with { IsRateOnly = true });
+            }
+        }
+
+        var isNested = call.CallDepth > 0 || uses != call.Function.LimitedBy;
+        var (permit, wait) = await TakeAsync(uses, isNested ? WaitMax() : TimeSpan.Zero, ct);
+        if (permit is not null)
+        {
+            return (permit, default);
+        }
+
+        // The caller's retry would use up the rate again before it makes this call.
+        return (
+            null,
+            wait is { Reason: WaitReason.LimitRate, Limit: { } limit } && IsHeldByCaller(limit)
+                ? InvocationResult.Fail(
+                    InvocationStatus.Deadlock,
+                    $"'{call.Address}' cannot start in time, because its callers use up the rate of "
+                        + $"the limit '{limit}'. Put the limit on either the function or its caller."
+                )
+                : Refusal(wait, ct)
+        );
+    }
+
+    /// <summary>Takes the rates for another run. Returns null, or the outcome after a refusal.</summary>
+    public ValueTask<FunctionOutcome?> AdmitRerunAsync(CancellationToken ct) =>
+        call.Function.LimitedBy.IsEmpty ? default : TakeRatesAsync(ct);
+
+    private async ValueTask<FunctionOutcome?> TakeRatesAsync(CancellationToken ct)
+    {
+        var rates = call.Function.LimitedBy.Select(use => use with { IsRateOnly = true });
+        var (permit, wait) = await TakeAsync([.. rates], TimeSpan.Zero, ct);
+        permit?.Release();
+        return permit is null ? new FunctionOutcome(Refusal(wait, ct), false) : null;
+    }
+
+    private async ValueTask<(LimitPermit?, FlowWait)> TakeAsync(
+        ImmutableArray<LimitUse> uses,
+        TimeSpan waitMax,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            var taking = runner.Limiter.AcquireAsync(uses, call.FairnessKey, waitMax, ct);
+
+            // The test host advances its clock past a running function only if the function has a timer.
+            using var timer =
+                taking.IsCompleted || waitMax == TimeSpan.Zero
+                    ? null
+                    : new CancellationTokenSource(waitMax, runner.Time);
+            return await taking;
+        }
+        catch (OperationCanceledException)
+        {
+            return default;
+        }
+    }
+
+    /// <summary>Leaves half of their time to the call and its callers, so that none times out.</summary>
+    private TimeSpan WaitMax()
+    {
+        var wait = call.Deadline.Remaining(runner.Time) / 2;
+        for (var caller = call.Parent; caller is not null; caller = caller.Parent)
+        {
+            var used = runner.Time.GetElapsedTime(caller.StartTimestamp);
+            var left = (caller.Deadline.Remaining(runner.Time) - used) / 2;
+            wait = left < wait ? left : wait;
+        }
+
+        return wait > TimeSpan.Zero ? wait : TimeSpan.Zero;
+    }
+
+    private bool IsHeldByCaller(string limit)
+    {
+        var outermost = call;
+        while (outermost.Parent is { } caller)
+        {
+            if (Uses(caller.Function, limit))
+            {
+                return true;
+            }
+
+            outermost = caller;
+        }
+
+        foreach (var remote in outermost.RemoteCaller?.Chain ?? [])
+        {
+            if (
+                FunctionAddress.TryParse(remote.Function, out var address)
+                && runner.Commits.Catalog.TryFind(address.App, address.Function, out var caller)
+                && Uses(caller.Manifest, limit)
+            )
+            {
+                return true;
+            }
+        }
+
+        return HeldLimits.Contains(limit);
+    }
+
+    private static bool Uses(FunctionManifest function, string limit) =>
+        function.LimitedBy.Any(use => use.Name == limit);
+
+    private InvocationResult Refusal(in FlowWait wait, CancellationToken ct)
+    {
+        if (ct.IsCancellationRequested)
+        {
+            return CallRejection.Cancelled(call.Address);
+        }
+
+        var reason = wait.Reason switch
+        {
+            WaitReason.LimitRate => "has reached its rate",
+            WaitReason.LimitConcurrency => "has no free slot",
+            WaitReason.CircuitOpen => "is paused after repeated failures",
+            _ => "is held back",
+        };
+        return Throttle
+            .FromMs((wait.Until - runner.Time.GetUtcNow())?.TotalMilliseconds, isRequested: false)
+            .ToResult(
+                $"The limit '{wait.Limit}' of '{call.Address}' {reason}"
+                    + $"{(wait.IsForKey ? " for this key" : "")}; try again later."
+            );
+    }
+}

@@ -1,0 +1,33 @@
+using System.Net.Http.Headers;
+
+namespace Waverless.Flow;
+
+/// <summary>Thrown by a function or workflow step that must run again later.</summary>
+/// <remarks>
+/// The run does not count as a failure, and its uncommitted writes are discarded. An event or step runs
+/// again after the delay without using an attempt, and an HTTP caller gets the status 429. The named limits
+/// of the run are held back for the delay, which is at least 100 ms and at most 24 hours.
+/// </remarks>
+public sealed class RetryLaterException : Exception
+{
+    /// <summary>Asks for a retry after a delay.</summary>
+    /// <param name="delay">The delay. Null for one second.</param>
+    public RetryLaterException(TimeSpan? delay)
+        : base("A later retry was requested.") => Delay = delay;
+
+    /// <summary>Asks for a retry at a time.</summary>
+    /// <param name="time">The time. Null for a delay of one second.</param>
+    public RetryLaterException(DateTimeOffset? time)
+        : this(delay: null) => Time = time;
+
+    /// <summary>Asks for the retry that an HTTP response has requested.</summary>
+    /// <param name="retryAfter">The header <c>Retry-After</c>. Null for a delay of one second.</param>
+    public RetryLaterException(RetryConditionHeaderValue? retryAfter)
+        : this(retryAfter?.Delta) => Time = retryAfter?.Date;
+
+    /// <summary>The requested delay. Null if none was given.</summary>
+    public TimeSpan? Delay { get; }
+
+    /// <summary>The requested time. Null if none was given.</summary>
+    public DateTimeOffset? Time { get; }
+}
