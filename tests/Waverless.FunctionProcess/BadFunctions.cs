@@ -17,6 +17,13 @@ internal static partial class BadFunctions
         functions
             .Add("fail", Fail)
             .Add("bad_payload", call => throw new BadPayloadException($"'{call.Text}' is no good."))
+            .Add(
+                "retry_later",
+                call =>
+                    throw new RetryLaterException(
+                        TimeSpan.FromSeconds(double.Parse(call.Text, CultureInfo.InvariantCulture))
+                    )
+            )
             .Add("spin", SpinAsync)
             .Add(
                 "spin_deaf",

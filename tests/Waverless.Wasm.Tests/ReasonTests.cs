@@ -59,6 +59,29 @@ public sealed class ReasonTests
         Assert.Contains("fatal error: out of memory", result.Error, Ordinal);
     }
 
+    [Theory]
+    [InlineData(75, "Retry-After: 30", 30.0)]
+    [InlineData(75, "try again later", null)]
+    [InlineData(1, "Retry-After: 30", null)]
+    public async Task A_later_retry_needs_both_the_exit_code_and_the_header(
+        int code,
+        string output,
+        double? seconds
+    )
+    {
+        var result = await RunAsync(
+            $"""
+            (data (i32.const 64) "{output}\n")
+            (func (export "_start")
+              (i32.store (i32.const 0) (i32.const 64))
+              (i32.store (i32.const 4) (i32.const 16))
+              (drop (call $write (i32.const 1) (i32.const 0) (i32.const 1) (i32.const 8)))
+              (call $exit (i32.const {code})))
+            """
+        );
+        Assert.Equal(seconds, result.RetryAfter?.TotalSeconds);
+    }
+
     private const StringComparison Ordinal = StringComparison.Ordinal;
 
     private static async Task<InvocationResult> RunAsync(string text)

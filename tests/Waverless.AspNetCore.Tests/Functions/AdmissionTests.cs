@@ -1,8 +1,11 @@
 using System.Net.Sockets;
 using System.Text;
+using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Flow;
 using Waverless.Invocations;
 
 namespace Waverless.AspNetCore.Functions;
@@ -35,6 +38,39 @@ public sealed class AdmissionTests
         await second.ProblemAsync(429, "queue_full");
         Assert.Equal("1", second.Headers.RetryAfter!.ToString());
         Assert.Equal("done", await first);
+    }
+
+    [Fact]
+    public async Task A_named_limit_and_a_later_retry_return_429_with_the_delay()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddLimit("api", limit => limit.Rate(1, TimeSpan.FromHours(1)))
+                .AddFunction("app/limited", () => "done", f => f.Get().Get("/own").Limit("api"))
+                .AddFunction(
+                    "app/busy",
+                    string () => throw new RetryLaterException(TimeSpan.FromSeconds(6.5))
+                )
+        );
+
+        Assert.Equal("done", await node.Client.GetStringAsync("/own"));
+        var (limited, busy) = (
+            await node.Client.GetAsync("/app/limited"),
+            await node.Client.GetAsync("/app/busy")
+        );
+
+        await limited.ProblemAsync(429, "throttled");
+        Assert.InRange(limited.Headers.RetryAfter!.Delta!.Value.TotalMinutes, 30, 70);
+        await busy.ProblemAsync(429, "throttled");
+        Assert.Equal("7", busy.Headers.RetryAfter!.ToString());
+        Assert.Equal(
+            2,
+            node.Services.GetRequiredService<EndpointDataSource>()
+                .Endpoints.Count(endpoint =>
+                    endpoint
+                        .Metadata.OfType<IProducesResponseTypeMetadata>()
+                        .Any(response => response.StatusCode == 429)
+                )
+        );
     }
 
     [Fact]

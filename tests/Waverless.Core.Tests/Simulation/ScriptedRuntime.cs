@@ -78,6 +78,10 @@ internal sealed class ScriptedRuntime : IFunctionRuntime
             {
                 return await scripts[call.FunctionIndex](new ScriptCall(call, host, ct));
             }
+            catch (Exception failure) when (Throttle.Of(failure, TimeProvider.System) is { } later)
+            {
+                return later.ToResult();
+            }
             catch (InvocationRefusedException refused)
             {
                 return InvocationResult.Fail(refused.Status, refused.Message);

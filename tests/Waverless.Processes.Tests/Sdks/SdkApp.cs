@@ -17,6 +17,7 @@ public abstract class SdkApp(string tool) : IAsyncLifetime
         fns:
           echo: {rpc: }
           fail: {rpc: }
+          retry_later: {rpc: }
           bad_payload: {rpc: }
           spin: {rpc: }
           busy: {rpc: }

@@ -53,6 +53,19 @@ public abstract class SdkContract<TApp>(TApp app) : IClassFixture<TApp>
     }
 
     [Fact]
+    public async Task A_request_for_a_later_retry_passes_through_a_calling_function()
+    {
+        Assert.Equal(
+            TimeSpan.FromSeconds(2.5),
+            (await Node.CallAsync("retry_later", "2.5")).RetryAfter
+        );
+        Assert.Equal(
+            TimeSpan.FromSeconds(30),
+            (await Node.CallAsync("call", "tested/retry_later 30")).RetryAfter
+        );
+    }
+
+    [Fact]
     public async Task Without_a_request_the_status_is_200()
     {
         var result = await Node.CallAsync("request");

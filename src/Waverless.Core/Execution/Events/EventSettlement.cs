@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Diagnostics;
-using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -37,10 +36,7 @@ internal sealed partial class EventSettlement(
             return default;
         }
 
-        var isAttempt =
-            pending.Permit is not { } permit
-            || result is null
-            || permit.Report(result.Value, function.Retry);
+        pending.Report(null, outcome, function);
         if (
             pending.Job is { } job
             && outcome is { CompletionCommitted: false, IsConflict: false } ended
@@ -69,7 +65,7 @@ internal sealed partial class EventSettlement(
             case InvocationStatus.Cancelled when parts.Tasks.IsStopping:
                 return default;
             default:
-                return OnFailedAsync(lane, pending, function, result.Value, isAttempt);
+                return OnFailedAsync(lane, pending, function, result.Value);
         }
     }
 
@@ -100,10 +96,7 @@ internal sealed partial class EventSettlement(
             return;
         }
 
-        var isAttempt =
-            events[0].Permit is not { } permit
-            || outcome is null
-            || permit.Report(batch.Summarize(outcome.Value.Result), function.Retry);
+        events[0].Report(batch, outcome, function);
         if (isCompleted && !batch.HasFailed)
         {
             OnCompleted(lane, events, outcome!.Value.CompletionCommitted);
@@ -136,7 +129,7 @@ internal sealed partial class EventSettlement(
         {
             if (isCompleted)
             {
-                await SettleGroupAsync(lane, batch, group, function, outcome!.Value, isAttempt);
+                await SettleGroupAsync(lane, batch, group, function, outcome!.Value);
             }
             else
             {
@@ -165,7 +158,7 @@ internal sealed partial class EventSettlement(
     )
     {
         var commit = new Commit { Ownership = lane.Inbox.Ownership };
-        var record = WithFailure(pending.Record, error, text, stackTrace);
+        var record = pending.Record.WithFailure(parts.NowMs, error, text, stackTrace);
         commit.Bury(lane.Utf8Function, pending.State, pending.Position, record);
         var id = DeadLetterId.Of(lane.Inbox.Id, lane.Function, pending.Position);
         var letter = new DeadLetter(id, record, IsParked: false);
@@ -200,8 +193,7 @@ internal sealed partial class EventSettlement(
         EventBatch batch,
         List<int> group,
         EventTarget function,
-        FunctionOutcome outcome,
-        bool isAttempt
+        FunctionOutcome outcome
     )
     {
         var events = batch.Pending;
@@ -223,13 +215,7 @@ internal sealed partial class EventSettlement(
                     InvocationStatus.Failed,
                     "An earlier event with the same key failed."
                 );
-            await OnFailedAsync(
-                lane,
-                pending,
-                function,
-                failure.WithFunction(function.Address),
-                isAttempt
-            );
+            await OnFailedAsync(lane, pending, function, failure.WithFunction(function.Address));
             return;
         }
 
@@ -298,8 +284,7 @@ internal sealed partial class EventSettlement(
         FunctionLane lane,
         PendingEvent pending,
         EventTarget function,
-        InvocationResult result,
-        bool isAttempt = true
+        InvocationResult result
     )
     {
         if (result.Throttle is { } later)
@@ -320,14 +305,9 @@ internal sealed partial class EventSettlement(
         var error = ErrorClasses.Of(result.Status);
         var text = $"{result.Status}: {result.Error}";
         parts.Metrics.Failed(lane.Address, error);
-        if (!isAttempt)
+        if (pending.DueAfterOutage(parts.NowMs) is { } excusedMs)
         {
-            return RescheduleAsync(
-                lane,
-                pending,
-                parts.NowMs + Throttle.Default.DelayMs,
-                pending.Record
-            );
+            return RescheduleAsync(lane, pending, excusedMs, pending.Record);
         }
 
         if (retries.GetDelay(attempts, function.Retry, error) is { } wait)
@@ -340,7 +320,7 @@ internal sealed partial class EventSettlement(
                 lane,
                 pending,
                 dueMs,
-                WithFailure(pending.Record, error, text, trace)
+                pending.Record.WithFailure(parts.NowMs, error, text, trace)
             );
         }
 
@@ -361,7 +341,7 @@ internal sealed partial class EventSettlement(
     )
     {
         Log.Parked(parts.Logger, lane.Address, pending.Id, text);
-        var failed = WithFailure(pending.Record, error, text, stackTrace);
+        var failed = pending.Record.WithFailure(parts.NowMs, error, text, stackTrace);
         var record = failed with { Flags = failed.Flags | EventFlags.Parked };
         return RescheduleAsync(lane, pending, ParkedEvents.DueMs, record);
     }
@@ -433,24 +413,6 @@ internal sealed partial class EventSettlement(
                 Postpone(lane, pending, CommitRetryDelay);
                 return false;
         }
-    }
-
-    private EventRecord WithFailure(
-        EventRecord record,
-        ErrorClass error,
-        string text,
-        string? stackTrace
-    )
-    {
-        var attempt = record.Attempt + 1;
-        var last = new EventError(attempt, parts.NowMs, error, text);
-        return record with
-        {
-            Attempt = attempt,
-            LastError = text.Length <= 1_024 ? text : text[..1_024],
-            Errors = EventErrors.Add(record.Errors, last),
-            StackTrace = stackTrace,
-        };
     }
 
     /// <summary>Runs the event again later. This does not count as an attempt.</summary>

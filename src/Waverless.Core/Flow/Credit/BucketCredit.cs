@@ -54,6 +54,19 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
             return new(WaitReason.CircuitOpen, NeedsCredit: true);
         }
 
+        if (CheckRate(cost, now) is { } shortage)
+        {
+            return shortage;
+        }
+
+        return !isValid || (SlotsMax > 0 && bucket.Running + cost > _slots.Usable)
+            ? new(WaitReason.LimitConcurrency, NeedsCredit: true)
+            : null;
+    }
+
+    public Shortage? CheckRate(long cost, long now)
+    {
+        var isValid = now < _validUntil;
         if (bucket.RateMax > 0 && (!isValid || bucket.Window.Cost + cost > _rate.Usable))
         {
             var isOwn = isValid && !IsLong && cost <= _rate.Usable;
@@ -61,9 +74,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
             return new(WaitReason.LimitRate, until, NeedsCredit: true);
         }
 
-        return !isValid || (SlotsMax > 0 && bucket.Running + cost > _slots.Usable)
-            ? new(WaitReason.LimitConcurrency, NeedsCredit: true)
-            : null;
+        return null;
     }
 
     public void OnStarted(long cost)

@@ -1,7 +1,15 @@
 namespace Waverless.Flow;
 
 /// <summary>The cost of a run in one bucket.</summary>
-internal readonly record struct Charge(LimitBucket Bucket, long Cost);
+internal readonly record struct Charge(LimitBucket Bucket, long Cost)
+{
+    /// <inheritdoc cref="LimitUse.IsRateOnly"/>
+    public bool IsRateOnly { get; init; }
+
+    /// <summary>Returns why the run cannot start. A run that has a slot comes before all waiters.</summary>
+    public Shortage? Check(long reserved, long now) =>
+        IsRateOnly ? Bucket.CheckRate(Cost, now) : Bucket.Check(Cost, reserved, now);
+}
 
 /// <summary>Why a bucket refuses a run.</summary>
 /// <param name="Reason">The reason.</param>
@@ -134,15 +142,26 @@ internal sealed class LimitBucket(NamedLimit limit, string? key)
             : Credit?.Check(cost, now);
     }
 
-    public void Take(long cost, LimitPermit permit, long now)
+    /// <summary>Returns why a run that needs no slot cannot start. Null if it can start.</summary>
+    public Shortage? CheckRate(long cost, long now)
     {
-        Running += cost;
+        Window.Trim(now);
+        return HeldUntil > now ? Check(cost, 0, now)
+            : RateMax > 0 && Window.Cost + cost > RateMax
+                ? new Shortage(WaitReason.LimitRate, Window.TimeOf(RateMax - cost, now))
+            : Credit?.CheckRate(cost, now);
+    }
+
+    public void Take(Charge charge, LimitPermit permit, long now)
+    {
+        var cost = charge.Cost;
+        Running += charge.IsRateOnly ? 0 : cost;
         if (RateMax > 0)
         {
             Window.Add(now, cost);
         }
 
-        if (IsOpen)
+        if (IsOpen && !charge.IsRateOnly)
         {
             Probe = permit;
         }

@@ -9,6 +9,46 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
     /// <summary>Whether runs usually end within the margin of a rate.</summary>
     public bool IsUsuallyShort { get; set; }
 
+    /// <summary>Pause of the open circuit under which the run has failed. Null if there is none.</summary>
+    public TimeSpan? CircuitPause { get; private set; }
+
+    /// <summary>Moves the start to the current time. Returns false if the run must wait again.</summary>
+    public bool TryStartLate()
+    {
+        lock (limiter.Parts.Gate)
+        {
+            var now = limiter.Parts.Now;
+            foreach (var (bucket, cost) in charges)
+            {
+                if (
+                    bucket.HeldUntil > now
+                    || (HasLeftWindow(bucket) && bucket.CheckRate(cost, now) is not null)
+                )
+                {
+                    return false;
+                }
+            }
+
+            foreach (var (bucket, cost) in charges)
+            {
+                if (HasLeftWindow(bucket))
+                {
+                    bucket.Window.Add(now, cost);
+                }
+                else
+                {
+                    bucket.Window.Postpone(startedAt, now, cost);
+                }
+            }
+
+            startedAt = now;
+            return true;
+
+            bool HasLeftWindow(LimitBucket bucket) =>
+                bucket.RateMax > 0 && startedAt + bucket.Window.Span <= now;
+        }
+    }
+
     /// <summary>Reports that the run has succeeded.</summary>
     public void Succeeded()
     {
@@ -76,7 +116,7 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
             _isReleased = true;
             foreach (var charge in charges)
             {
-                Free(charge.Bucket, charge.Cost, now);
+                Free(charge.Bucket, charge.IsRateOnly ? 0 : charge.Cost, now);
             }
 
             if (!limiter.Waiters.TryBeginWake())
@@ -97,13 +137,13 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
         }
 
         var took = now - startedAt;
-        if (bucket.Key is null)
+        if (cost > 0 && bucket.Key is null)
         {
             bucket.Limit.RunTime += (took - bucket.Limit.RunTime) / 16;
         }
 
         // A first connection or a stall can have delayed the request until the end of the run.
-        if (IsUsuallyShort && bucket.Margin > 0 && took > bucket.Margin)
+        if (cost > 0 && IsUsuallyShort && bucket.Margin > 0 && took > bucket.Margin)
         {
             var delay = Math.Min(took - bucket.Margin, bucket.Window.Span / 2);
             bucket.Window.Postpone(startedAt, startedAt + delay, cost);
@@ -116,14 +156,16 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
     private bool CountFailure()
     {
         var isAttempt = true;
-        foreach (var (bucket, _) in charges)
+        foreach (var charge in charges)
         {
-            if (bucket.Breaker is not { } breaker)
+            var bucket = charge.Bucket;
+            if (charge.IsRateOnly || bucket.Breaker is not { } breaker)
             {
                 continue;
             }
 
             isAttempt &= !bucket.IsOpen;
+            CircuitPause = bucket.IsOpen ? breaker.Pause : CircuitPause;
             if (bucket.IsOpen ? bucket.Probe == this : ++bucket.Failures >= breaker.Failures)
             {
                 if (!bucket.IsOpen)

@@ -1,7 +1,12 @@
 namespace Waverless.Flow;
 
 /// <summary>The place of a waiter in the queue of a bucket.</summary>
-internal readonly record struct WaitPlace(WaitTicket Ticket, LimitBucket Bucket, long Cost);
+internal readonly record struct WaitPlace(WaitTicket Ticket, Charge Charge)
+{
+    public LimitBucket Bucket => Charge.Bucket;
+
+    public long Cost => Charge.Cost;
+}
 
 /// <summary>A waiter's rank, which lasts until the waiter starts a run or loses interest.</summary>
 internal sealed class WaitTicket(ILimitWaiter waiter, long number, long since)
@@ -87,7 +92,14 @@ internal sealed class LimitWaiters
     {
         if (!_tickets.TryGetValue(waiter, out var ticket))
         {
-            _tickets[waiter] = ticket = new WaitTicket(waiter, ++_number, now);
+            // Work that holds a slot must not wait behind work that needs this slot.
+            var number = ++_number;
+            foreach (var charge in all)
+            {
+                number |= charge.IsRateOnly ? long.MinValue : 0;
+            }
+
+            _tickets[waiter] = ticket = new WaitTicket(waiter, number, now);
         }
 
         var blocker = refused.Bucket;
@@ -264,7 +276,7 @@ internal sealed class LimitWaiters
 
     private bool Fits(WaitPlace place, long reserved, long now)
     {
-        var shortage = place.Bucket.Check(place.Cost, reserved, now);
+        var shortage = place.Charge.Check(reserved, now);
         if (shortage is { Until: var until } && until > now)
         {
             _alarms.Set(place.Bucket, until);
@@ -275,10 +287,7 @@ internal sealed class LimitWaiters
 
     private static void Enter(WaitTicket ticket, Charge charge)
     {
-        var (queue, place) = (
-            charge.Bucket.Waiters,
-            new WaitPlace(ticket, charge.Bucket, charge.Cost)
-        );
+        var (queue, place) = (charge.Bucket.Waiters, new WaitPlace(ticket, charge));
         var before = queue.First?.Value.Ticket.Number > ticket.Number ? null : queue.Last;
         while (before is not null && before.Value.Ticket.Number > ticket.Number)
         {

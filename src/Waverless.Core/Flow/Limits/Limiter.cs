@@ -203,7 +203,7 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
             var bucket = charge.Bucket;
             bucket.UsedAt = now;
             var reserved = Waiters.ReservedBefore(bucket.Key is null ? waiter : keyWaiter, bucket);
-            if (bucket.Check(charge.Cost, reserved, now) is { } shortage)
+            if (charge.Check(reserved, now) is { } shortage)
             {
                 var rank = RankOf(bucket, shortage, waiter, now);
                 if ((rank, shortage.Until).CompareTo((worst.Rank, worst.Shortage.Until)) > 0)
@@ -257,11 +257,12 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
     /// <summary>Returns whether credit could admit the call that was refused last.</summary>
     private bool MayGetCredit(LimitCall call)
     {
-        foreach (var (bucket, cost) in _charges!)
+        foreach (var charge in _charges!)
         {
+            var bucket = charge.Bucket;
             var reserved = Waiters.ReservedBefore(call, bucket);
             if (
-                bucket.Check(cost, reserved, bucket.UsedAt) is { } shortage
+                charge.Check(reserved, bucket.UsedAt) is { } shortage
                 && IsFinal(bucket, shortage, call)
             )
             {
@@ -275,9 +276,10 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
     private LimitPermit Take(ReadOnlySpan<Charge> charges, long now)
     {
         var permit = new LimitPermit(this, charges.ToArray(), now);
-        foreach (var (bucket, cost) in charges)
+        foreach (var charge in charges)
         {
-            bucket.Take(cost, permit, now);
+            var (bucket, cost) = charge;
+            bucket.Take(charge, permit, now);
             permit.IsUsuallyShort |= bucket.Limit.RunTime < bucket.Margin;
             bucket.Credit?.OnStarted(cost);
             Review(bucket, now);
@@ -317,10 +319,10 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
                     return Park(limit, cost, keyWaiter, now) with { IsForKey = true };
                 }
 
-                _charges.Add(new(bucket, cost));
+                _charges.Add(new(bucket, cost) { IsRateOnly = uses[i].IsRateOnly });
             }
 
-            _charges.Add(new(limit.Total, cost));
+            _charges.Add(new(limit.Total, cost) { IsRateOnly = uses[i].IsRateOnly });
         }
 
         return null;

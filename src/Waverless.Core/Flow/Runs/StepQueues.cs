@@ -86,7 +86,7 @@ internal sealed class StepQueues(
         {
             if (workflow.Find(group) is { } ticket)
             {
-                return ticket.Permit is null ? null : Remove(ticket);
+                return ticket.Permit is null ? null : Claim(ticket);
             }
 
             var queue = _queues.GetValueOrDefault((group, key)) ?? new(this, group, uses, key);
@@ -149,6 +149,24 @@ internal sealed class StepQueues(
         }
     }
 
+    private LimitPermit? Claim(Ticket ticket)
+    {
+        var queue = ticket.Queue;
+        if (ticket.Permit!.TryStartLate())
+        {
+            queue.GrantsMax = Math.Min(queue.GrantsMax + 1, UnclaimedMax);
+            return Remove(ticket);
+        }
+
+        // If resuming takes longer than the period, further grants would use up the rate again.
+        queue.GrantsMax = 1;
+        var next = new Ticket(ticket.Workflow, queue);
+        next.Place = queue.Waiting.AddFirst(next);
+        ticket.Workflow.Tickets.Add(next);
+        Discard(ticket);
+        return null;
+    }
+
     private void Wake(TicketQueue queue)
     {
         lock (_lock)
@@ -170,7 +188,8 @@ internal sealed class StepQueues(
     private void Grant(TicketQueue queue)
     {
         while (
-            queue is { Waiting.First.Value: { } ticket, Unclaimed: < UnclaimedMax }
+            queue.Waiting.First?.Value is { } ticket
+            && queue.Unclaimed < queue.GrantsMax
             && !tasks.IsStopping
         )
         {
@@ -327,6 +346,9 @@ internal sealed class StepQueues(
         public LinkedList<Ticket> Waiting { get; } = [];
 
         public int Unclaimed { get; set; }
+
+        /// <summary>Current maximum of <see cref="Unclaimed"/>.</summary>
+        public int GrantsMax { get; set; } = UnclaimedMax;
 
         /// <summary>Whether the limiter will call <see cref="Wake"/>.</summary>
         public bool IsRefused { get; set; }

@@ -26,7 +26,17 @@ internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
         }
 
         var isNested = call.CallDepth > 0 || uses != call.Function.LimitedBy;
-        var (permit, wait) = await TakeAsync(uses, isNested ? WaitMax() : TimeSpan.Zero, ct);
+        var (permit, wait) = await TakeAsync(uses, TimeSpan.Zero, ct);
+        if (
+            permit is null
+            && isNested
+            && WaitMax() is var waitMax
+            && !(wait.Until > runner.Time.GetUtcNow() + waitMax)
+        )
+        {
+            (permit, wait) = await TakeAsync(uses, waitMax, ct);
+        }
+
         if (permit is not null)
         {
             return (permit, default);

@@ -11,6 +11,7 @@ import waverless.Function;
 import waverless.FunctionContext;
 import waverless.Message;
 import waverless.Request;
+import waverless.RetryLaterException;
 import waverless.Scan;
 import waverless.Waverless;
 
@@ -26,6 +27,11 @@ public final class ContractApp {
     /** Serves the functions until the node stops the process. */
     public static void main(String[] arguments) throws IOException {
         Waverless.app().functions(new ContractApp()).start();
+    }
+
+    @Function
+    String retry_later(String seconds) {
+        throw new RetryLaterException(seconds);
     }
 
     @Function

@@ -1,7 +1,7 @@
 // Functions for SdkContract, which match those in tests/Waverless.FunctionProcess.
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { app, PayloadError, Response } from './waverless/index.js';
+import { app, PayloadError, Response, RetryLaterError } from './waverless/index.js';
 
 /** Returns the first word and the rest. */
 const split = (text) => {
@@ -11,6 +11,9 @@ const split = (text) => {
 
 app({
   echo: (call) => call.payload,
+  retry_later: (call) => {
+    throw new RetryLaterError(call.json());
+  },
   request: ({ request }) => {
     if (request === null) return 'none';
     const { method, path, query, headers } = request;

@@ -2,9 +2,14 @@
 
 import asyncio
 
-from waverless import App, BadPayload, Batch, BlockingCall, Call, Payload, Response
+from waverless import App, BadPayload, Batch, BlockingCall, Call, Payload, Response, RetryLater
 
 app = App()
+
+
+@app.function
+async def retry_later(call: Call) -> None:
+    raise RetryLater(call.json())
 
 
 @app.function
