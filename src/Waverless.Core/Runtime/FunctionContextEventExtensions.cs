@@ -61,6 +61,8 @@ public static class FunctionContextEventExtensions
             catch (Exception failure)
                 when (failure is not (OutOfMemoryException or OperationCanceledException))
             {
+                batch.HasBadPayload |=
+                    failure is InvocationRefusedException { Status: InvocationStatus.BadPayload };
                 batch.Fail(
                     item,
                     InvocationResult.Fail(InvocationStatus.Failed, failure.Message) with

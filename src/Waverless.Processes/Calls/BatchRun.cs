@@ -29,6 +29,7 @@ internal static class BatchRun
             var result = await run.CallAsync(connection, item, ct);
             if (result.Status is InvocationStatus.Failed or InvocationStatus.BadPayload)
             {
+                call.Batch!.HasBadPayload |= result.Status == InvocationStatus.BadPayload;
                 item.Fail(result.Error ?? "The function failed.");
             }
             else if (result.Status == InvocationStatus.Throttled)

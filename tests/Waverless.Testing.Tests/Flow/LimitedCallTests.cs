@@ -79,12 +79,13 @@ public sealed class LimitedCallTests
 
     [Theory]
     [InlineData(2)]
-    [InlineData(120)]
+    [InlineData(3_600)]
     public async Task Events_whose_calls_wait_or_are_refused_use_no_attempts(int periodSeconds)
     {
         var period = TimeSpan.FromSeconds(periodSeconds);
         await using var host = await WaverlessTestHost.StartAsync(w =>
             w.AddLimit("api", limit => limit.Rate(1, period))
+                .ConfigureApp("app", app => app.Defaults(f => f.Timeout(60 * Minute)))
                 .AddFunction("app/inner", [Limit("api")] () => Interlocked.Increment(ref _runs))
                 .AddFunction(
                     "app/run",

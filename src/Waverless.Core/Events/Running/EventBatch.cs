@@ -43,6 +43,9 @@ internal sealed class EventBatch
     /// <summary>Whether any event of the window failed.</summary>
     public bool HasFailed { get; private set; }
 
+    /// <summary>Whether an event has failed because its payload is invalid.</summary>
+    public bool HasBadPayload { get; set; }
+
     /// <summary>Error of the first event that failed. Null if no event failed.</summary>
     public InvocationResult? FirstFailure =>
         HasFailed ? Array.Find(_failures, reason => reason is not null)?.Result : null;
@@ -118,9 +121,9 @@ internal sealed class EventBatch
             ? result
             : Array.Find(_failures, one => one?.Result.Throttle is not null)?.Result
                 ?? (
-                    Enumerable.Range(0, _events.Length).Any(Succeeded)
-                        ? result
-                        : FirstFailure!.Value
+                    Enumerable.Range(0, _events.Length).Any(Succeeded) ? result
+                    : HasBadPayload ? new InvocationResult(InvocationStatus.BadPayload)
+                    : FirstFailure!.Value
                 );
 
     public string? FailureOf(FunctionEvent item) => _failures[IndexOf(item)]?.Result.Error;

@@ -23,13 +23,13 @@ internal static class EventOutcomes
         }
     }
 
-    /// <summary>Returns the due time after a failure under an open circuit. Null for an attempt.</summary>
+    /// <summary>Returns the due time after a failure in an outage. Null if it uses an attempt.</summary>
     /// <remarks>
     /// The delay outlasts the pause and grows with the event's age. Otherwise, events that always fail
     /// could be the only probes, and the circuit would never close.
     /// </remarks>
-    public static long? DueAfterOutage(this PendingEvent pending, long nowMs) =>
-        pending.Permit?.CircuitPause is { } pause
+    public static long? DueAfterOutage(this PendingEvent pending, long nowMs, bool isLast) =>
+        pending.Permit?.PauseAfter(pending.Record.Attempt + 1, isLast) is { } pause
             ? nowMs
                 + (long)pause.TotalMilliseconds
                 + Math.Clamp((nowMs - pending.Record.CreatedMs) / AgesPerDelay, 1, OutageDelayMsMax)

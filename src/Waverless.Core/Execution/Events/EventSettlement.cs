@@ -305,12 +305,13 @@ internal sealed partial class EventSettlement(
         var error = ErrorClasses.Of(result.Status);
         var text = $"{result.Status}: {result.Error}";
         parts.Metrics.Failed(lane.Address, error);
-        if (pending.DueAfterOutage(parts.NowMs) is { } excusedMs)
+        var delay = retries.GetDelay(attempts, function.Retry, error);
+        if (pending.DueAfterOutage(parts.NowMs, isLast: delay is null) is { } excusedMs)
         {
             return RescheduleAsync(lane, pending, excusedMs, pending.Record);
         }
 
-        if (retries.GetDelay(attempts, function.Retry, error) is { } wait)
+        if (delay is { } wait)
         {
             var dueMs = parts.NowMs + (long)wait.TotalMilliseconds;
 

@@ -5,12 +5,22 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
 {
     private bool? _isAttempt;
     private bool _isReleased;
+    private CircuitBreakerSettings? _breaker;
+    private int _failuresInRow;
 
     /// <summary>Whether runs usually end within the margin of a rate.</summary>
     public bool IsUsuallyShort { get; set; }
 
-    /// <summary>Pause of the open circuit under which the run has failed. Null if there is none.</summary>
-    public TimeSpan? CircuitPause { get; private set; }
+    /// <summary>Returns the circuit's pause if the reported failure must not use an attempt.</summary>
+    /// <param name="attempt">Number of the attempt.</param>
+    /// <param name="isLast">
+    /// Whether no attempt is left. Such work is kept while all runs fail, even before the circuit opens.
+    /// </param>
+    public TimeSpan? PauseAfter(int attempt, bool isLast) =>
+        _isAttempt == false
+        || (isLast && attempt > 1 && _failuresInRow >= Math.Min(attempt, _breaker?.Failures ?? 0))
+            ? _breaker?.Pause
+            : null;
 
     /// <summary>Moves the start to the current time. Returns false if the run must wait again.</summary>
     public bool TryStartLate()
@@ -165,7 +175,11 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
             }
 
             isAttempt &= !bucket.IsOpen;
-            CircuitPause = bucket.IsOpen ? breaker.Pause : CircuitPause;
+            if (bucket.IsOpen || (isAttempt && bucket.Failures >= _failuresInRow))
+            {
+                (_breaker, _failuresInRow) = (breaker, bucket.Failures + 1);
+            }
+
             if (bucket.IsOpen ? bucket.Probe == this : ++bucket.Failures >= breaker.Failures)
             {
                 if (!bucket.IsOpen)

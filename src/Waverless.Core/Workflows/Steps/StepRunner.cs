@@ -198,16 +198,18 @@ internal sealed class StepRunner(
         var attempts = step.FailedAttempts + 1;
         var retry = turn.Call.Function.Retry;
         var isCancelled = attempt.Token.IsCancellationRequested && error != ErrorClass.TimedOut;
-        if (
-            !isCancelled
-            && PermitReports.MayBeOutage(error, retry)
-            && attempt.Permit?.Failed() == false
-        )
+        if (!isCancelled && PermitReports.MayBeOutage(error, retry))
+        {
+            attempt.Permit?.Failed();
+        }
+
+        var delay = turn.Host.Retries.GetDelay(attempts, retry, error, step.AttemptsMax);
+        if (attempt.Permit?.PauseAfter(attempts, isLast: delay is null) is not null)
         {
             return Deferral(step, Throttle.Default, text);
         }
 
-        if (turn.Host.Retries.GetDelay(attempts, retry, error, step.AttemptsMax) is not { } wait)
+        if (delay is not { } wait)
         {
             return Failure(step.Number, text);
         }
