@@ -64,6 +64,7 @@ internal static class NodeFactory
                 Entities = services.GetRequiredService<EntityCatalog>(),
                 Runtimes = HostExtensions.RuntimesOf(services, options.GuestThreadsMax),
                 Threads = services.GetRequiredService<GuestThreads>(),
+                WatchThreads = services.GetRequiredService<EventThreads>().CreateFunction,
                 Time = time,
                 AlarmTime = PreciseTimeOf(services),
                 Scheduler = TaskScheduler.Default,

@@ -163,6 +163,13 @@ public sealed class WaverlessOptions
     public int GuestThreadsMax { get; set; } = 256;
 
     /// <summary>
+    /// Number of threads that the events of .NET functions may block. At this number, further events of
+    /// the blocking functions wait. The node adds at most twice as many threads to the thread pool.
+    /// </summary>
+    /// <value>Default: 1,024. From 1 to 8,192.</value>
+    public int EventThreadsMax { get; set; } = 1_024;
+
+    /// <summary>
     /// Maximum number of WebAssembly instances. The node reserves address space for all of them.
     /// </summary>
     /// <value>Default: 1,000. From 1 to 10,000.</value>

@@ -32,6 +32,7 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
         var defects = new List<string>();
         Check(defects, nameof(options.AttemptsMax), options.AttemptsMax, 100);
         Check(defects, nameof(options.GuestThreadsMax), options.GuestThreadsMax, 4_096);
+        Check(defects, nameof(options.EventThreadsMax), options.EventThreadsMax, 8_192);
         Check(defects, nameof(options.WasmInstancesMax), options.WasmInstancesMax, 10_000);
         if (options.JoinPort is { } port)
         {

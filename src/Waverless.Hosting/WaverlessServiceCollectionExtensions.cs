@@ -118,6 +118,16 @@ public static class WaverlessServiceCollectionExtensions
                 provider.GetRequiredService<IMeterFactory>()
             )
         );
+        services.AddSingleton(provider =>
+            ThreadMetrics.Observe(
+                new EventThreads(
+                    Options(provider).EventThreadsMax,
+                    Environment.ProcessorCount,
+                    provider.GetRequiredService<NodeLoggers>().CreateLogger("Waverless.Events")
+                ),
+                provider.GetRequiredService<IMeterFactory>()
+            )
+        );
         services.AddSingleton<PreciseTimeProvider>();
         services.AddSingleton<DrainClock>();
         services.AddSingleton(provider => new SchedulerCatalog(

@@ -58,6 +58,10 @@ internal static class ChildServer
         {
             builder.Services.AddHttpForwarder();
         }
+        else if (kind == BlockingServer.Node)
+        {
+            BlockingServer.Add(builder.Services, data);
+        }
         else if (kind == BusyServer.Node)
         {
             BusyServer.Add(builder.Services, data);

@@ -144,6 +144,21 @@ internal sealed class EventRequests(
     {
         try
         {
+            if (runner.WatchThreads is not null && function.App.Loaded is ManagedApp)
+            {
+                // The current thread reads all requests of the other node, and the function may block.
+                await Task.Yield();
+                if (
+                    wire.Run != 0
+                    && function.Threads?.WhenAdmitted() is { IsCompleted: false } admitted
+                )
+                {
+                    value = null;
+                    await admitted;
+                    deadline = Deadline.After(runner.Time, function.Manifest.Limits.Timeout);
+                }
+            }
+
             var outcome = await RunAsync(function, wire, pending, value, deadline, caller.Token);
             var result = outcome.Result;
             if (

@@ -194,6 +194,9 @@ public static class WaverlessTelemetry
     /// <summary>Gauge: work items queued in the thread pool that runs synchronous functions.</summary>
     public const string GuestQueue = "waverless.thread.queue";
 
+    /// <summary>Gauge: threads of the .NET thread pool that events occupy, by state.</summary>
+    public const string EventThreads = "waverless.event.threads";
+
     /// <summary>Gauge: timers in an app's fullest partition, by app.</summary>
     public const string Timers = "waverless.timer.count";
 

@@ -31,6 +31,7 @@ internal sealed class NodeExecution
         )
         {
             Blobs = writes.Blobs,
+            WatchThreads = parts.WatchThreads,
             Jobs = writes.Jobs,
             Limiter = node.Limiter,
             StepQueues = new(() => new(node.Limiter, node.Limits, node.Rules, node.Tasks)),

@@ -25,6 +25,12 @@ internal sealed record NodeParts
 
     public required IGuestThreads Threads { get; init; }
 
+    /// <summary>
+    /// Creates the tracker of a function's pool threads from the function's timeout. Null if the node does
+    /// not use the thread pool.
+    /// </summary>
+    public Func<TimeSpan, IFunctionThreads>? WatchThreads { get; init; }
+
     public required TimeProvider Time { get; init; }
 
     /// <summary>

@@ -3,7 +3,7 @@ using Waverless.Diagnostics;
 
 namespace Waverless.Hosting.Threads;
 
-/// <summary>Reports the number of guest threads and the length of their queue.</summary>
+/// <summary>Reports the threads that functions use.</summary>
 internal static class ThreadMetrics
 {
     /// <summary>Registers gauges for the guest threads. Returns <paramref name="threads"/>.</summary>
@@ -29,6 +29,29 @@ internal static class ThreadMetrics
             () => threads.Queued,
             "{item}",
             "Work items that are waiting for a free thread to run a synchronous function."
+        );
+        return threads;
+    }
+
+    /// <summary>Registers the gauge for the threads of events. Returns <paramref name="threads"/>.</summary>
+    public static EventThreads Observe(EventThreads threads, IMeterFactory meters)
+    {
+        var meter = meters.Create(WaverlessTelemetry.MeterName);
+        meter.CreateObservableGauge(
+            WaverlessTelemetry.EventThreads,
+            () =>
+                new[]
+                {
+                    State("blocked", threads.CountOf(ThreadUse.Blocked)),
+                    State(
+                        "computing",
+                        threads.CountOf(ThreadUse.Computing)
+                            + threads.CountOf(ThreadUse.ComputingLong)
+                    ),
+                    State("waiting", threads.CountOf(ThreadUse.Waiting)),
+                },
+            "{thread}",
+            "Threads of the .NET thread pool that events occupy."
         );
         return threads;
     }

@@ -208,6 +208,7 @@ internal sealed class SharedInstance(
         CancellationToken ct
     )
     {
+        WatchedRun.Detach();
         // The process's later log entries do not belong to the trace of the call that started the
         // process.
         Activity.Current = null;

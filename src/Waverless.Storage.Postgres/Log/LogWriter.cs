@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Waverless.Concurrency;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Postgres.Connections;
 
@@ -93,6 +94,7 @@ internal sealed class LogWriter(ConnectionQuota connections, LogResolver resolve
     /// <summary>Writes batches until none is due. Never fails.</summary>
     private async Task WriteBatchesAsync()
     {
+        WatchedRun.Detach();
         for (var isFirst = true; ; isFirst = false)
         {
             // Work that is already queued for the thread pool can add its entries to the batch.

@@ -1,4 +1,5 @@
 using Npgsql;
+using Waverless.Concurrency;
 using Waverless.Kv.Logs;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -20,6 +21,8 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
     private FunctionTransaction? _transaction;
 
     public ISharedTransaction? Transaction => _transaction;
+
+    private IFunctionThreads? Threads => (_context?.Host as INodeHost)?.Threads;
 
     /// <summary>
     /// Returns whether a service scope belongs to a function or a workflow step. Null if the host does
@@ -43,7 +46,17 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
     public async ValueTask ConnectAsync(CancellationToken ct)
     {
         var connections = GetConnections();
-        _connection = await connections.OpenAsync(ct);
+        var threads = Threads;
+        threads?.BeginConnectionWait();
+        try
+        {
+            _connection = await connections.OpenAsync(ct);
+        }
+        finally
+        {
+            threads?.EndConnectionWait();
+        }
+
         _connections = connections;
     }
 
@@ -64,7 +77,17 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
         if (_connection is null)
         {
             var connections = GetConnections();
-            _connection = connections.Open(context.CancellationToken);
+            var threads = Threads;
+            threads?.BeginConnectionWait();
+            try
+            {
+                _connection = connections.Open(context.CancellationToken);
+            }
+            finally
+            {
+                threads?.EndConnectionWait();
+            }
+
             _connections = connections;
         }
 

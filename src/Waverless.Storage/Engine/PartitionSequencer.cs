@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Logs;
@@ -313,6 +314,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
 
     private async Task RunLoggedAsync(PartitionLog log, LogQueue queue)
     {
+        WatchedRun.Detach();
         for (var groups = 0; TakeGroup(); groups++)
         {
             if (groups == 1)

@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Engine;
@@ -277,6 +278,7 @@ internal sealed class LogQueue(
     /// <summary>Sends entries to the shared log until no commit group is waiting.</summary>
     private async Task RunAsync(ValueTask<LogOutcome> sending, List<LoggedGroup> sent)
     {
+        WatchedRun.Detach();
         while (true)
         {
             var outcome = await sending.ConfigureAwait(log.KeepsScheduler);

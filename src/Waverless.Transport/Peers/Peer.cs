@@ -81,6 +81,8 @@ internal sealed class Peer(TransportNode node, WireSet wires, NodeAddress addres
                 return Task.FromResult(new LinkOrError(null, failure));
             }
 
+            // The link serves all callers, so its loops must not run in the context of the first one.
+            using var detached = ExecutionContext.SuppressFlow();
             return _connecting ??= Task.Run(AttemptAsync);
         }
     }

@@ -7,6 +7,8 @@ namespace Waverless.Apps;
 /// <summary>A function of a deployed app, with the objects that its invocations need.</summary>
 internal sealed class DeployedFunction
 {
+    private IFunctionThreads? _threads;
+
     private readonly bool _reachesOtherApps;
     private SensitiveFields? _sensitive;
     private Attachments _attachments;
@@ -96,6 +98,20 @@ internal sealed class DeployedFunction
     /// of their partition.
     /// </summary>
     public bool UsesTransaction { get; set; }
+
+    /// <summary>Tracks the pool threads that the function occupies. Null before its first event.</summary>
+    public IFunctionThreads? Threads => _threads;
+
+    /// <summary>Creates <see cref="Threads"/> unless it exists or the factory is null.</summary>
+    public IFunctionThreads? EnsureThreads(Func<TimeSpan, IFunctionThreads>? create)
+    {
+        if (_threads is null && create is not null)
+        {
+            Interlocked.CompareExchange(ref _threads, create(Manifest.Limits.Timeout), null);
+        }
+
+        return _threads;
+    }
 
     /// <summary>Adds sensitive fields that the manifest does not declare. Thread-safe.</summary>
     public void AddSensitive(ImmutableArray<string> names) =>

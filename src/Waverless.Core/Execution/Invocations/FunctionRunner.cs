@@ -78,6 +78,12 @@ internal sealed class FunctionRunner
 
     public ThreadWaiter Waiter { get; }
 
+    /// <summary>
+    /// Creates the tracker of a function's pool threads from the function's timeout. Null if the node does
+    /// not use the thread pool.
+    /// </summary>
+    public Func<TimeSpan, IFunctionThreads>? WatchThreads { get; init; }
+
     /// <summary>Cancelled when a stopping node no longer waits for running functions.</summary>
     public required CancellationToken Stopping { get; init; }
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -22,6 +23,9 @@ internal interface INodeHost : IInvocationHost
     InvocationLog Logs { get; }
 
     IWorkflowHost Workflows { get; }
+
+    /// <summary>Tracks the threads of the function. Null if the node does not use the thread pool.</summary>
+    IFunctionThreads? Threads { get; }
 
     /// <summary>Whether the function has requested a database transaction before.</summary>
     bool UsesTransaction { get; }

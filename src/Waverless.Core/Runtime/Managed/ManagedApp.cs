@@ -70,6 +70,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         LoggerCapture.Begin(host);
         FairnessScope.Enter(call.Inherited);
         Task<InvocationResult>? leftBehind = null;
+        WatchedRun? watched = null;
         InvocationResult result;
         try
         {
@@ -79,6 +80,22 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
                 await context.Resources.ConnectAsync(context);
             }
 
+            // A call from another node can belong to an event. Local calls inherit their caller's run.
+            if (
+                (call.IsEventTriggered || call.RemoteCaller is not null)
+                && host is INodeHost { Threads: { } threads }
+            )
+            {
+                if (call.RemoteCaller is not null)
+                {
+                    // The current thread reads all requests of the other node.
+                    await Task.Yield();
+                }
+
+                watched = threads.CreateRun(ct);
+                watched.Begin();
+            }
+
             var pending = function.Handler(context);
             if (pending.IsCompleted)
             {
@@ -86,6 +103,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             }
             else
             {
+                watched?.Suspend();
                 var running = pending.AsTask();
                 var isLeft =
                     await IsInterruptedAsync(running, context)
@@ -101,6 +119,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             result = InvocationOutcome.OfException(environment, context, e, ct);
         }
 
+        watched?.End();
         LoggerCapture.End();
         await context.Gate.CloseAsync(result.Status == InvocationStatus.Cancelled);
         if (leftBehind is not null)

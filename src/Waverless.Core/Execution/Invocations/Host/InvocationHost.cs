@@ -2,6 +2,7 @@ using System.Buffers;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Binary;
+using Waverless.Concurrency;
 using Waverless.History;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -40,6 +41,8 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     public InvocationLog Logs => run.Log;
 
     public IWorkflowHost Workflows => field ??= new WorkflowHost(run);
+
+    public IFunctionThreads? Threads => run.Function.EnsureThreads(run.Runner.WatchThreads);
 
     // False for workflows, because each workflow step opens its own database connection.
     public bool UsesTransaction =>

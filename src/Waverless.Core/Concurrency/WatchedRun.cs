@@ -1,0 +1,86 @@
+namespace Waverless.Concurrency;
+
+/// <summary>Tracks the pool threads that the events of one .NET function occupy. Thread-safe.</summary>
+internal interface IFunctionThreads
+{
+    /// <summary>Creates the state of one invocation.</summary>
+    WatchedRun CreateRun(CancellationToken ct);
+
+    /// <summary>
+    /// Returns a task that completes when another event may start. An event is held back while it would
+    /// only wait for a processor, a thread or a connection, because its timeout would already run.
+    /// </summary>
+    Task WhenAdmitted();
+
+    /// <summary>Records that an invocation has requested a database connection.</summary>
+    void BeginConnectionWait();
+
+    /// <summary>Records the end of a wait that <see cref="BeginConnectionWait"/> has recorded.</summary>
+    void EndConnectionWait();
+}
+
+/// <summary>An invocation that is notified whenever a thread starts or stops running its code.</summary>
+/// <remarks>
+/// The notifications follow the execution context. Unlike a scheduler or a synchronization context, they
+/// cover <c>ConfigureAwait(false)</c> and <c>Task.Run</c>, and do not change where continuations run.
+/// </remarks>
+internal abstract class WatchedRun
+{
+    private static readonly AsyncLocal<WatchedRun?> Running = new(OnChanged);
+
+    /// <summary>
+    /// Separates the rest of an <c>async</c> method from the invocation that has called the method. Loops
+    /// that serve all functions call this first, so that they never wait for one function's processors.
+    /// </summary>
+    public static void Detach()
+    {
+        if (Running.Value is not null)
+        {
+            Running.Value = null;
+        }
+    }
+
+    /// <summary>Assigns the rest of the calling <c>async</c> method to this invocation.</summary>
+    public void Begin()
+    {
+        Running.Value = this;
+        Enter();
+    }
+
+    /// <summary>Reverses <see cref="Begin"/> after the function has returned an incomplete task.</summary>
+    public void Suspend()
+    {
+        Detach();
+        Exit();
+    }
+
+    /// <summary>Ends the invocation. Tasks that the function has left behind are not tracked.</summary>
+    public abstract void End();
+
+    /// <summary>Called before the current thread runs the function's code. May block the thread.</summary>
+    protected abstract void Enter();
+
+    /// <summary>Releases the current thread if this invocation occupies the thread.</summary>
+    protected abstract void Exit();
+
+    /// <summary>Releases the current thread, which has changed to a context without an invocation.</summary>
+    protected abstract void ExitAny();
+
+    // An exception in this method would end the process.
+    private static void OnChanged(AsyncLocalValueChangedArgs<WatchedRun?> change)
+    {
+        if (!change.ThreadContextChanged)
+        {
+            return;
+        }
+
+        if (change.CurrentValue is { } run)
+        {
+            run.Enter();
+        }
+        else
+        {
+            change.PreviousValue?.ExitAny();
+        }
+    }
+}

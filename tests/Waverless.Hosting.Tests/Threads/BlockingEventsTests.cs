@@ -1,0 +1,181 @@
+using System.IO.Pipes;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Hosting.Support;
+using Waverless.Kv;
+using Waverless.Runtime;
+using Waverless.Workflows;
+
+namespace Waverless.Hosting.Threads;
+
+/// <summary>Events that block their threads run up to their concurrency, and the node responds.</summary>
+public sealed class BlockingEventsTests
+{
+    private const int Messages = 100;
+    private static readonly TimeSpan NoTimeout = TimeSpan.FromMinutes(5);
+    private readonly TaskCompletionSource _release = new();
+    private int _started;
+
+    [Theory]
+    [InlineData("first")]
+    [InlineData("await")]
+    [InlineData("configure")]
+    [InlineData("run")]
+    [InlineData("result")]
+    [InlineData("call")]
+    public async Task Blocked_threads_are_replaced_wherever_the_function_blocks(string place)
+    {
+        await using var node = await StartAsync(async context =>
+        {
+            switch (place)
+            {
+                case "await":
+                    await Task.Delay(1);
+                    break;
+                case "configure":
+                    await Task.Delay(1).ConfigureAwait(false);
+                    break;
+                case "run":
+                    await Task.Run(Block);
+                    return;
+                case "result":
+                    Wait(context.CallAsync("other/hello").AsTask());
+                    break;
+                case "call":
+                    await context.CallAsync("other/block");
+                    return;
+            }
+
+            Block();
+        });
+        await SendAsync(node, Messages);
+        await CheckAsync(node, Messages);
+    }
+
+    [Fact]
+    public async Task A_function_that_was_quick_is_detected_when_it_starts_to_block()
+    {
+        var runs = 0;
+        await using var node = await StartAsync(_ =>
+            Interlocked.Increment(ref runs) > Messages ? BlockAsync() : Task.CompletedTask
+        );
+        await SendAsync(node, Messages);
+        await Eventually.HoldsAsync(() => node.Node.Backlog.Of("app") == 0);
+        await SendAsync(node, Messages);
+        await CheckAsync(node, Messages);
+    }
+
+    [Fact]
+    public async Task Threads_in_a_system_call_count_as_blocked()
+    {
+        Assert.SkipUnless(
+            OperatingSystem.IsLinux(),
+            "Other systems estimate the state of a thread."
+        );
+        using var pipe = new AnonymousPipeServerStream(PipeDirection.Out);
+        await using var node = await StartAsync(_ =>
+        {
+            using var file = new FileStream(
+                new(pipe.ClientSafePipeHandle.DangerousGetHandle(), ownsHandle: false),
+                FileAccess.Read,
+                bufferSize: 0
+            );
+            Interlocked.Increment(ref _started);
+            return Task.FromResult(file.ReadByte());
+        });
+        await SendAsync(node, Messages);
+        await CheckAsync(node, Messages, () => pipe.Write(new byte[Messages]));
+    }
+
+    [Fact]
+    public async Task Blocked_workflow_steps_are_replaced()
+    {
+        await using var node = await StartAsync(_ => Task.CompletedTask);
+        for (var flow = 0; flow < 40; flow++)
+        {
+            await node.Node.Workflows.StartAsync("app/flow", "input");
+        }
+
+        await CheckAsync(node, 40);
+    }
+
+    [Fact]
+    public async Task Other_apps_run_after_blocking_events_have_reached_EventThreadsMax()
+    {
+        await using var node = await StartAsync(_ => BlockAsync(), threadsMax: 40);
+        await SendAsync(node, Messages);
+        await CheckAsync(node, 40);
+        Assert.Equal(Messages, _started);
+    }
+
+    private static void Wait(Task task) => task.GetAwaiter().GetResult();
+
+    private static async Task SendAsync(TestNode node, int count)
+    {
+        var batch = new KvBatch();
+        for (var message = 0; message < count; message++)
+        {
+            batch.Enqueue("work", "x"u8);
+        }
+
+        Assert.True((await node.Store("app").CommitAsync(batch)).IsCommitted);
+    }
+
+    private async Task CheckAsync(TestNode node, int blocked, Action? release = null)
+    {
+        var threads = node.Services.GetRequiredService<EventThreads>();
+        try
+        {
+            await Eventually.HoldsAsync(
+                () => _started >= blocked && threads.CountOf(ThreadUse.Blocked) >= blocked,
+                () => $"{_started} started, {threads.CountOf(ThreadUse.Blocked)} blocked"
+            );
+            Assert.True(threads.Reserved >= blocked);
+            Assert.Equal("hello", await node.CallAsync("other/hello"));
+            await node.Store("other").EnqueueTextAsync("hello", "x");
+            await Eventually.HoldsAsync(() => node.Node.Backlog.Of("other") == 0);
+        }
+        finally
+        {
+            _release.SetResult();
+            release?.Invoke();
+        }
+
+        await Eventually.HoldsAsync(() =>
+            node.Node.Backlog.Of("app") == 0 && threads.Reserved == 0
+        );
+    }
+
+    private void Block()
+    {
+        // The pool would notice a wait for a task by itself.
+        Interlocked.Increment(ref _started);
+        ((IAsyncResult)_release.Task).AsyncWaitHandle.WaitOne();
+    }
+
+    private Task BlockAsync()
+    {
+        Block();
+        return Task.CompletedTask;
+    }
+
+    private Task<TestNode> StartAsync(Func<FunctionContext, Task> work, int threadsMax = 1_024) =>
+        TestNode.StartAsync(waverless =>
+            waverless
+                .AddFunction("app/work", work, f => f.OnMessage().Timeout(NoTimeout))
+                .AddWorkflow(
+                    "app/flow",
+                    (WorkflowContext flow, string input) => flow.Step("block", BlockAsync)
+                )
+                .AddFunction(
+                    "other/hello",
+                    async () =>
+                    {
+                        await Task.Yield();
+                        return "hello";
+                    },
+                    f => f.OnMessage().Rpc()
+                )
+                .AddFunction("other/block", Block, f => f.Rpc().Timeout(NoTimeout))
+                .Configure(options => options.EventThreadsMax = threadsMax)
+        );
+}
