@@ -47,6 +47,33 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task More_events_than_connections_all_commit_at_their_first_attempt()
+    {
+        var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await StartAsync(
+            async (int id, NpgsqlTransaction sql) =>
+            {
+                Interlocked.Increment(ref _runs);
+                await release.Task;
+                await InsertAsync(sql, id);
+            },
+            f => f.OnMessage().Concurrency(300)
+        );
+        var batch = new KvBatch();
+        for (var id = 1; id <= 300; id++)
+        {
+            batch.Enqueue("order", System.Text.Encoding.UTF8.GetBytes($"{id}"));
+        }
+
+        await _host!.Store("shop").CommitAsync(batch);
+        await Eventually.HoldsAsync(() => _runs >= 8);
+        await _host.Store("shop").SetTextAsync("last", "0");
+        release.SetResult();
+        await Eventually.HoldsAsync(async () => await CountAsync("orders") == 300);
+        Assert.Equal(300, _runs);
+    }
+
+    [Fact]
     public async Task A_conflict_of_keys_rolls_the_rows_back_and_runs_the_function_again()
     {
         await StartAsync(
