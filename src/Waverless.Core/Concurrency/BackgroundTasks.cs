@@ -38,10 +38,13 @@ internal sealed class BackgroundTasks(
     /// Starts background work. The work does not inherit the caller's execution context, so that
     /// events do not run within an unrelated activity. Exceptions are logged and reported.
     /// </summary>
-    public void Start(Func<Task> work)
+    public void Start(Func<Task> work) => Start(work, TaskCreationOptions.None);
+
+    /// <inheritdoc cref="Start(Func{Task})"/>
+    public void Start(Func<Task> work, TaskCreationOptions options)
     {
         activity?.Enter();
-        scheduler.StartDetached(() => GuardAsync(work));
+        scheduler.StartDetached(() => GuardAsync(work), options);
     }
 
     /// <summary>Waits before the next attempt of work that could not be done.</summary>

@@ -32,6 +32,9 @@ internal interface IGuestThreads
     /// <summary>Number of queued work items.</summary>
     int Queued => 0;
 
+    /// <summary>Whether several computing guests per processor are waiting for their next turn.</summary>
+    bool IsCrowded => false;
+
     /// <summary>Whether the current thread is a guest thread.</summary>
     bool IsGuestThread { get; }
 

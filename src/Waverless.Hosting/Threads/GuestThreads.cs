@@ -75,6 +75,8 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
 
     public int Queued => _queue.Count;
 
+    public bool IsCrowded => _yielding.Count >= 4 * permits;
+
     public bool IsGuestThread => t_owner == this;
 
     /// <summary>Number of threads in any state.</summary>

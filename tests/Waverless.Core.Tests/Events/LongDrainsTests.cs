@@ -33,15 +33,36 @@ public sealed class LongDrainsTests
     public void A_long_drain_over_the_limit_waits_until_another_drain_exits()
     {
         var drains = new LongDrains(2);
-        Assert.True(drains.TryEnter(null!));
-        Assert.True(drains.TryEnter(null!));
-        Assert.False(drains.TryEnter(null!));
+        var group = new DrainGroup(null!);
+        Assert.True(drains.TryEnter(group, reserved: 0));
+        Assert.True(drains.TryEnter(group, reserved: 0));
+        Assert.False(drains.TryEnter(group, reserved: 0));
         Assert.Equal((2, 1), (drains.Running, drains.Waiting));
-        drains.Exit();
+        drains.Exit(group);
         Assert.Equal((2, 0), (drains.Running, drains.Waiting));
-        drains.Exit();
-        drains.Exit();
+        drains.Exit(group);
+        drains.Exit(group);
         Assert.Equal((0, 0), (drains.Running, drains.Waiting));
+    }
+
+    [Fact]
+    public void Waiting_functions_take_turns_and_a_short_function_keeps_its_reserved_thread()
+    {
+        var drains = new LongDrains(1);
+        DrainGroup large = new(null!),
+            small = new(null!),
+            quick = new(null!);
+        foreach (var group in new[] { large, large, large, large, small })
+        {
+            drains.TryEnter(group, reserved: 0);
+        }
+
+        Assert.True(drains.TryEnter(quick, reserved: 1));
+        Assert.False(drains.TryEnter(quick, reserved: 1));
+        Assert.Same(quick, drains.Exit(quick));
+        Assert.Null(drains.Exit(quick));
+        Assert.Same(large, drains.Exit(large));
+        Assert.Same(small, drains.Exit(large));
     }
 
     [Fact]

@@ -107,6 +107,20 @@ public sealed class BlockingEventsTests
         Assert.Equal(Messages, _started);
     }
 
+    [Fact]
+    public async Task An_app_responds_while_one_of_its_functions_has_reached_the_default_concurrency()
+    {
+        await using var node = await StartAsync(_ =>
+        {
+            Interlocked.Increment(ref _started);
+            return _release.Task;
+        });
+        await SendAsync(node, 300);
+        await Eventually.HoldsAsync(() => _started == 256);
+        Assert.Equal("hello", await node.CallAsync("app/hello"));
+        await CheckAsync(node, blocked: 0);
+    }
+
     private static void Wait(Task task) => task.GetAwaiter().GetResult();
 
     private static async Task SendAsync(TestNode node, int count)
@@ -175,6 +189,7 @@ public sealed class BlockingEventsTests
                     },
                     f => f.OnMessage().Rpc()
                 )
+                .AddFunction("app/hello", () => "hello")
                 .AddFunction("other/block", Block, f => f.Rpc().Timeout(NoTimeout))
                 .Configure(options => options.EventThreadsMax = threadsMax)
         );

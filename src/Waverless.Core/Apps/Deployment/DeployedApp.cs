@@ -225,6 +225,18 @@ internal sealed class DeployedApp
     {
         var (own, common) = (function.Limits, Manifest.Limits);
         var shares = own.Concurrency == common.Concurrency && own.Queue == common.Queue;
+        if (
+            common is
+            { Concurrency: FunctionLimits.ConcurrencyDefault, Queue: FunctionLimits.QueueDefault }
+        )
+        {
+            // A backlog of events would take all slots of an app that has not asked for a common limit. A
+            // function that other functions call keeps the app's gate, where a call uses its caller's slot.
+            shares &=
+                function.Rpc
+                || function is { Messages: false, Triggers.IsEmpty: true, Timer: null };
+        }
+
         var gate = shares ? Gate : new Gate(own.Concurrency, own.Queue, Time);
         return new DeployedFunction(this, function, index, gate);
     }

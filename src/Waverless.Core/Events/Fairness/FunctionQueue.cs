@@ -34,8 +34,11 @@ internal sealed class FunctionQueue : ILimitWaiter
     private long _idleSince;
     private volatile bool _isPolling;
 
-    public FunctionQueue(FunctionAddress address, EventParts parts) =>
+    public FunctionQueue(FunctionAddress address, EventParts parts)
+    {
         (Address, _parts, Schedule) = (address, parts, new FairSchedule(this));
+        (GuestDrains, ScheduledDrains) = (new(this), new(this));
+    }
 
     public FunctionAddress Address { get; }
 
@@ -43,6 +46,10 @@ internal sealed class FunctionQueue : ILimitWaiter
     public Lock Lock { get; } = new();
 
     public FairSchedule Schedule { get; }
+
+    public DrainGroup GuestDrains { get; }
+
+    public DrainGroup ScheduledDrains { get; }
 
     public List<FunctionLane> Lanes { get; } = [];
 

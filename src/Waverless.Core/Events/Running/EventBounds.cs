@@ -29,9 +29,8 @@ internal sealed record EventBounds
     public int LanePostponedMax { get; init; } = 65_536;
 
     /// <summary>
-    /// Maximum number of threads that slow synchronous functions can occupy at once. A function is
-    /// slow if it typically runs for 50 ms or more. The remaining threads are free for short
-    /// functions.
+    /// Maximum number of threads that the events of synchronous functions can occupy at once. The
+    /// remaining threads are free for calls, and for functions that typically run for less than 50 ms.
     /// </summary>
     public int LongDrainsMax { get; init; } = 192;
 

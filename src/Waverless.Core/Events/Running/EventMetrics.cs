@@ -150,7 +150,7 @@ internal sealed class EventMetrics
             WaverlessTelemetry.LongDrains,
             () => new[] { State("running", drains.Running), State("waiting", drains.Waiting) },
             "{drain}",
-            "Event queues of long-running functions that are using or waiting for a thread."
+            "Event loops of synchronous functions that are using or waiting for a thread."
         );
     }
 

@@ -15,62 +15,88 @@ internal sealed class LaneDispatcher(
     IGuestThreads threads
 ) : ILaneDispatcher
 {
-    /// <summary>Number of events that a lane runs before it yields its thread to other lanes.</summary>
+    /// <summary>Number of events that a drain runs before it yields its thread to other work.</summary>
     private const int EventsPerTurn = 64;
+
+    /// <summary>Time on the scheduler's threads after which a drain yields to other work.</summary>
+    private static readonly TimeSpan TurnDuration = TimeSpan.FromMilliseconds(0.5);
+
+    /// <summary>The same for guest threads, which requests and commits do not need.</summary>
+    private static readonly TimeSpan GuestTurnDuration = TimeSpan.FromMilliseconds(5);
 
     private static readonly TimeSpan QueueFullDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly ThreadWaiter _waiter = new(threads);
+    private readonly Lock _lock = new();
 
-    /// <summary>Limits the number of guest threads that long-running functions hold.</summary>
+    // Drains wait here, because requests and commits would wait behind them in the scheduler's queue.
+    private readonly WaitingDrains _waiting = new();
+    private int _scheduled;
+
+    /// <summary>Limits the number of guest threads that events hold.</summary>
     public LongDrains LongDrains { get; } = new(parts.Bounds.LongDrainsMax);
+
+    private Func<Task> NextTurn => field ??= RunNextTurnAsync;
 
     /// <inheritdoc/>
     public void Start(FunctionQueue queue)
     {
-        var isSynchronous =
-            parts.Catalog.Current.TryFind(
-                queue.Address.App,
-                queue.Address.Function,
-                out var function
-            ) && function.App.Loaded.Traits.RunsSynchronously;
-        if (!isSynchronous)
+        if (Find(queue) is not { App.Loaded.Traits.RunsSynchronously: true } function)
         {
-            parts.Tasks.Start(() => DrainAsync(queue));
+            Schedule(queue);
+            return;
         }
-        else if (function!.Statistics.IsLong && !parts.Tasks.IsStopping)
+
+        var reserved =
+            parts.Tasks.IsStopping ? int.MaxValue
+            : function.Statistics.IsQuick ? threads.Slots
+            : function.Statistics.IsLong ? 0
+            : 1;
+        if (LongDrains.TryEnter(queue.GuestDrains, reserved))
         {
-            if (LongDrains.TryEnter(queue))
+            Queue(new GuestDrain(queue, this));
+        }
+    }
+
+    /// <summary>Runs one turn of a drain on the current guest thread.</summary>
+    public void RunGuestTurn(FunctionQueue queue)
+    {
+        // More computing events would only slow each other down until they time out.
+        var isHeld = threads.IsCrowded && queue.Running >= threads.Slots && !parts.Tasks.IsStopping;
+        bool hasMore;
+        try
+        {
+            hasMore = !isHeld && _waiter.Wait(DrainTurnAsync(queue, _waiter));
+        }
+        finally
+        {
+            if (LongDrains.Exit(queue.GuestDrains) is { } next)
             {
-                Queue(new LongDrain(queue, this));
+                Queue(new GuestDrain(next.Queue, this));
             }
         }
-        else
+
+        if (isHeld)
         {
-            Queue(new LaneDrain(queue, this));
+            StartLater(queue);
+        }
+        else if (hasMore)
+        {
+            Start(queue);
         }
     }
 
-    /// <summary>
-    /// Runs up to <see cref="EventsPerTurn"/> events of a lane on the current guest thread. Returns
-    /// whether there are more events.
-    /// </summary>
-    public bool DrainTurn(FunctionQueue queue) => _waiter.Wait(DrainTurnAsync(queue, _waiter));
-
-    /// <summary>Queues work for a guest thread. Returns false if the queue is full.</summary>
-    public bool TryQueue(IThreadWork work) => threads.TryQueue(work);
-
-    /// <summary>
-    /// Starts the next long-running lane that is waiting for a guest thread, if there is one.
-    /// Called when a long-running lane releases its thread.
-    /// </summary>
-    public void EndLongDrain()
-    {
-        if (LongDrains.Exit() is { } next)
+    private void StartLater(FunctionQueue queue) =>
+        parts.Tasks.Start(async () =>
         {
-            Queue(new LongDrain(next, this));
-        }
-    }
+            await parts.Tasks.DelayAsync(QueueFullDelay);
+            Start(queue);
+        });
+
+    private DeployedFunction? Find(FunctionQueue queue) =>
+        parts.Catalog.Current.TryFind(queue.Address.App, queue.Address.Function, out var function)
+            ? function
+            : null;
 
     /// <summary>Queues work for a guest thread and retries while the queue is full.</summary>
     private void Queue(IThreadWork work)
@@ -90,11 +116,42 @@ internal sealed class LaneDispatcher(
         });
     }
 
-    private async Task DrainAsync(FunctionQueue queue)
+    private void Schedule(FunctionQueue queue)
     {
-        while (await DrainTurnAsync(queue, waiter: null))
+        lock (_lock)
         {
-            await Task.Yield();
+            _waiting.Add(queue.ScheduledDrains);
+            if (_scheduled >= threads.Slots)
+            {
+                return;
+            }
+
+            _scheduled++;
+        }
+
+        parts.Tasks.Start(NextTurn, TaskCreationOptions.PreferFairness);
+    }
+
+    private async Task RunNextTurnAsync()
+    {
+        DrainGroup group;
+        bool hasUnscheduled;
+        lock (_lock)
+        {
+            group = _waiting.Next!;
+            _waiting.Take(group);
+            hasUnscheduled = _waiting.Count >= _scheduled;
+            _scheduled -= hasUnscheduled ? 0 : 1;
+        }
+
+        if (hasUnscheduled)
+        {
+            parts.Tasks.Start(NextTurn, TaskCreationOptions.PreferFairness);
+        }
+
+        if (await DrainTurnAsync(group.Queue, waiter: null))
+        {
+            Start(group.Queue);
         }
     }
 
@@ -105,8 +162,15 @@ internal sealed class LaneDispatcher(
     /// </summary>
     private async ValueTask<bool> DrainTurnAsync(FunctionQueue queue, ThreadWaiter? waiter)
     {
-        for (var i = 0; i < EventsPerTurn; i++)
+        var left = waiter is null ? TurnDuration : GuestTurnDuration;
+        var occupied = waiter is null ? Find(queue)?.Threads : null;
+        for (var i = 0; i < EventsPerTurn && left > TimeSpan.Zero; i++)
         {
+            if (occupied is not null && !parts.Tasks.IsStopping)
+            {
+                await occupied.WhenAdmitted();
+            }
+
             if (!queue.TryTake(out var run))
             {
                 return false;
@@ -115,11 +179,12 @@ internal sealed class LaneDispatcher(
             var (lane, start) = (run.Lane, parts.Tasks.Timestamp);
             try
             {
-                await (
+                var running =
                     run.Batch?.Exists(pending => pending.LacksPayload) ?? run.Event.LacksPayload
                         ? LoadAndRunAsync(run, waiter)
-                        : RunAsync(run, waiter)
-                );
+                        : RunAsync(run, waiter);
+                left -= parts.Tasks.Elapsed(start);
+                await running;
             }
             catch (Exception failure)
                 when (!parts.Tasks.IsStopping && failure is not OutOfMemoryException)
@@ -163,42 +228,8 @@ internal sealed class LaneDispatcher(
     }
 }
 
-/// <summary>
-/// Runs a function's queued events on a guest thread. After a limited number of events, this work item
-/// is queued again, so that other work can use the thread.
-/// </summary>
-internal sealed class LaneDrain(FunctionQueue queue, LaneDispatcher dispatcher) : IThreadWork
+/// <summary>Work item that runs the next events of a function on a guest thread.</summary>
+internal sealed class GuestDrain(FunctionQueue queue, LaneDispatcher dispatcher) : IThreadWork
 {
-    public void Run()
-    {
-        while (dispatcher.DrainTurn(queue))
-        {
-            if (dispatcher.TryQueue(this))
-            {
-                return;
-            }
-        }
-    }
-}
-
-/// <summary>Work item that runs the next events of a long-running function on a guest thread.</summary>
-internal sealed class LongDrain(FunctionQueue queue, LaneDispatcher dispatcher) : IThreadWork
-{
-    public void Run()
-    {
-        bool more;
-        try
-        {
-            more = dispatcher.DrainTurn(queue);
-        }
-        finally
-        {
-            dispatcher.EndLongDrain();
-        }
-
-        if (more)
-        {
-            dispatcher.Start(queue);
-        }
-    }
+    public void Run() => dispatcher.RunGuestTurn(queue);
 }
