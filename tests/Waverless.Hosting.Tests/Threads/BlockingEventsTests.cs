@@ -191,6 +191,8 @@ public sealed class BlockingEventsTests
                 )
                 .AddFunction("app/hello", () => "hello")
                 .AddFunction("other/block", Block, f => f.Rpc().Timeout(NoTimeout))
-                .Configure(options => options.EventThreadsMax = threadsMax)
+                .Configure(options =>
+                    (options.DataFolder, options.EventThreadsMax) = (null, threadsMax)
+                )
         );
 }
