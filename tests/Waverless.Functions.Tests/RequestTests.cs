@@ -67,6 +67,17 @@ public sealed class RequestTests
     }
 
     [Fact]
+    public void A_message_carries_its_debounce()
+    {
+        var debounce = new Debounce("k", TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(30));
+        var batch = new KvBatch().Enqueue("f", "", new() { Debounce = debounce });
+
+        var sent = batch.Request.Operations[0].Enqueue.Debounce;
+
+        Assert.Equal(("k", 2_000UL, 30_000UL), (sent.Key, sent.QuietMs, sent.LongestMs));
+    }
+
+    [Fact]
     public async Task A_batch_carries_conditions_writes_and_messages_in_order()
     {
         var options = new MessageOptions

@@ -115,6 +115,18 @@ public sealed class KvBatch
             message.IsNormal = options.IsNormal;
         }
 
+        if (options?.Debounce is { } debounce)
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThan(debounce.Quiet, TimeSpan.Zero);
+            ArgumentOutOfRangeException.ThrowIfLessThan(debounce.DelayMax, debounce.Quiet);
+            message.Debounce = new()
+            {
+                Key = debounce.Key,
+                QuietMs = (ulong)debounce.Quiet.TotalMilliseconds,
+                LongestMs = (ulong)debounce.DelayMax.TotalMilliseconds,
+            };
+        }
+
         return Add(new Operation { Enqueue = message });
     }
 

@@ -27,6 +27,12 @@ public sealed class MessageOptions
     /// </summary>
     public string? OrderingKey { get; init; }
 
+    /// <summary>
+    /// Merges the message with the waiting message that has the same debounce key. Cannot be combined with
+    /// <see cref="Delay"/> or <see cref="OrderingKey"/>. Default: null.
+    /// </summary>
+    public Debounce? Debounce { get; init; }
+
     /// <summary>Tenant or other group of the message. Default: null, for the key of the call.</summary>
     public string? FairnessKey { get; init; }
 

@@ -1,7 +1,7 @@
 """Python SDK for functions of a Waverless node."""
 
 from ._app import App
-from ._batch import Batch, CommitResult
+from ._batch import Batch, CommitResult, Debounce
 from ._blocking import BlockingCall
 from ._call import Call
 from ._direct import DirectCalls
@@ -26,6 +26,7 @@ __all__ = [
     "BlockingCall",
     "Call",
     "CommitResult",
+    "Debounce",
     "DirectCalls",
     "Entry",
     "Headers",

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import Literal, TypeAlias
 
-from ._messages import Delete, Enqueue, Operation, Require, Set
+from ._messages import DebounceOptions, Delete, Enqueue, Operation, Require, Set
 from ._payload import to_bytes
 
 Key: TypeAlias = "str | bytes"
@@ -32,6 +32,19 @@ class CommitResult:
 
     def __bool__(self) -> bool:
         return self.committed
+
+
+@dataclass(frozen=True, slots=True)
+class Debounce:
+    """Merges the waiting messages with one key into one run, which gets the last payload.
+
+    The run is due `quiet` after the last message, but at most `longest` after the first. A
+    debounced message cannot have a delay or an ordering key.
+    """
+
+    key: str
+    quiet: Duration = 0
+    longest: Duration = 0
 
 
 def milliseconds(duration: Duration) -> int:
@@ -78,6 +91,7 @@ class Batch:
         priority: Priority | None = None,
         idempotency_key: str = "",
         ordering_key: str = "",
+        debounce: Debounce | None = None,
         fairness_key: str = "",
     ) -> Batch:
         """Sends a message that triggers a function after the commit.
@@ -99,6 +113,11 @@ class Batch:
             fairness_key=fairness_key,
             is_normal=priority == "normal",
         )
+        if debounce is not None:
+            quiet_ms, longest_ms = milliseconds(debounce.quiet), milliseconds(debounce.longest)
+            if not 0 <= quiet_ms <= longest_ms:
+                raise ValueError(f"{debounce} is invalid; expected 0 <= quiet <= longest.")
+            message.debounce = DebounceOptions(debounce.key, quiet_ms, longest_ms)
         return self._add(Operation(enqueue=message))
 
     def _add(self, operation: Operation) -> Batch:

@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Coroutine, Iterator
 from contextlib import contextmanager
 from typing import Any, TypeVar
 
-from ._batch import Batch, CommitResult, Duration, Key, Priority
+from ._batch import Batch, CommitResult, Debounce, Duration, Key, Priority
 from ._call import Call
 from ._entry import Entry
 from ._facts import CallFacts
@@ -67,6 +67,7 @@ class BlockingCall(CallFacts):
         priority: Priority | None = None,
         idempotency_key: str = "",
         ordering_key: str = "",
+        debounce: Debounce | None = None,
         fairness_key: str = "",
     ) -> None:
         """Sends one message. See Batch.enqueue."""
@@ -77,6 +78,7 @@ class BlockingCall(CallFacts):
             priority=priority,
             idempotency_key=idempotency_key,
             ordering_key=ordering_key,
+            debounce=debounce,
             fairness_key=fairness_key,
         )
         self.commit(batch)

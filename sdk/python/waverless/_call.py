@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import asynccontextmanager
 from typing import Any, Protocol
 
-from ._batch import Batch, CommitResult, Duration, Key, Priority
+from ._batch import Batch, CommitResult, Debounce, Duration, Key, Priority
 from ._entry import Entry, key_text
 from ._errors import InvocationFailed, RequestRefused, Status
 from ._facts import CallFacts
@@ -101,6 +101,7 @@ class Call(CallFacts):
         priority: Priority | None = None,
         idempotency_key: str = "",
         ordering_key: str = "",
+        debounce: Debounce | None = None,
         fairness_key: str = "",
     ) -> None:
         """Sends one message. See Batch.enqueue."""
@@ -111,6 +112,7 @@ class Call(CallFacts):
             priority=priority,
             idempotency_key=idempotency_key,
             ordering_key=ordering_key,
+            debounce=debounce,
             fairness_key=fairness_key,
         )
         await self.commit(batch)

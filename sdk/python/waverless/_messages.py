@@ -202,6 +202,13 @@ class Require(Message):
 
 
 @dataclass(slots=True)
+class DebounceOptions(Message):
+    key: str = _string(1)
+    quiet_ms: int = _uint(2)
+    longest_ms: int = _uint(3)
+
+
+@dataclass(slots=True)
 class Enqueue(Message):
     function: str = _string(1)
     payload: bytes = _bytes(2)
@@ -209,6 +216,7 @@ class Enqueue(Message):
     priority: int = _sint32(4)
     idempotency_key: str = _string(5)
     ordering_key: str = _string(6)
+    debounce: DebounceOptions | None = _optional(7, DebounceOptions)
     fairness_key: str = _string(9)
     is_normal: bool = _bool(10)
 

@@ -80,6 +80,13 @@ internal static class BatchReader
                 },
                 IdempotencyKey = OrNull(message.IdempotencyKey),
                 OrderingKey = OrNull(message.OrderingKey),
+                Debounce = message.Debounce is { } debounce
+                    ? new(
+                        debounce.Key,
+                        TimeSpan.FromMilliseconds(debounce.QuietMs),
+                        TimeSpan.FromMilliseconds(debounce.LongestMs)
+                    )
+                    : null,
                 FairnessKey = OrNull(message.FairnessKey),
             }
         );

@@ -12,10 +12,11 @@ public final class Message {
     private final String idempotencyKey;
     private final String orderingKey;
     private final String fairnessKey;
+    private final ProtoWriter debounce;
 
     private Message(
         String function, byte[] payload, long delayMs, Integer priority, String idempotencyKey,
-        String orderingKey, String fairnessKey
+        String orderingKey, String fairnessKey, ProtoWriter debounce
     ) {
         this.function = function;
         this.payload = payload;
@@ -24,6 +25,7 @@ public final class Message {
         this.idempotencyKey = idempotencyKey;
         this.orderingKey = orderingKey;
         this.fairnessKey = fairnessKey;
+        this.debounce = debounce;
     }
 
     /**
@@ -33,7 +35,7 @@ public final class Message {
      * @param payload payload of the message
      */
     public static Message to(String function, byte[] payload) {
-        return new Message(function, payload, 0, null, "", "", "");
+        return new Message(function, payload, 0, null, "", "", "", null);
     }
 
     /**
@@ -54,26 +56,28 @@ public final class Message {
     public Message after(Duration delay) {
         long delayed = Batch.milliseconds(delay);
         return new Message(
-            function, payload, delayed, priority, idempotencyKey, orderingKey, fairnessKey
+            function, payload, delayed, priority, idempotencyKey, orderingKey, fairnessKey, debounce
         );
     }
 
     /** Returns the message with high priority: it is processed before other waiting messages. */
     public Message urgent() {
         return new Message(
-            function, payload, delayMs, 1, idempotencyKey, orderingKey, fairnessKey
+            function, payload, delayMs, 1, idempotencyKey, orderingKey, fairnessKey, debounce
         );
     }
 
     /** Returns the message with normal priority, instead of the priority of the call. */
     public Message normal() {
-        return new Message(function, payload, delayMs, 0, idempotencyKey, orderingKey, fairnessKey);
+        return new Message(
+            function, payload, delayMs, 0, idempotencyKey, orderingKey, fairnessKey, debounce
+        );
     }
 
     /** Returns the message with low priority: it is processed after other waiting messages. */
     public Message unhurried() {
         return new Message(
-            function, payload, delayMs, -1, idempotencyKey, orderingKey, fairnessKey
+            function, payload, delayMs, -1, idempotencyKey, orderingKey, fairnessKey, debounce
         );
     }
 
@@ -83,7 +87,9 @@ public final class Message {
      * @param key key that identifies the message
      */
     public Message once(String key) {
-        return new Message(function, payload, delayMs, priority, key, orderingKey, fairnessKey);
+        return new Message(
+            function, payload, delayMs, priority, key, orderingKey, fairnessKey, debounce
+        );
     }
 
     /**
@@ -93,7 +99,9 @@ public final class Message {
      * @param key the ordering key
      */
     public Message inOrder(String key) {
-        return new Message(function, payload, delayMs, priority, idempotencyKey, key, fairnessKey);
+        return new Message(
+            function, payload, delayMs, priority, idempotencyKey, key, fairnessKey, debounce
+        );
     }
 
     /**
@@ -102,11 +110,32 @@ public final class Message {
      * @param key tenant or other group of the message
      */
     public Message fairnessKey(String key) {
-        return new Message(function, payload, delayMs, priority, idempotencyKey, orderingKey, key);
+        return new Message(
+            function, payload, delayMs, priority, idempotencyKey, orderingKey, key, debounce
+        );
+    }
+
+    /**
+     * Returns the message with a debounce key. The waiting messages with one key cause one run,
+     * which gets the last payload. Cannot be combined with a delay or an ordering key.
+     *
+     * @param key the debounce key
+     * @param quiet time without a further message after which the run is due. Can be zero
+     * @param longest time after the first message at which the run is due in any case, from
+     *     {@code quiet} to 30 days
+     */
+    public Message debounce(String key, Duration quiet, Duration longest) {
+        ProtoWriter options = new ProtoWriter(64)
+            .text(1, key)
+            .number(2, Batch.milliseconds(quiet))
+            .number(3, Batch.milliseconds(longest));
+        return new Message(
+            function, payload, delayMs, priority, idempotencyKey, orderingKey, fairnessKey, options
+        );
     }
 
     ProtoWriter write() {
-        return new ProtoWriter(payload.length + 64)
+        ProtoWriter fields = new ProtoWriter(payload.length + 64)
             .text(1, function)
             .bytes(2, payload)
             .number(3, delayMs)
@@ -115,5 +144,6 @@ public final class Message {
             .text(6, orderingKey)
             .text(9, fairnessKey)
             .number(10, priority != null && priority == 0 ? 1 : 0);
+        return debounce == null ? fields : fields.message(7, debounce);
     }
 }
