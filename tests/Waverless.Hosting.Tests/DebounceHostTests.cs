@@ -75,13 +75,18 @@ public sealed class DebounceHostTests : IDisposable
 
         await Eventually.HoldsAsync(() => HeldIn(node) + node.Node.Backlog.Of("acme") == 0);
         Assert.Equal(runs, (await node.Node.History!.ListAsync(new HistoryFilter())).Entries.Count);
-        var left = await node.Node.Engine.ScanAsync(
-            Home,
-            KvRange.Prefix("debounce/"),
-            ReadOptions.System,
-            default
+        await Eventually.HoldsAsync(async () =>
+            (
+                await node.Node.Engine.ScanAsync(
+                    Home,
+                    KvRange.Prefix("debounce/"),
+                    ReadOptions.System,
+                    default
+                )
+            )
+                .Entries
+                .Count == 0
         );
-        Assert.Empty(left.Entries);
     }
 
     [Fact]

@@ -173,7 +173,10 @@ internal static class TenantApp
             new MessageOptions { OrderingKey = order.Tenant }
         );
         var burst = new Debounce(order.Tenant, TimeSpan.FromSeconds(0.2), TimeSpan.FromSeconds(1));
-        await context.EnqueueJsonAsync("newest", order, new MessageOptions { Debounce = burst });
+
+        // The partition key is part of the debounce key, so versions without keys must name it too.
+        var debounced = new MessageOptions { Debounce = burst, PartitionKey = order.Tenant };
+        await context.EnqueueJsonAsync("newest", order, debounced);
         await context.EnqueueJsonAsync("late", order, new MessageOptions { Delay = delay });
         await context.SetTimerAsync(
             new NamedTimer(id, "timer", FunctionTimer.Once(time.GetUtcNow() + delay)).WithText(

@@ -8,9 +8,9 @@ namespace Waverless.Events;
 
 /// <summary>Reads the debounced events of one function in one partition, and builds their commits.</summary>
 /// <remarks>
-/// Two kinds of system records point to events. The slot <c>debounce/FUNCTION/k/HASH</c> points to the waiting
-/// event of a key, which is in its quiet period or in the lane. <c>debounce/FUNCTION/r/POSITION</c> points to
-/// the replacement of an event in the lane. A position consists of the due time (8 bytes), priority (1),
+/// Two kinds of system records point to events. The slot <c>debounce/FUNCTION/k/HASH</c> points to the
+/// waiting event of a key, which is in its quiet period or in the lane. <c>debounce/FUNCTION/r/POSITION</c>
+/// points to the replacement of an event in the lane. A position has the due time (8 bytes), priority (1),
 /// ordinal (4) and revision (8), big-endian. A pointer omits the revision, which equals its own.
 /// </remarks>
 internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition, string function)
@@ -116,7 +116,7 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
             }
             : null;
 
-    /// <summary>Deletes the replacement of an event. Returns its position, or null if there is none.</summary>
+    /// <summary>Deletes the replacement of an event. Returns its position, or null.</summary>
     public async ValueTask<EventPosition?> RemoveReplacementAsync(
         Commit commit,
         EventPosition queued
@@ -163,7 +163,7 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
         }
     }
 
-    /// <summary>Deletes the replacement of an ended event, or queues the replacement if it has not run.</summary>
+    /// <summary>Deletes the replacement of an ended event, or queues one that has not run.</summary>
     public async ValueTask RecoverAsync(Commit commit, EventPosition ended)
     {
         // An earlier release runs an event with its own record, and leaves the slot.
@@ -176,7 +176,7 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
         }
     }
 
-    /// <summary>Points the slot of a record to the last event of a commit, which has the given due time.</summary>
+    /// <summary>Points the slot of a record to the last event of a commit.</summary>
     public void MoveSlot(Commit commit, EventRecord record, long dueMs) =>
         Point(commit, SlotOf(record), dueMs, EventPosition.NormalPriority);
 

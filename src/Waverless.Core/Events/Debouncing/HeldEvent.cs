@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Flow;
 
 namespace Waverless.Events;
 
@@ -31,6 +32,12 @@ internal readonly record struct HeldEvent(EventPosition Position, EventRecord Re
 
     /// <summary>Time at which the event is due if no later event arrives, in Unix milliseconds.</summary>
     public long DueMs => Math.Min(Record.CreatedMs + QuietMs, DeadlineMs);
+
+    /// <summary>What the event waits for. Null for a replacement, whose event is in the lane.</summary>
+    public FlowWait? Wait =>
+        Position.DueMs == ReplacementMs
+            ? null
+            : new(WaitReason.Delay, Until: DateTimeOffset.FromUnixTimeMilliseconds(DueMs));
 
     /// <summary>The record with which the function runs.</summary>
     public EventRecord Released => Record with { Cascade = new(0, 0, 0, Record.Cascade.Depth) };
@@ -74,7 +81,7 @@ internal readonly record struct HeldEvent(EventPosition Position, EventRecord Re
     /// <summary>Returns the key of a message within its tenant. No UTF-8 text contains 0xFF.</summary>
     public static byte[] ScopedKey(EventRecord message, string? partitionKey) =>
         [
-            .. Encoding.UTF8.GetBytes(partitionKey ?? ""),
+            .. Encoding.UTF8.GetBytes(FairnessKeys.Of(partitionKey) ?? ""),
             0xFF,
             .. Encoding.UTF8.GetBytes(message.Trace.For(partitionKey).FairnessKey ?? ""),
             0xFF,

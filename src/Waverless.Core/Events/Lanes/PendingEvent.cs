@@ -34,7 +34,7 @@ internal sealed class PendingEvent
     }
 
     /// <summary>Estimated size in memory in bytes.</summary>
-    /// <remarks>Constant while the event waits, although a debounced event can get another record before it runs.</remarks>
+    /// <remarks>Does not change when a debounced event gets another record.</remarks>
     public int Bytes { get; private set; }
 
     /// <summary>Position of the record in the store.</summary>

@@ -167,7 +167,10 @@ internal sealed class WaitingView(Node node)
         var pending = new PendingEvent(partition, at.Position, at.State, record);
         node.Catalog.Current.TryFind(partition.App, function, out var target);
         pending.ScopeOrder(target?.Manifest.PartitionBy);
-        return node.FunctionQueues.Explain(partition, function, pending) is { } wait
+        var reason = HeldEvent.IsHeld(at.State, at.Position)
+            ? new HeldEvent(at.Position, record).Wait
+            : node.FunctionQueues.Explain(partition, function, pending);
+        return reason is { } wait
             ? new(
                 pending.Id.ToString(),
                 at.ToString(),

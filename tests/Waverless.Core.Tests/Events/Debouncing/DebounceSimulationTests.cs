@@ -92,6 +92,14 @@ public sealed class DebounceSimulationTests
             seed =>
             {
                 var sim = new Sim(seed);
+                if (seed % 2 == 0)
+                {
+                    sim.Settings = new()
+                    {
+                        Events = new() { LaneMemoryMax = 4, LaneBytesMax = 4_096 },
+                    };
+                }
+
                 AddApps(sim.App, sim.Loop);
                 sim.Run(async () =>
                 {
@@ -209,7 +217,11 @@ public sealed class DebounceSimulationTests
     private static (string App, KvBatch Batch) NextBatch(Random random, int number)
     {
         var key = random.Next(Keys);
-        var options = Options(key, random.Next(3) / 10.0, 0.5);
+        var options = Options(key, random.Next(3) / 10.0, 0.5) with
+        {
+            FairnessKey = $"t{key / 2}",
+            Priority = random.Next(3) == 0 ? MessagePriority.High : MessagePriority.Low,
+        };
         return (
             SenderOf(key),
             new KvBatch()
