@@ -199,6 +199,6 @@ public sealed class TypedClientTests : IAsyncLifetime
             depot => depot.Name,
             (depot, name) => depot.Name = name
         );
-        waverless.AddParcelFunctions();
+        waverless.AddParcelFunctions().AddFunctionClient(caller => new ParcelClient(caller));
     }
 }
