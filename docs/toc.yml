@@ -32,6 +32,7 @@
         - { name: "Jobs", href: guides/jobs.md }
         - { name: "Timers", href: guides/timers.md }
         - { name: "Workflows", href: guides/workflows.md }
+        - { name: "Flow control", href: guides/flow-control.md }
     - name: Handle failures
       items:
         - { name: "Retries and dead letters", href: guides/failures.md }

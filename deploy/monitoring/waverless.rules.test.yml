@@ -94,6 +94,11 @@ tests:
     interval: 1m
     input_series:
       - {series: 'waverless_event_age_seconds{app="stuck", node="1"}', values: "0+60x30"}
+      - {series: 'waverless_queue_age_seconds{app="stuck", function="a", node="1"}', values: "0+60x30"}
+      - {series: 'waverless_queue_held{app="stuck", function="b", node="1"}', values: "1x30"}
+      - {series: 'waverless_event_age_seconds{app="paused", node="1"}', values: "0+60x30"}
+      - {series: 'waverless_queue_age_seconds{app="paused", function="a", node="1"}', values: "0+60x30"}
+      - {series: 'waverless_queue_held{app="paused", function="a", node="1"}', values: "1x30"}
       - {series: 'waverless_event_lag_seconds_bucket{app="slow", le="60"}', values: "0x30"}
       - {series: 'waverless_event_lag_seconds_bucket{app="slow", le="600"}', values: "0+60x30"}
       - {series: 'waverless_event_lag_seconds_bucket{app="slow", le="+Inf"}', values: "0+60x30"}

@@ -57,10 +57,14 @@ groups:
           summary: "{{ $value }} events of {{ $labels.app }} are waiting. Calls are rejected from 100000 on."
       - alert: WaverlessEventsLate
         # The age covers events that are still waiting. The lag is measured when an event starts to
-        # run.
+        # run. Waits for a pause or a named limit count only if another function of the app is late too.
         expr: |
-          max by (app) (waverless_event_age_seconds) > 60
-            or histogram_quantile(0.99, sum by (app, le) (rate(waverless_event_lag_seconds_bucket[5m]))) > 60
+          (max by (app) (waverless_event_age_seconds) > 60
+            or histogram_quantile(0.99, sum by (app, le) (rate(waverless_event_lag_seconds_bucket[5m]))) > 60)
+            unless on (app) (
+              waverless_queue_held > 0
+                unless on (app) (waverless_queue_age_seconds > 60 unless waverless_queue_held > 0)
+            )
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -49,6 +49,8 @@ internal sealed class NodeAccess(IServiceProvider services)
     /// <summary>The jobs of all nodes, for the management API.</summary>
     public JobResponses JobResponses => services.GetRequiredService<JobResponses>();
 
+    public FlowControl Flow => services.GetRequiredService<FlowControl>();
+
     /// <summary>The workflows of all nodes, for the management API.</summary>
     public WorkflowResponses WorkflowResponses => services.GetRequiredService<WorkflowResponses>();
 

@@ -48,6 +48,7 @@ internal static class CommandTree
             DeadLettersCommand.Create(),
             TimersCommand.Create(),
             TriggersCommand.Create(),
+            FlowCommand.Create(),
             KvCommand.Create(),
             LocksCommand.Create(),
             NodesCommand.Create(),

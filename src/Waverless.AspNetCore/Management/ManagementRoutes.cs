@@ -54,6 +54,7 @@ internal static class ManagementRoutes
         new ReplayRoutes(node, time).Map(routes, guard);
         new TimerRoutes(node).Map(routes, guard);
         new TriggerRoutes(node).Map(routes, guard);
+        new FlowRoutes(node).Map(routes, guard);
         new MaintenanceRoutes(node).Map(routes, guard);
         new ClusterRoutes(node).Map(routes, guard);
         new NodeChangeRoutes(node).Map(routes, guard);

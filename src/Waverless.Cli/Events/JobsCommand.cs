@@ -64,6 +64,7 @@ internal static class JobsCommand
                     ("id", job.Id),
                     ("function", job.Function),
                     ("state", job.State),
+                    ("waits for", job.WaitsFor?.Text),
                     ("cancelling", job.Cancelling),
                     ("attempts", job.Attempts),
                     ("progress", job.Progress),

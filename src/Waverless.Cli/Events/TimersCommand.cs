@@ -34,7 +34,7 @@ internal static class TimersCommand
         foreach (var timer in response.Timers)
         {
             table.Add(
-                Units.Time(timer.Next),
+                timer.Paused == true ? "paused" : Units.Time(timer.Next),
                 new(timer.Function, Tone.Strong),
                 timer.Kind,
                 timer.Schedule,

@@ -174,6 +174,24 @@ public static class WaverlessTelemetry
     /// <summary>Gauge in seconds: waiting time of the oldest event in memory, by app.</summary>
     public const string EventAge = "waverless.event.age";
 
+    /// <summary>Gauge: waiting events of a function.</summary>
+    public const string QueueWaiting = "waverless.queue.waiting";
+
+    /// <summary>Gauge in seconds: longest wait of a function's events.</summary>
+    public const string QueueAge = "waverless.queue.age";
+
+    /// <summary>Gauge: 1 while a pause or a named limit holds back a function's events.</summary>
+    public const string QueueHeld = "waverless.queue.held";
+
+    /// <summary>Gauge: waiting events of the node's 20 largest fairness keys.</summary>
+    public const string QueueKeyWaiting = "waverless.queue.key.waiting";
+
+    /// <summary>Gauge in seconds: longest wait of the node's 20 largest fairness keys.</summary>
+    public const string QueueKeyAge = "waverless.queue.key.age";
+
+    /// <summary>Gauge: paused apps, functions, timers and keys in the cluster.</summary>
+    public const string Pauses = "waverless.flow.pauses";
+
     /// <summary>
     /// Gauge in bytes: memory that the fullest event queue of an app uses for events, by app.
     /// </summary>

@@ -57,6 +57,7 @@ internal sealed class NodeEvents
         Queues = new EventQueues(Parts, new DeadLetterKeeper(Parts));
         Quotas = new BacklogQuotas(Parts, settings.BacklogPerKeyMax ?? settings.BacklogSoftMax);
         node.Backlog.CountShared = Quotas.CountShared;
+        new QueueMetrics(Parts, parts.Labels).Observe(parts.Meters);
         Handover = new PartitionHandover(Parts, Queues);
         DeadLetters = new DeadLetters(Parts, Queues.Keeper, node.Readiness);
     }

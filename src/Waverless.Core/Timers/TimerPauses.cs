@@ -18,7 +18,7 @@ internal static class TimerPauses
             new(app, timer.Function),
             TimerKeys.NameOf(key),
             TimerKeys.ScopeOf(key),
-            FairnessKeys.Of(timer.PartitionKey)
+            timer.FairnessKey
         );
 
     /// <summary>Returns whether a timer, its function, its app or its key is paused.</summary>

@@ -3,6 +3,7 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Events;
+using Waverless.Flow;
 
 namespace Waverless.Timers;
 
@@ -42,6 +43,9 @@ internal sealed record TimerRecord
 
     /// <summary>Fairness key and priority of the code that set the timer.</summary>
     public TraceRef Flow { get; init; }
+
+    /// <summary>Fairness key of the timer's events. Null if there is none.</summary>
+    public string? FairnessKey => Flow.FairnessKey ?? FairnessKeys.Of(PartitionKey);
 
     /// <summary>
     /// The first occurrence for which the timer has not fired, in Unix milliseconds.

@@ -16,4 +16,7 @@ public sealed record TimerState(NamedTimer Timer, DateTimeOffset Next, bool IsDe
 
     /// <summary><see cref="PartitionKey"/> in normal form.</summary>
     internal string? Scope { get; init; }
+
+    /// <inheritdoc cref="TimerRecord.FairnessKey"/>
+    internal string? FairnessKey { get; init; }
 }

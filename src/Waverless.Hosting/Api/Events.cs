@@ -55,6 +55,8 @@ internal sealed record TimerList(TimerInfo[] Timers, string? Next) : MergedRespo
 
 /// <summary>The next occurrence of a timer, or a delayed message.</summary>
 /// <param name="Last">The latest invocation of the timer in the history.</param>
+/// <param name="Key">Partition key of the timer. The name then begins with the key and a slash.</param>
+/// <param name="Paused">True if the timer, its function, its app or its key is paused.</param>
 internal sealed record TimerInfo(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] uint Node,
     string Id,
@@ -65,7 +67,9 @@ internal sealed record TimerInfo(
     string? Schedule,
     Timestamp Next,
     [property: AllowedValues("manifest", "code", "message", "workflow")] string Kind,
-    FiringInfo? Last
+    FiringInfo? Last,
+    string? Key,
+    bool? Paused
 );
 
 internal sealed record FiringInfo(string Invocation, Timestamp Started, string Outcome);

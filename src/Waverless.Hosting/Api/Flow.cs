@@ -119,7 +119,8 @@ internal sealed record LimitValues(
 internal sealed record RateInfo(int Count, double PeriodMs, string Text);
 
 /// <summary>Settings of a circuit breaker.</summary>
-internal sealed record BreakerInfo(int Failures, double PauseMs, bool PerKey);
+/// <param name="Text">Failures and pause as a request gives them, such as <c>5/30s</c>.</param>
+internal sealed record BreakerInfo(int Failures, double PauseMs, bool PerKey, string Text);
 
 /// <summary>A stored change of a rule or limit.</summary>
 /// <param name="Text">The result in words.</param>

@@ -33,7 +33,11 @@ internal sealed record JobDetail(
     UserData? Result,
     byte[]? ResultBase64,
     string? StackTrace
-) : JobFields;
+) : JobFields
+{
+    /// <summary>The reason why the job waits. Only the management API returns it.</summary>
+    public WaitInfo? WaitsFor { get; init; }
+}
 
 /// <param name="Cancelled">False if the job had already ended.</param>
 internal sealed record CancelResult(bool Cancelled);

@@ -63,8 +63,11 @@ internal sealed class WebCluster : IAsyncDisposable
     ) => StartAsync(new WebCluster(nodes, settings), nodes);
 
     /// <summary>Starts nodes with .NET functions. The first node runs none of them.</summary>
-    public static Task<WebCluster> StartAsync(int nodes, Action<IWaverlessBuilder> functions) =>
-        StartAsync(new WebCluster(nodes, [], functions), nodes);
+    public static Task<WebCluster> StartAsync(
+        int nodes,
+        Action<IWaverlessBuilder> functions,
+        params (string Key, string? Value)[] settings
+    ) => StartAsync(new WebCluster(nodes, settings, functions), nodes);
 
     private static async Task<WebCluster> StartAsync(WebCluster cluster, int nodes)
     {
@@ -92,10 +95,15 @@ internal sealed class WebCluster : IAsyncDisposable
     public Task StopAsync(int node) => _apps[node - 1].StopAsync();
 
     /// <summary>Restarts a node with its data.</summary>
-    public async Task RestartAsync(int node)
+    public async Task RestartAsync(int node, bool losesData = false)
     {
         await _apps[node - 1].StopAsync();
         await _apps[node - 1].DisposeAsync();
+        if (losesData)
+        {
+            Directory.Delete(Path.Combine(_folder, $"node-{node}"), recursive: true);
+        }
+
         _apps[node - 1] = Build(node);
         await _apps[node - 1].StartAsync();
     }

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.AspNetCore;
+using Waverless.Kv;
 
 namespace Waverless.Dashboard.Hosts;
 
@@ -24,6 +25,8 @@ internal sealed class LiveCluster : IAsyncDisposable
                 .Features.Get<IServerAddressesFeature>()!
                 .Addresses.First()
         );
+
+    public IKvStore Store => _hosts[0].Services.GetRequiredKeyedService<IKvStore>("shop");
 
     /// <param name="nodes">Number of nodes. With 1, there is no cluster.</param>
     /// <param name="http">Changes the HTTP options.</param>

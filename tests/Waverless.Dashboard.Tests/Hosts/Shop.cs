@@ -18,6 +18,7 @@ internal static class Shop
 
     public static void AddTo(IWaverlessBuilder waverless) =>
         waverless
+            .AddLimit("mail", limit => limit.Concurrency(8))
             .AddFunction("shop/order", OrderAsync, f => f.Post().Writes("order_{*}"))
             .AddFunction(
                 "shop/bill",

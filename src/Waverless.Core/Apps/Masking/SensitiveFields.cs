@@ -110,6 +110,18 @@ internal sealed class SensitiveFields
             ? QueryMask.Apply(this, bytes, found, bytesMax)
         : JsonMask.Apply(this, bytes, found, bytesMax);
 
+    /// <summary>Returns whether a partition key of an app can be the value of a sensitive field.</summary>
+    public static bool HidesKeys(CatalogSnapshot catalog, string app) =>
+        catalog.Apps.TryGetValue(app, out var deployed)
+        && deployed.Functions.Values.Any(function =>
+            function is { Sensitive: { } fields, Manifest.PartitionBy: { } source }
+            && (
+                fields.HidesPayload
+                || fields.Contains(source.Name)
+                || source.Places.Any(place => fields.Contains(place.Name))
+            )
+        );
+
     private static string Normalized(string name) =>
         string.Concat(name.Where(static c => c is not ('_' or '-'))).ToLowerInvariant();
 }

@@ -4,7 +4,7 @@ using Waverless.Kv;
 namespace Waverless.Flow;
 
 /// <summary>The rules that are stored in one record. Not changed after it has been stored.</summary>
-/// <remarks>Rules are spread over pages by hash, so a change writes little, and a start reads few records.</remarks>
+/// <remarks>With pages, a change writes little, and a start reads few records.</remarks>
 internal sealed class RulePage(int number)
 {
     public const int Count = 64;
@@ -18,7 +18,7 @@ internal sealed class RulePage(int number)
 
     public int Number => number;
 
-    /// <summary>Increases with each change. Based on the time, so it does not repeat after a restore.</summary>
+    /// <summary>Increases with each change. Time-based, so a restore does not repeat it.</summary>
     public long Version { get; init; }
 
     public Dictionary<RuleScope, Rule> Rules { get; init; } = [];

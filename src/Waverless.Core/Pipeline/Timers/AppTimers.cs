@@ -221,6 +221,7 @@ internal sealed class AppTimers(
             )
             {
                 Scope = TimerKeys.ScopeOf(key),
+                FairnessKey = record.FairnessKey,
             }
             : null;
 

@@ -220,7 +220,7 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
         return await new FlowNames(node).ResolveAsync(target, ct);
     }
 
-    /// <summary>Returns a sentence about another pause that holds work of a scope, or an empty text.</summary>
+    /// <summary>Returns a sentence about another pause that overlaps a scope, or an empty text.</summary>
     private string OtherPauseOf(RuleScope scope)
     {
         static bool Overlap(string? one, string? other) => (one ?? other) == (other ?? one);

@@ -36,7 +36,12 @@ internal static class FlowDescriptions
             limit.ConcurrencyPerKey,
             limit.RatePerKey?.ToInfo(),
             limit.CircuitBreaker is { } breaker
-                ? new(breaker.Failures, breaker.Pause.TotalMilliseconds, breaker.IsPerKey)
+                ? new(
+                    breaker.Failures,
+                    breaker.Pause.TotalMilliseconds,
+                    breaker.IsPerKey,
+                    $"{breaker.Failures}/{DurationSyntax.Format(breaker.Pause)}"
+                )
                 : null
         );
 

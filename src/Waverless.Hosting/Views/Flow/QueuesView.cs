@@ -40,7 +40,9 @@ internal sealed class QueuesView(Node node, TimeProvider time)
             select new QueueInfo(
                 queue.Function.ToString(),
                 Describe(queue.Function, queue.Total),
-                [.. queue.Keys.Select(key => Describe(queue.Function, key))],
+                SensitiveFields.HidesKeys(node.Catalog.Current, queue.Function.App)
+                    ? []
+                    : [.. queue.Keys.Select(key => Describe(queue.Function, key))],
                 queue.IsComplete
             );
         return new(new QueueList([.. queues]));

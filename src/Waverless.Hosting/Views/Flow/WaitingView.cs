@@ -30,6 +30,10 @@ internal sealed class WaitingView(Node node)
         EventState.Delayed,
     ];
 
+    /// <summary>Returns the value of <c>after</c> that skips all earlier partitions.</summary>
+    public static string StartOf(PartitionId partition) =>
+        new Cursor(partition.Number, 0, default).ToString();
+
     protected override async ValueTask<ViewResult<WaitingList>> ReportAsync(
         ViewQuery query,
         CancellationToken ct
@@ -165,8 +169,6 @@ internal sealed class WaitingView(Node node)
     )
     {
         var pending = new PendingEvent(partition, at.Position, at.State, record);
-        node.Catalog.Current.TryFind(partition.App, function, out var target);
-        pending.ScopeOrder(target?.Manifest.PartitionBy);
         var reason = HeldEvent.IsHeld(at.State, at.Position)
             ? new HeldEvent(at.Position, record).Wait
             : node.FunctionQueues.Explain(partition, function, pending);
@@ -175,7 +177,9 @@ internal sealed class WaitingView(Node node)
                 pending.Id.ToString(),
                 at.ToString(),
                 FlowDescriptions.NameOf(record.Kind),
-                record.FairnessKey,
+                SensitiveFields.HidesKeys(node.Catalog.Current, partition.App)
+                    ? SensitiveFields.Mask
+                    : record.FairnessKey,
                 pending.Job is { Caller: null } job
                     ? new JobId(job.Key, partition).ToString()
                     : null,
@@ -186,7 +190,7 @@ internal sealed class WaitingView(Node node)
             : null;
     }
 
-    /// <summary>A position in the lists of a partition. Each name of a function has a list per state.</summary>
+    /// <summary>A position in the lists of a partition. Each function name has a list per state.</summary>
     private readonly record struct Cursor(int Partition, int List, EventPosition Position)
     {
         public EventState State => States[List % States.Length];

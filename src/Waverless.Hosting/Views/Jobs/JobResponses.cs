@@ -1,3 +1,4 @@
+using Waverless.Cluster;
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
 using Waverless.Jobs;
@@ -6,7 +7,7 @@ using Waverless.Nodes;
 namespace Waverless.Hosting.Views;
 
 /// <summary>Lists, shows and cancels the jobs of all nodes for the management API.</summary>
-internal sealed class JobResponses(IJobs jobs, Node node)
+internal sealed class JobResponses(IJobs jobs, Node node, NodeViews views)
 {
     private const string Expected =
         "app, function, state (waiting, running, retrying, succeeded, failed or cancelled), after, "
@@ -28,7 +29,12 @@ internal sealed class JobResponses(IJobs jobs, Node node)
     /// <summary>Returns a response with a job's status, errors and result.</summary>
     public async ValueTask<ViewResponse> FindAsync(string id, CancellationToken ct) =>
         await jobs.FindAsync(id, ct) is { } job
-            ? ApiJson.ResponseOf(JobDescriptions.DetailOf(JobMask.Apply(node.Catalog.Current, job)))
+            ? ApiJson.ResponseOf(
+                JobDescriptions.DetailOf(JobMask.Apply(node.Catalog.Current, job)) with
+                {
+                    WaitsFor = await FindWaitAsync(job, ct),
+                }
+            )
             : Missing(id);
 
     /// <summary>
@@ -47,6 +53,29 @@ internal sealed class JobResponses(IJobs jobs, Node node)
             ViewResponse.NotFound,
             $"There is no job '{id}', or its status is no longer kept."
         );
+
+    /// <summary>Returns null if the job does not wait, or is behind its partition's first page.</summary>
+    private async Task<WaitInfo?> FindWaitAsync(Job job, CancellationToken ct)
+    {
+        if (
+            job.State is not (JobState.Waiting or JobState.Retrying)
+            || !JobId.TryParse(job.Id, out var id)
+        )
+        {
+            return null;
+        }
+
+        var query = ViewQuery
+            .Empty.With("function", $"{job.Function}")
+            .With("job", job.Id)
+            .With("limit", "1")
+            .With("after", WaitingView.StartOf(id.Home))
+            .With(NodeViews.NodeArgument, $"{node.Cluster?.Owners.OwnerOf(id.Home).Value}");
+        var response = await views.ReadAsync(WaitingView.ViewName, query, ct);
+        return response.Code is null && response.Read<WaitingList>().Events is [var found]
+            ? found.WaitsFor
+            : null;
+    }
 
     private static JobQuery? With(JobQuery query, string name, string value) =>
         name switch

@@ -1,6 +1,7 @@
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
 using Waverless.Nodes;
+using Waverless.Timers;
 
 namespace Waverless.Hosting.Views;
 
@@ -49,7 +50,17 @@ internal sealed class TimersView(Node node)
             one.Schedule,
             one.Next,
             one.Kind,
-            one.Schedule is null ? null : LastFiringOf(one)
+            one.Schedule is null ? null : LastFiringOf(one),
+            one.Timer?.PartitionKey,
+            one.Timer is { } state
+            && node.RuleStore.Rules.Holds(
+                one.Address,
+                state.Timer.Name,
+                state.Scope,
+                state.FairnessKey
+            )
+                ? true
+                : null
         );
 
     private FiringInfo? LastFiringOf(UpcomingRun timer) =>

@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Hosting.Api;
 using Waverless.Kv;
+using Waverless.Timers;
 
 namespace Waverless.Hosting.Views;
 
@@ -29,6 +30,9 @@ internal sealed record UpcomingRun(
 
     /// <summary>Schedule of the timer. Null for a message.</summary>
     public string? Schedule { get; init; }
+
+    /// <summary>The timer. Null for a message.</summary>
+    public TimerState? Timer { get; init; }
 
     public FunctionAddress Address => new(Partition.App, Function);
 

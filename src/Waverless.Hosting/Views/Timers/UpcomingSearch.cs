@@ -67,7 +67,11 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
                         state.Scope is { } key ? $"{key}/{timer.Name}" : timer.Name
                     );
                 Add(
-                    new(partition, timer.Function, next, kind, name) { Schedule = $"{timer.When}" }
+                    new(partition, timer.Function, next, kind, name)
+                    {
+                        Schedule = $"{timer.When}",
+                        Timer = state,
+                    }
                 );
             }
 

@@ -11,6 +11,7 @@ internal static partial class ApiDocument
     private static readonly string[] Numbers =
     [
         "limit",
+        "keys",
         "minutes",
         "minMs",
         "partition",

@@ -180,6 +180,15 @@ public sealed class ResponseTests
             ("POST", $"dead-letters/{letter}/replay"),
             ("POST", "dead-letters/replay?app=shop"),
             ("POST", "dead-letters/drop?app=shop"),
+            ("POST", "flow/pause?key=a"),
+            ("POST", "flow/set-key?key=a&weight=2"),
+            ("POST", "flow/set-limit?name=mail&rate=5/1s"),
+            ("GET", "flow/queues"),
+            ("GET", "flow/waiting?function=shop/later"),
+            ("GET", "flow/rules"),
+            ("GET", "flow/limits"),
+            ("POST", "flow/reset-limit?name=mail"),
+            ("POST", "flow/resume?key=a"),
             ("POST", "triggers/resume"),
             ("POST", "integrity-check"),
             ("POST", "apps/shop/rollback?version=" + await VersionAsync(client)),
@@ -223,6 +232,7 @@ public sealed class ResponseTests
                             : "",
                     f => f.OnSet("order_{}").Reads("order_{}").Retry(attempts: 1)
                 )
+                .AddLimit("mail", limit => limit.Concurrency(8))
                 .AddFunction("shop/later", (string text) => text, f => f.OnMessage())
                 .AddWorkflow<string, string>(
                     "shop/approve",

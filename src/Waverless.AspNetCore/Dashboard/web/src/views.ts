@@ -72,6 +72,14 @@ export const views: View[] = [
     load: () => import('./views/data'),
   },
   {
+    path: 'queues',
+    name: 'Queues',
+    icon: 'queues',
+    key: 'q',
+    group: 'Run',
+    load: () => import('./views/queues'),
+  },
+  {
     path: 'jobs',
     name: 'Jobs',
     icon: 'jobs',

@@ -348,6 +348,10 @@ export interface Timer {
   kind: 'manifest' | 'code' | 'message' | 'workflow';
   /** The latest invocation of the timer in the history. */
   last?: Firing;
+  /** Partition key of the timer. The name then begins with the key and a slash. */
+  key?: string;
+  /** True if the timer, its function, its app or its key is paused. */
+  paused?: boolean;
 }
 
 export interface Firing { invocation: string; started: string; outcome: string }
@@ -684,6 +688,21 @@ export interface JobDetail {
   result?: unknown;
   resultBase64?: string;
   stackTrace?: string;
+  /** The reason why the job waits. Only the management API returns it. */
+  waitsFor?: Wait;
+}
+
+/** The reason why work cannot start. */
+export interface Wait {
+  reason: 'concurrency' | 'ordering_key' | 'delay' | 'retry' | 'retries_full' | 'parked' | 'batch' | 'paused' | 'suspended' | 'partition' | 'limit_rate' | 'limit_concurrency' | 'retry_later' | 'circuit_open';
+  /** The reason in words. */
+  text: string;
+  /** The named limit that causes the wait. */
+  limit?: string;
+  /** Whether work with other keys can still start. */
+  forKey: boolean;
+  /** Expected end of the wait. */
+  until?: string;
 }
 
 export interface CancelResult { /** False if the job had already ended. */ cancelled: boolean }
@@ -819,6 +838,132 @@ export interface Triggers {
 }
 
 export interface NodeTriggers { node: number; paused: boolean }
+
+export interface QueueList {
+  queues: Queue[];
+  /** Nodes whose data is missing, because they did not respond. */
+  silent?: number[];
+}
+
+/** The events of a function, without messages that are not due. */
+export interface Queue {
+  function: string;
+  total: Backlog;
+  /** The keys with the most waiting events, largest first. */
+  keys: Backlog[];
+  /** False while a node is counting its events. */
+  complete: boolean;
+}
+
+/** The events of a function or of one fairness key. */
+export interface Backlog {
+  /** Absent for the total, and for events without a key. */
+  key?: string;
+  waiting: number;
+  running: number;
+  /** Length of the longest wait. */
+  oldestMs: number;
+  waitsFor?: Wait;
+  /** Whether exactly this function, or this key of the function, is paused. */
+  paused: boolean;
+}
+
+export interface WaitingList {
+  events: Waiting[];
+  /** Value of the parameter `after` for the next page. Absent on the last page. */
+  next?: string;
+  /** Nodes whose data is missing, because they did not respond. */
+  silent?: number[];
+}
+
+/** An event that is not running. */
+export interface Waiting {
+  id: string;
+  /** Value of `after` that continues behind this event. */
+  position: string;
+  kind: string;
+  /** The fairness key. */
+  key?: string;
+  /** Id of the job that the event runs. */
+  job?: string;
+  createdAt: string;
+  attempts: number;
+  waitsFor: Wait;
+}
+
+export interface FlowRuleList {
+  rules: FlowRule[];
+  /** Value of the parameter `after` for the next page. Absent on the last page. */
+  next?: string;
+}
+
+/** The pause, weight and quota of an app, function, timer or key. */
+export interface FlowRule {
+  /** The target in words. */
+  target: string;
+  app?: string;
+  /** Name of the function within the app. */
+  function?: string;
+  timer?: string;
+  key?: string;
+  paused: boolean;
+  weight?: number;
+  backlogMax?: number;
+}
+
+export interface LimitList {
+  limits: Limit[];
+  /** Nodes whose data is missing, because they did not respond. */
+  silent?: number[];
+}
+
+/** A named limit. */
+export interface Limit {
+  name: string;
+  /** The values in effect. */
+  values: LimitValues;
+  /** Absent if the declaration has been removed. */
+  declared?: LimitValues;
+  /** Whether changed values replace the declared ones. */
+  changed: boolean;
+  /** Slots in use. */
+  running: number;
+  waitsFor?: Wait;
+}
+
+/** The values of a named limit. An absent value does not limit. */
+export interface LimitValues {
+  concurrency?: number;
+  rate?: Rate;
+  concurrencyPerKey?: number;
+  ratePerKey?: Rate;
+  circuitBreaker?: Breaker;
+}
+
+/** The highest total cost of the runs that start within a period. */
+export interface Rate {
+  count: number;
+  periodMs: number;
+  /** The rate as a request gives it, such as `100/1s`. */
+  text: string;
+}
+
+/** Settings of a circuit breaker. */
+export interface Breaker {
+  failures: number;
+  pauseMs: number;
+  perKey: boolean;
+  /** Failures and pause as a request gives them, such as `5/30s`. */
+  text: string;
+}
+
+/** A stored change of a rule or limit. */
+export interface FlowChangeResult {
+  /** The result in words. */
+  text: string;
+  /** Nodes that did not respond. They apply the change when they reconnect. */
+  unreached: number[];
+}
 
 /** The sizes of a node's store. */
 export interface Store {

@@ -156,6 +156,7 @@ function JobDetail({ id, onDone }: { id: string; onDone: () => void }) {
             items={[
               ['Function', <a href={functionHref(data.function)}>{data.function}</a>],
               ['State', <State job={data} />],
+              ['Waits for', data.waitsFor?.text],
               ['Progress', data.progressText],
               ['Tries', data.attempts],
               ['Created', <When time={data.createdAt} />],

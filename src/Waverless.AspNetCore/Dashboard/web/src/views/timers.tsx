@@ -12,6 +12,7 @@ import { attempt } from '../ui/notices';
 import { Outcome } from '../ui/outcome';
 import { usePointed } from '../ui/pointed';
 import { Table, type Column } from '../ui/table';
+import { PauseAction } from './flowchange';
 
 /**
  * Number of overview events between two loads, which is 4 s. A timer that has fired then moves to
@@ -45,18 +46,29 @@ async function runNow(timer: Timer): Promise<void> {
   }
 }
 
-const action: Column<Timer> = {
+const targetOf = (timer: Timer) => ({
+  app: timer.app,
+  timer:
+    timer.name?.slice(timer.key ? timer.name.indexOf('/') + 1 : 0) ??
+    addressOf(timer).split('/')[1],
+  key: timer.key,
+});
+
+const actions = (onDone: () => void): Column<Timer> => ({
   head: 'Action',
-  width: '104px',
+  width: '150px',
   cell: (timer) =>
     timer.schedule ? (
-      <button type="button" class="link" onClick={() => void runNow(timer)}>
-        Run now
-      </button>
+      <span class="row">
+        <button type="button" class="link" onClick={() => void runNow(timer)}>
+          Run now
+        </button>
+        <PauseAction paused={timer.paused} query={targetOf(timer)} onDone={onDone} />
+      </span>
     ) : (
       none
     ),
-};
+});
 
 const columns: Column<Timer>[] = [
   {
@@ -69,7 +81,12 @@ const columns: Column<Timer>[] = [
     cell: (timer) => (timer.schedule ? <Code>{timer.schedule}</Code> : 'once'),
   },
   { head: 'Kind', width: '100px', minor: true, cell: (timer) => <Badge>{timer.kind}</Badge> },
-  { head: 'Next run', width: '120px', cell: (timer) => <When time={timer.next} /> },
+  {
+    head: 'Next run',
+    width: '120px',
+    cell: (timer) =>
+      timer.paused ? <Badge tone="warning">paused</Badge> : <When time={timer.next} />,
+  },
   {
     head: 'Time',
     width: '200px',
@@ -123,7 +140,7 @@ export default function TimersView() {
         <div {...handlers}>
           <Table
             caption="Timers"
-            columns={can('operate') ? [...columns, action] : columns}
+            columns={can('operate') ? [...columns, actions(pages.reload)] : columns}
             rows={pages.rows}
             rowKey={(timer) =>
               `${addressOf(timer)}|${timer.partition}|${timer.name}|${timer.next}|${timer.kind}`
