@@ -68,6 +68,11 @@ internal sealed class SimEngine(Sim sim, MemoryDisk disk)
     /// <summary>Whether reads of events fail as they do during an outage of a database.</summary>
     public bool AreEventsUnreadable { get; set; }
 
+    /// <summary>Returns the milliseconds by which a page of events is outdated when it arrives.</summary>
+    public Func<int>? ReadDelay { get; set; }
+
+    public long EventsRead { get; private set; }
+
     public void Crash()
     {
         _crashed = true;
@@ -185,9 +190,17 @@ internal sealed class SimEngine(Sim sim, MemoryDisk disk)
     )
     {
         await AliveAsync();
-        return AreEventsUnreadable
+        var page = AreEventsUnreadable
             ? throw new StorageException(StorageError.Unavailable, "no database")
             : await _inner.ReadEventsAsync(p, query, after, limit, ct);
+        EventsRead += page.Count;
+        if (ReadDelay?.Invoke() is > 0 and var milliseconds)
+        {
+            await sim.DelayAsync(milliseconds);
+            await AliveAsync();
+        }
+
+        return page;
     }
 
     public ValueTask<IReadOnlyList<string>> ReadEventFunctionsAsync(

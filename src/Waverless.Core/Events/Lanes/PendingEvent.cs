@@ -44,7 +44,12 @@ internal sealed class PendingEvent
     /// Earliest time at which the event could run, in Unix milliseconds: the later of its creation
     /// time and its due time.
     /// </summary>
-    public long SinceMs => Math.Max(Record.CreatedMs, Position.DueMs);
+    /// <remarks><see cref="DueSpill"/> keeps the negated due time of a message as its key revision.</remarks>
+    public long SinceMs =>
+        Math.Max(
+            Math.Max(Record.CreatedMs, Position.DueMs),
+            Record.Kind == EventKind.Message ? -(long)Record.KeyRevision : 0
+        );
 
     public EventState State { get; }
 

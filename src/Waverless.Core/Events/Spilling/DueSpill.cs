@@ -98,6 +98,7 @@ internal sealed class DueSpill(FunctionLane lane, LaneDelays delays, EventParts 
                 pending.Record with
                 {
                     Source = pending.Id,
+                    KeyRevision = (ulong)-pending.Position.DueMs,
                 }
             );
         }
