@@ -86,6 +86,17 @@ public sealed class CheckTests
     }
 
     [Fact]
+    public async Task Tenants_shows_fairness_a_limit_a_pause_and_a_debounce()
+    {
+        var output = await CheckAsync("Tenants");
+
+        Assert.Contains("limit: 30 mails", output);
+        Assert.Contains("5 contacts of bakery wait, reason: Paused", output);
+        Assert.Contains("20 edits, 1 update", output);
+        Assert.Contains("All steps passed.", output);
+    }
+
+    [Fact]
     public async Task Extending_runs_its_own_runtime_and_scheduler_on_workers_without_a_web_server()
     {
         var output = await CheckAsync("Extending");

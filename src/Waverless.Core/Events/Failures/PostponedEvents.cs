@@ -40,6 +40,8 @@ internal sealed class PostponedEvents(int countMax, int bytesMax)
     public bool Allows(LaneShare share) =>
         !IsHalfFull
         || share.HasReadyRetry
+        // Otherwise, a retry and the event ahead of it would wait for each other.
+        || share.Lane.Events.BlockedRetryCount > 0
         || (!IsFull && (share.Account.Key is null || share.PostponedCount < ReservedPerKey));
 
     /// <summary>Returns false if an event from disk is already in memory or has ended.</summary>

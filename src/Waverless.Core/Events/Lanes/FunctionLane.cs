@@ -191,6 +191,7 @@ internal sealed class FunctionLane : IDisposable
         if (isAlive && pending.IsPostponed)
         {
             Events.Enqueue(pending);
+            _wasClosed |= !pending.HoldsKey;
             SkipBatchWindow();
         }
     }

@@ -26,6 +26,9 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
     /// <summary>Number of ready events, and of the blocked events behind them.</summary>
     public int AvailableCount { get; private set; }
 
+    /// <summary>Number of retries that were loaded after another event had taken their key.</summary>
+    public int BlockedRetryCount { get; private set; }
+
     /// <summary>Takes an event into memory, without queuing it.</summary>
     public void Track(PendingEvent pending, LaneShare share)
     {
@@ -87,6 +90,7 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
         var chain = Keys.Open(pending);
         pending.Stage = EventStage.Blocked;
         pending.Share!.BlockedCount++;
+        BlockedRetryCount += pending.IsPostponed ? 1 : 0;
         Measure(pending, 1);
         AvailableCount += chain.IsReady ? 1 : 0;
         chain.Enqueue(pending);
@@ -214,6 +218,7 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
         var next = chain.Dequeue();
         var share = next.Share!;
         share.BlockedCount--;
+        BlockedRetryCount -= next.IsPostponed ? 1 : 0;
         share.OvertakingCount -= next.MayOvertake ? 1 : 0;
         (next.HoldsKey, next.MayOvertake) = (true, false);
         Measure(next, -1);

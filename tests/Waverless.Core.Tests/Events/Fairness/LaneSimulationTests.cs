@@ -112,17 +112,25 @@ public sealed class LaneSimulationTests
             }
 
             await PauseAsync(false);
-            while (
-                _violations.Count == 0
-                && await _node.StoredEventsAsync("app") + _sent.Count - _done.Count > 0
+            var lane = _node.Node.Events.Lane(new PartitionId("app", 0), Work.Function);
+            for (
+                var round = 0;
+                round < 200
+                    && (_done.Count < _sent.Count || await _node.StoredEventsAsync("app") > 0);
+                round++
             )
             {
                 await sim.DelayAsync(2_000);
             }
 
-            await sim.DelayAsync(2_000);
             Assert.Empty(_violations);
-            var lane = _node.Node.Events.Lane(new PartitionId("app", 0), Work.Function);
+            var stuck = lane
+                .Events.Tracked.All.OrderBy(one => one.Order)
+                .Select(one => $"{one.State} {one.Stage} {one.OrderingKey}");
+            Assert.True(
+                _done.Count == _sent.Count,
+                $"{string.Join(", ", stuck.Take(12))} with {sim.Settings.Events}"
+            );
             Assert.Equal(
                 (0L, 0L, 0, 0),
                 (
