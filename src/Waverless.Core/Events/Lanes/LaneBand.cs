@@ -8,7 +8,8 @@ internal sealed class LaneBand(byte priority)
     /// <summary>The shares by fairness key. The empty text stands for no key.</summary>
     public Dictionary<string, LaneShare> Shares { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Number of events in memory that are ready or wait for their ordering key.</summary>
+    /// <summary>Number of waiting events in memory.</summary>
+    /// <remarks>Excludes retries and delayed messages, which can wait behind unseen events.</remarks>
     public int Count { get; set; }
 
     /// <summary>The last event that was assigned to its share.</summary>

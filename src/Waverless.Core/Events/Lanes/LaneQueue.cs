@@ -90,7 +90,7 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
         var chain = Keys.Open(pending);
         pending.Stage = EventStage.Blocked;
         pending.Share!.BlockedCount++;
-        BlockedRetryCount += pending.IsPostponed ? 1 : 0;
+        BlockedRetryCount += pending.IsPostponed && !pending.IsParked ? 1 : 0;
         Measure(pending, 1);
         AvailableCount += chain.IsReady ? 1 : 0;
         chain.Enqueue(pending);
@@ -218,7 +218,7 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
         var next = chain.Dequeue();
         var share = next.Share!;
         share.BlockedCount--;
-        BlockedRetryCount -= next.IsPostponed ? 1 : 0;
+        BlockedRetryCount -= next.IsPostponed && !next.IsParked ? 1 : 0;
         share.OvertakingCount -= next.MayOvertake ? 1 : 0;
         (next.HoldsKey, next.MayOvertake) = (true, false);
         Measure(next, -1);
@@ -247,7 +247,7 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
     private void Measure(PendingEvent pending, int sign)
     {
         Count += sign;
-        pending.Share!.Band.Count += sign;
+        pending.Share!.Band.Count += pending.State == EventState.Ready ? sign : 0;
         Bytes += sign * pending.Bytes;
         _payloadBytes += sign * pending.Record.Payload.Length;
     }
