@@ -83,6 +83,7 @@ internal sealed class CreditAccount
         {
             var isNeeded =
                 (report.HasCalls && other.HasCredit)
+                || (claim.IsWaiting && other is { HasCredit: true, Grant.IsContended: false })
                 || _slots.NeedsReport(other)
                 || (!IsOverdrawn && _rate.NeedsReport(other));
             if (hasNews || (isNeeded && !other.IsRecalled))

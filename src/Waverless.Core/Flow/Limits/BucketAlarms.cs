@@ -56,7 +56,9 @@ internal sealed class BucketAlarms(LimitParts parts, Action<LimitBucket> onDue)
             _timer = parts.AlarmTime.CreateTimer(_ => Fire(), null, never, never);
         }
 
-        var delay = Math.Clamp(at - parts.Now, 1, TimeSpan.TicksPerDay);
+        // The timers of .NET round down to milliseconds, so a shorter delay would spin.
+        var delayMin = parts.IsClockFrozen ? 1 : TimeSpan.TicksPerMillisecond;
+        var delay = Math.Clamp(at - parts.Now, delayMin, TimeSpan.TicksPerDay);
         _timer.Change(TimeSpan.FromTicks(delay), never);
     }
 

@@ -26,7 +26,7 @@ internal readonly record struct Shortage(
 /// </summary>
 /// <param name="limit">The limit.</param>
 /// <param name="key">Null for the total, and empty for work without a key.</param>
-internal sealed class LimitBucket(NamedLimit limit, string? key)
+internal sealed class LimitBucket(LimitState limit, string? key)
 {
     /// <summary>Idle time after which the failures of a key can be forgotten.</summary>
     public const long CircuitIdleMax = TimeSpan.TicksPerHour;
@@ -34,7 +34,7 @@ internal sealed class LimitBucket(NamedLimit limit, string? key)
     // A margin of 2.5 % of the period covers the jitter between a start and the request's arrival.
     private const int PeriodsPerMargin = 40;
 
-    public NamedLimit Limit => limit;
+    public LimitState Limit => limit;
 
     public string? Key => key;
 

@@ -6,7 +6,7 @@ namespace Waverless.Flow;
 /// <summary>Publishes the metrics of named limits.</summary>
 internal static class LimitMetrics
 {
-    public static void Observe(LimitParts parts, IEnumerable<NamedLimit> limits)
+    public static void Observe(LimitParts parts, IEnumerable<LimitState> limits)
     {
         var meter = parts.Meters.Create(WaverlessTelemetry.MeterName);
         meter.CreateObservableCounter(
@@ -40,7 +40,7 @@ internal static class LimitMetrics
             "Open circuits, by limit."
         );
 
-        List<Measurement<long>> Read(Func<NamedLimit, long> value)
+        List<Measurement<long>> Read(Func<LimitState, long> value)
         {
             lock (parts.Gate)
             {

@@ -13,7 +13,7 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
 
     private static readonly TimeSpan TimerMax = TimeSpan.FromDays(40);
 
-    private readonly Dictionary<string, NamedLimit> _limits = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, LimitState> _limits = new(StringComparer.Ordinal);
     private List<Charge>? _charges;
     private CreditClient? _credit;
 
@@ -348,7 +348,7 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
         return cost;
     }
 
-    private FlowWait Park(NamedLimit limit, long cost, ILimitWaiter waiter, long now)
+    private FlowWait Park(LimitState limit, long cost, ILimitWaiter waiter, long now)
     {
         var reason =
             limit.Settings is null ? "The limit is not declared on this node. Declare it."
@@ -375,7 +375,7 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
         return new(isRate ? WaitReason.LimitRate : WaitReason.LimitConcurrency, limit.Name);
     }
 
-    private NamedLimit Add(string name)
+    private LimitState Add(string name)
     {
         if (_limits.Count == 0)
         {
@@ -390,7 +390,7 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
             });
         }
 
-        return _limits[name] = new NamedLimit(name, SettingsOf(name), parts);
+        return _limits[name] = new LimitState(name, SettingsOf(name), parts);
     }
 
     private void ApplyChanges()

@@ -1,7 +1,7 @@
 namespace Waverless.Flow;
 
 /// <summary>The buckets of one limit on a node. The caller holds the limiter's lock.</summary>
-internal sealed class NamedLimit
+internal sealed class LimitState
 {
     private const int SweepKeysMin = 4096;
 
@@ -10,7 +10,7 @@ internal sealed class NamedLimit
     private int _sweepCount;
     private long _sweptAt;
 
-    public NamedLimit(string name, LimitSettings? settings, LimitParts parts)
+    public LimitState(string name, LimitSettings? settings, LimitParts parts)
     {
         (Name, _parts) = (name, parts);
         Total = new LimitBucket(this, null);
