@@ -84,6 +84,7 @@ IRow[] rows =
     new PostgresLoadRow(),
     new PartitionsRow(),
     new ThreeHostsRow(),
+    new SharedRateRow(),
     new WordCountRow(),
     new ColdStartRow(),
     new ReadyRow(),

@@ -9,17 +9,23 @@ namespace Waverless.ClusterProcesses;
 internal sealed class DisposableHosts : IAsyncDisposable
 {
     private readonly string _database;
+    private readonly string[] _options;
     private int _started;
 
-    private DisposableHosts(string database) => _database = database;
+    private DisposableHosts(string database, string[] options) =>
+        (_database, _options) = (database, options);
 
     public List<ProcessNode> Nodes { get; } = [];
 
     /// <summary>Starts a cluster. Skips the test without PostgreSQL.</summary>
-    public static async Task<DisposableHosts> StartAsync(string database, int count)
+    public static async Task<DisposableHosts> StartAsync(
+        string database,
+        int count,
+        params string[] options
+    )
     {
         NodeLog.Expect(Faults.Peers);
-        var hosts = new DisposableHosts(database);
+        var hosts = new DisposableHosts(database, options);
         try
         {
             await Task.WhenAll(Enumerable.Range(0, count).Select(_ => hosts.AddAsync()));
@@ -53,6 +59,7 @@ internal sealed class DisposableHosts : IAsyncDisposable
                 $"--ApiKey={ProcessCluster.ApiKey}",
                 $"--Postgres={_database}",
                 $"--urls=http://127.0.0.1:{place.Port + 1}",
+                .. _options,
             ]
         );
         lock (Nodes)

@@ -10,6 +10,11 @@ builder.Services.AddWaverless(waverless =>
 {
     Ledger.AddTo(waverless);
     Workshop.AddTo(waverless);
+    if (builder.Configuration["MailService"] is { } service)
+    {
+        Mailer.AddTo(waverless, new Uri(service));
+    }
+
     if (builder.Configuration["Postgres"] is { } database)
     {
         waverless.UsePostgres(database);

@@ -12,10 +12,22 @@ namespace Waverless.Cluster.Limits;
 /// <remarks>The choice of the node affects only progress, because commits fence the ledger.</remarks>
 internal sealed class CreditPeers(ClusterConnection cluster, Limiter limiter) : ICreditPeers
 {
+    private static readonly TimeSpan TimeTimeout = TimeSpan.FromMilliseconds(500);
+
     public void Serve(PeerRequests requests)
     {
         limiter.Parts.Peers = this;
         requests.OnRequest(ClusterMessages.Credit, LedgerRequest.Parser, GrantAsync);
+        requests.OnRequest(
+            ClusterMessages.CreditTime,
+            LedgerRequest.Parser,
+            (_, _, _, _) =>
+                new(
+                    PeerCodec.Reply(
+                        CreditCodec.Encode(new CreditReply(limiter.EstimateLedgerTime(), []))
+                    )
+                )
+        );
         requests.OnPost(
             ClusterMessages.CreditRecall,
             (_, message) =>
@@ -67,6 +79,24 @@ internal sealed class CreditPeers(ClusterConnection cluster, Limiter limiter) : 
         await granting.WithinAsync(CreditTimes.RequestTimeout, limiter.Parts.Time);
         return await granting;
     }
+
+    public async Task<LedgerTime[]> ReadTimesAsync() =>
+        await Candidates()
+            .Union(cluster.Parts.Nodes.Select(node => node.Id))
+            .Where(node => node != cluster.Self)
+            .Select(async node =>
+            {
+                var response = await cluster.Peers.RequestAsync(
+                    node,
+                    ClusterMessages.CreditTime,
+                    new LedgerRequest(),
+                    LedgerReply.Parser,
+                    TimeTimeout,
+                    cluster.Stopping
+                );
+                return response.Reply is { } reply ? CreditCodec.Decode(reply).Time : default;
+            })
+            .AllEndedAsync();
 
     public void Recall(uint node, IReadOnlyList<BucketId> buckets)
     {

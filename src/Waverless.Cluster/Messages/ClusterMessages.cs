@@ -138,6 +138,9 @@ internal static class ClusterMessages
     /// <summary>Asks the receiver to report its use of named limits early.</summary>
     public const ushort CreditRecall = 81;
 
+    /// <summary>Asks for the receiver's estimate of the credit ledger's time.</summary>
+    public const ushort CreditTime = 82;
+
     /// <summary>Reports the sender's largest backlogs of fairness keys, and needs no reply.</summary>
     public const ushort Backlogs = 88;
 }

@@ -142,7 +142,8 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
     {
         var window = bucket.Window;
         var running = SlotsMax > 0 ? bucket.Running : 0;
-        var isBusy = bucket.IsWanted || running > 0 || bucket.Probe is not null;
+        var isWanted = isShared ? bucket.IsWanted : bucket.Waiters.Count > 0;
+        var isBusy = isWanted || running > 0 || bucket.Probe is not null;
         var isIdle = isStopping || (!isBusy && now - bucket.UsedAt >= CreditTimes.IdleTimeout);
         if (isIdle || now >= _validUntil)
         {
@@ -227,7 +228,11 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
             : CreditTimes.ReportInterval;
         if (bucket.Waiters.Count > 0 && change > now)
         {
-            return isShared ? Math.Min(change, now + delay) : change;
+            // Without credit, the node has no lease to renew. It reports in time to keep its turn.
+            var rest = _slots.Held + _rate.Held > 0 || Calls().Any() ? 0 : change - now - delay;
+            return isShared
+                ? Math.Min(change, now + Math.Clamp(rest, delay, CreditTimes.Expiry))
+                : change;
         }
 
         // A common due time puts the renewals of all buckets into one request.

@@ -102,7 +102,7 @@ internal sealed class CreditAccount
     public void Expire(long now, ulong? survivor = null)
     {
         var ended = _claims.FindAll(claim =>
-            survivor is null
+            survivor is null || !claim.HasCredit
                 ? now - claim.ReportedAt >= CreditTimes.Expiry
                 : claim.Holder != survivor
         );

@@ -19,7 +19,8 @@ internal sealed class CreditClient
     private readonly Queue<LimitBucket> _totals = new();
     private readonly Queue<LimitBucket> _keys = new();
     private TaskCompletionSource? _stopped;
-    private LedgerTime _offset;
+    private LedgerTime _replied;
+    private long _repliedAt;
     private long _sequence;
     private long _failingSince;
     private bool _isSending;
@@ -30,6 +31,10 @@ internal sealed class CreditClient
         (_limiter, _parts) = (limiter, limiter.Parts);
         _alarms = new BucketAlarms(_parts, Send);
     }
+
+    /// <summary>Returns a lower bound of the ledger's time, if clocks drift by up to 0.01 %.</summary>
+    public LedgerTime EstimateTime(long now) =>
+        new(_replied.Term, _replied.Ticks + (now - _repliedAt) - ((now - _repliedAt) / 10_000));
 
     public void Schedule(LimitBucket bucket, long at, long now)
     {
@@ -123,12 +128,7 @@ internal sealed class CreditClient
 
             if (reports.Count > 0)
             {
-                return new(
-                    _parts.BootId,
-                    ++_sequence,
-                    new(_offset.Term, _offset.Ticks + now),
-                    reports
-                );
+                return new(_parts.BootId, ++_sequence, EstimateTime(now), reports);
             }
 
             _isSending = false;
@@ -142,7 +142,7 @@ internal sealed class CreditClient
         lock (_parts.Gate)
         {
             var (now, waiters) = (_parts.Now, _limiter.Waiters);
-            _offset = new(reply.Time.Term, reply.Time.Ticks - now);
+            (_replied, _repliedAt) = (reply.Time, now);
             foreach (var (index, bucket) in buckets.Index())
             {
                 var credit = bucket.Credit!;

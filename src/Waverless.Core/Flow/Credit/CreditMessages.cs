@@ -6,6 +6,9 @@ internal interface ICreditPeers
     /// <summary>Sends a request to the node that has the ledger. Throws if the request fails.</summary>
     Task<CreditReply> RequestAsync(CreditRequest request);
 
+    /// <summary>Returns the ledger's time according to the other nodes that respond.</summary>
+    Task<LedgerTime[]> ReadTimesAsync();
+
     /// <summary>Asks a node to report buckets early. The message can be lost.</summary>
     void Recall(uint node, IReadOnlyList<BucketId> buckets);
 }
@@ -13,7 +16,7 @@ internal interface ICreditPeers
 /// <summary>Identifies a bucket. The key is null for the total.</summary>
 internal readonly record struct BucketId(string Limit, string? Key);
 
-/// <summary>A reading of the ledger's clock. The term changes when a node opens the ledger.</summary>
+/// <summary>A reading of the ledger's clock. The term changes when a system clock sets it.</summary>
 internal readonly record struct LedgerTime(long Term, long Ticks);
 
 /// <summary>The values are part of the wire format.</summary>

@@ -38,6 +38,8 @@ internal sealed class CreditStore(LimitParts parts)
     /// <summary>The ledger's time in ticks. It continues from one node to the next.</summary>
     public long Now => parts.Now + _offset;
 
+    private ulong? Survivor => parts.Peers is null ? parts.BootId : null;
+
     /// <summary>Takes over the ledger, unless it is open.</summary>
     /// <param name="estimates">The ledger's time according to the monotonic clocks of nodes.</param>
     public async ValueTask OpenAsync(IEnumerable<LedgerTime> estimates)
@@ -48,30 +50,13 @@ internal sealed class CreditStore(LimitParts parts)
         }
 
         var read = await ReadAsync(ClockKey);
-        var (term, stored, now) = (0L, parts.Now, parts.Now);
-        if (read.Found)
-        {
-            (term, stored) = (Field(0), Field(1));
-
-            // The system clock measures the gap only if no monotonic clock has.
-            var skew = parts.Peers is null
-                ? 0
-                : StoreClock.SkewMaxMs * TimeSpan.TicksPerMillisecond;
-            var known = estimates
-                .Append(new(Term, Now))
-                .Where(time => time.Term == term)
-                .Max(time => (long?)time.Ticks);
-            now = Math.Max(
-                stored,
-                known ?? (stored + (parts.Time.GetUtcNow().UtcTicks - Field(2)) - skew)
-            );
-        }
-
+        var stored = read.Found ? new LedgerTime(Field(0), Field(1)) : new(1, parts.Now);
+        var time = read.Found ? await ResumeClockAsync(stored, Field(2), estimates) : stored;
+        var offset = time.Ticks - parts.Now;
         _revision = read.Number;
-        var offset = now - parts.Now;
-        await CommitAsync(new Commit(), new(term + 1, now));
-        (Term, _offset, _isOpen) = (term + 1, offset, true);
-        _leasesFrom = parts.Peers is null ? stored : Now;
+        await CommitAsync(new Commit(), time);
+        (Term, _offset, _isOpen) = (time.Term, offset, true);
+        _leasesFrom = parts.Peers is null ? stored.Ticks : Now;
 
         long Field(int index) =>
             BinaryPrimitives.ReadInt64LittleEndian(_buffer.WrittenSpan[(index * sizeof(long))..]);
@@ -145,6 +130,30 @@ internal sealed class CreditStore(LimitParts parts)
         }
     }
 
+    /// <summary>The system clock measures the time since the last commit only if no node has.</summary>
+    private async Task<LedgerTime> ResumeClockAsync(
+        LedgerTime stored,
+        long storedUtc,
+        IEnumerable<LedgerTime> estimates
+    )
+    {
+        var gap = parts.Time.GetUtcNow().UtcTicks - storedUtc;
+        var known = Latest(estimates.Append(new(Term, Now)));
+        if (known is null && parts.Peers is { } peers)
+        {
+            gap -= StoreClock.SkewMaxMs * TimeSpan.TicksPerMillisecond;
+            known = Latest(await peers.ReadTimesAsync());
+        }
+
+        return new(
+            known is null ? stored.Term + 1 : stored.Term,
+            Math.Max(stored.Ticks, known ?? (stored.Ticks + gap))
+        );
+
+        long? Latest(IEnumerable<LedgerTime> times) =>
+            times.Where(time => time.Term == stored.Term).Max(time => (long?)time.Ticks);
+    }
+
     private async Task SweepAsync()
     {
         var page = await parts.Engine.ScanAsync(
@@ -159,7 +168,7 @@ internal sealed class CreditStore(LimitParts parts)
             var key = Encoding.UTF8.GetString(entry.Key.Span);
             if (!_accounts.ContainsKey(key) && !_touched.ContainsKey(key))
             {
-                (_touched[key] = Decode(entry.Value.Span)).Expire(Now);
+                _touched[key] = Decode(entry.Value.Span);
             }
         }
 
@@ -167,7 +176,7 @@ internal sealed class CreditStore(LimitParts parts)
         {
             var key = _sweepOrder.Dequeue();
             var account = _touched[key] = _accounts[key];
-            account.Expire(Now);
+            account.Expire(Now, Survivor);
             if (account.HasClaims)
             {
                 _sweepOrder.Enqueue(key);
@@ -182,11 +191,7 @@ internal sealed class CreditStore(LimitParts parts)
     private CreditAccount Decode(ReadOnlySpan<byte> record)
     {
         var account = CreditAccount.Decode(record, _leasesFrom);
-        if (parts.Peers is null)
-        {
-            account.Expire(Now, survivor: parts.BootId);
-        }
-
+        account.Expire(Now, Survivor);
         return account;
     }
 

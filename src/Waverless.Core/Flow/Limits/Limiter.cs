@@ -140,6 +140,15 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
         }
     }
 
+    /// <inheritdoc cref="CreditClient.EstimateTime"/>
+    public LedgerTime EstimateLedgerTime()
+    {
+        lock (parts.Gate)
+        {
+            return _credit?.EstimateTime(parts.Now) ?? default;
+        }
+    }
+
     /// <summary>Reports the state of buckets to the ledger, which has asked for it.</summary>
     public void Recall(IEnumerable<BucketId> buckets)
     {

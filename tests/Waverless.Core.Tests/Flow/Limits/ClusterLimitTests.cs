@@ -30,7 +30,10 @@ public sealed class ClusterLimitTests(ITestOutputHelper output)
                 await _sim.Loop.DelayAsync(FromMilliseconds(40 * periodMs));
                 output.WriteLine(string.Join(", ", all.Select(work => work.Runs)));
                 Assert.InRange(_receiver.Cost, 38 * count, 40 * count);
-                Assert.All(all, work => Assert.InRange(work.Runs * cost, 6 * count, 22 * count));
+
+                // A long rate goes to the nodes that ask, and the ledger's own node asks without delay.
+                var costMin = periodMs < 2_000 ? 6 * count : Math.Max(6, count);
+                Assert.All(all, work => Assert.InRange(work.Runs * cost, costMin, 40 * count));
             }
         );
 
