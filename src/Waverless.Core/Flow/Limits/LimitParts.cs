@@ -32,7 +32,7 @@ internal sealed class LimitParts(TimeProvider time)
     public bool IsClockFrozen { get; init; }
 
     /// <summary>Number of keys of one limit that can be in use on the node.</summary>
-    public int KeysMax { get; init; } = 1_000_000;
+    public int KeysMax { get; init; } = LimitState.KeysMax;
 
     /// <summary>Null on a single node. Set before the node starts.</summary>
     public ICreditPeers? Peers { get; set; }

@@ -3,7 +3,9 @@ namespace Waverless.Flow;
 /// <summary>The buckets of one limit on a node. The caller holds the limiter's lock.</summary>
 internal sealed class LimitState
 {
-    private const int SweepKeysMin = 4096;
+    public const int KeysMax = 1_000_000;
+
+private const int SweepKeysMin = 4096;
 
     private readonly LimitParts _parts;
     private readonly Dictionary<string, LimitBucket> _keys = new(StringComparer.Ordinal);
