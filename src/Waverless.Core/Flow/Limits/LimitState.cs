@@ -5,7 +5,7 @@ internal sealed class LimitState
 {
     public const int KeysMax = 1_000_000;
 
-private const int SweepKeysMin = 4096;
+    private const int SweepKeysMin = 4096;
 
     private readonly LimitParts _parts;
     private readonly Dictionary<string, LimitBucket> _keys = new(StringComparer.Ordinal);

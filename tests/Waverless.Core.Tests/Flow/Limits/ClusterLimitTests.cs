@@ -251,19 +251,26 @@ public sealed class ClusterLimitTests(ITestOutputHelper output)
         );
 
     [Fact]
-public void Another_node_grants_credit_if_the_owner_of_the_metadata_is_older() =>
-Run(new() { Rate = new(10, FromHours(1)) }, async () =>
-{
-var handlers = (IDictionary)RequestsOf(RequestsOf(_sim.Nodes[1].Node.Member!));
-handlers.Remove(ClusterMessages.Credit);
-await _sim.ConvergedAsync();
-Assert.Equal(4, await On(3).BurstAsync(4));
-Assert.Equal(6, await On(2).BurstAsync(9));
+    public void Another_node_grants_credit_if_the_owner_of_the_metadata_is_older() =>
+        Run(
+            new() { Rate = new(10, FromHours(1)) },
+            async () =>
+            {
+                var handlers = (IDictionary)RequestsOf(RequestsOf(_sim.Nodes[1].Node.Member!));
+                handlers.Remove(ClusterMessages.Credit);
+                await _sim.ConvergedAsync();
+                Assert.Equal(4, await On(3).BurstAsync(4));
+                Assert.Equal(6, await On(2).BurstAsync(9));
 
-static object RequestsOf(object owner) => owner.GetType().GetField("_requests", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(owner)!;
-});
+                static object RequestsOf(object owner) =>
+                    owner
+                        .GetType()
+                        .GetField("_requests", BindingFlags.Instance | BindingFlags.NonPublic)!
+                        .GetValue(owner)!;
+            }
+        );
 
-private Limiter On(uint id) => _sim.Nodes[id].Node.Limiter;
+    private Limiter On(uint id) => _sim.Nodes[id].Node.Limiter;
 
     private List<EndlessWork> StartOnAll(int runMs, params LimitUse[] uses) =>
         [
