@@ -8,6 +8,11 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
     // A node holds at most 2 % of a long rate in advance, because a crash forfeits that credit.
     private const int SparesPerRate = 50;
 
+    // Number of reports in quick succession without a start after which a node pauses briefly.
+    private const int FutileReportsMax = 8;
+
+    private const long KeepMax = 2 * TimeSpan.TicksPerDay;
+
     // Starts whose credit was returned. They are reported until the ledger confirms them.
     private readonly RateWindow _returned = new();
     private CreditReport? _report;
@@ -19,7 +24,11 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
     private long _freeAt;
     private long _exhaustedAt;
     private long _refusedSince;
+    private long _unusedSince;
+    private long _keepUntil;
     private long _cost = 1;
+    private long _reportedAt;
+    private int _futileReports;
     private long _peak;
     private long _started;
     private bool _hasNews;
@@ -41,7 +50,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
 
     private bool IsLong => CreditTimes.IsLong(bucket.Window.Span);
 
-    private long NextCost => bucket.Waiters.First?.Value.Cost ?? _cost;
+    private long NextCost => bucket.Waiters.First?.Value.Cost ?? bucket.Pins.FirstOrDefault(_cost);
 
     /// <summary>Returns whether the limit was found to be reached at or after a time.</summary>
     public bool IsExhaustedSince(long time) => _exhaustedAt >= time;
@@ -80,7 +89,18 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
     public void OnStarted(long cost)
     {
         (_cost, _refusedSince, _peak) = (cost, 0, Math.Max(_peak, bucket.Running));
-        _started += cost;
+        (_started, _unusedSince, _keepUntil) = (_started + cost, 0, 0);
+    }
+
+    /// <summary>
+    /// Keeps credit that a key could not use because its function was busy. The time grows with each such
+    /// miss, so that the key has credit at one of its turns, however rare they are.
+    /// </summary>
+    public void OnUnused(long cost, long now)
+    {
+        _cost = cost;
+        _unusedSince = _unusedSince == 0 ? now : _unusedSince;
+        _keepUntil = now + CreditTimes.ReportInterval + Math.Min(2 * (now - _unusedSince), KeepMax);
     }
 
     public void OnRefused(long cost, ILimitWaiter waiter, long now)
@@ -109,10 +129,18 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
     /// <summary>Returns when the ledger needs a report. Null if the planned report is enough.</summary>
     public long? NextReport(long now)
     {
+        if (_hasNews || _isOutdated)
+        {
+            return now;
+        }
+
+        if (isShared && IsActive && _futileReports >= FutileReportsMax)
+        {
+            return _reportedAt + CreditTimes.CallInterval;
+        }
+
         if (
-            _hasNews
-            || _isOutdated
-            || _slots.Held > Math.Max(_slots.Target, bucket.Running)
+            _slots.Held > Math.Max(_slots.Target, bucket.Running)
             || _rate.Held > _rate.Target
             || (IsLong && 2 * _started > _rate.Held)
         )
@@ -122,7 +150,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
 
         if (bucket.Waiters.Count == 0)
         {
-            return _report?.Waited is null
+            return _report?.Waited is null || IsWanted(now)
                 ? null
                 : now + (_isContended ? CreditTimes.Turn / 2 : CreditTimes.ReportInterval);
         }
@@ -142,7 +170,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
     {
         var window = bucket.Window;
         var running = SlotsMax > 0 ? bucket.Running : 0;
-        var isWanted = isShared ? bucket.IsWanted : bucket.Waiters.Count > 0;
+        var isWanted = IsWanted(now);
         var isBusy = isWanted || running > 0 || bucket.Probe is not null;
         var isIdle = isStopping || (!isBusy && now - bucket.UsedAt >= CreditTimes.IdleTimeout);
         if (isIdle || now >= _validUntil)
@@ -157,21 +185,27 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
         _rate = new(kept, kept);
         _slots = new(Math.Max(_slots.Usable, running), _slots.Usable);
 
-        var isWaiting = !isIdle && (bucket.IsWanted || now - WaitedAt < CreditTimes.Turn / 2);
-        if (bucket.Waiters.Count > 0 || !isWaiting)
+        var isWaiting = !isIdle && (isWanted || now - WaitedAt < CreditTimes.Turn / 2);
+
+        // A lack lasts until a run starts. Otherwise, a grant would lower the demand and be taken back.
+        if ((bucket.Waiters.Count > 0 && _started > 0) || !isWaiting)
         {
             (_lacksSlots, _lacksRate) = (false, false);
-            FindLacks();
         }
+
+        FindLacks();
+        _futileReports =
+            _started > 0 || now - _reportedAt >= CreditTimes.CallInterval ? 0 : _futileReports + 1;
+        _reportedAt = now;
 
         var next = isWaiting ? NextCost : 0;
         var spare = Math.Min(bucket.RateMax / SparesPerRate, Math.Max(4 * _started, kept));
         var slots = _lacksSlots ? SlotsMax : Math.Max(_peak, running + next);
         var rate =
-            IsLong ? (bucket.IsWanted ? Math.Max(bucket.WaitingCost, next) : 0) + spare
+            IsLong ? (isWanted ? Math.Max(bucket.WaitingCost + bucket.Pins.Sum(), next) : 0) + spare
             : _lacksRate ? bucket.RateMax
             : window.Cost + next;
-        _refusedSince = bucket.IsWanted ? _refusedSince : 0;
+        _refusedSince = isWanted ? _refusedSince : 0;
         var since =
             bucket.Waiters.First?.Value.Ticket.Since ?? (_refusedSince > 0 ? _refusedSince : now);
         _report = new CreditReport(new(bucket.Limit.Name, bucket.Key))
@@ -182,7 +216,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
             Span = window.Span,
             Starts = [.. _returned.Entries.Select(entry => entry with { At = entry.At - now })],
             Cost = NextCost,
-            Waited = isWaiting && (bucket.IsWanted || !IsLong) ? now - since : null,
+            Waited = isWaiting && (isWanted || !IsLong) ? now - since : null,
             HasCalls = Calls().Any(),
             IsIdle = isIdle,
             Hold = _hasNews ? Math.Max(0, bucket.HeldUntil - now) : 0,
@@ -202,7 +236,10 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
         _returned.Trim(long.MaxValue);
         bucket.Window.Add(grant.Starts, now);
         (_slots, _rate, _acknowledged) = (grant.Slots, grant.Rate, sequence);
-        _validUntil = report.IsIdle ? 0 : sentAt + CreditTimes.Lease;
+        _validUntil =
+            report.IsIdle ? 0
+            : isShared ? sentAt + CreditTimes.Lease
+            : long.MaxValue;
         _freeAt = grant.FreeIn > 0 ? now + grant.FreeIn : 0;
         _exhaustedAt = (sentAt - grant.ExhaustedAgo) ?? 0;
         _isContended = grant.IsContended;
@@ -235,6 +272,12 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
                 : change;
         }
 
+        if (!isShared && IsWanted(now))
+        {
+            // A single node has no lease, so it reports less and less often during a long wait.
+            delay *= 1 + ((now - bucket.UsedAt) / delay);
+        }
+
         // A common due time puts the renewals of all buckets into one request.
         return now + delay - (now % delay);
     }
@@ -253,6 +296,8 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
         bucket
             .Waiters.Select(place => place.Ticket)
             .Where(ticket => ticket.Waiter is LimitCall { IsImmediate: true });
+
+    private bool IsWanted(long now) => bucket.IsWanted || now < _keepUntil;
 
     private bool IsUnreported(CreditDemand reported, CreditShare share, long cost) =>
         reported.Wanted < reported.Max || (NextCost != cost && NextCost > share.Usable);

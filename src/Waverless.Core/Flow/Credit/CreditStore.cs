@@ -56,7 +56,7 @@ internal sealed class CreditStore(LimitParts parts)
         _revision = read.Number;
         await CommitAsync(new Commit(), time);
         (Term, _offset, _isOpen) = (time.Term, offset, true);
-        _leasesFrom = parts.Peers is null ? stored.Ticks : Now;
+        _leasesFrom = Now;
 
         long Field(int index) =>
             BinaryPrimitives.ReadInt64LittleEndian(_buffer.WrittenSpan[(index * sizeof(long))..]);

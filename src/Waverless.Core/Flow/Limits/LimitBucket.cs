@@ -82,13 +82,13 @@ internal sealed class LimitBucket(LimitState limit, string? key)
 
     public long WaitingCost { get; set; }
 
-    /// <summary>Number of waiters that this key admits and that wait for a total.</summary>
-    public int Pins { get; set; }
+    /// <summary>Costs of the waiters that this key admits and that wait for a total, oldest first.</summary>
+    public List<long> Pins { get; } = [];
 
     /// <summary>Whether the bucket is in the list of buckets whose waiters are checked next.</summary>
     public bool IsSignalled { get; set; }
 
-    public bool IsWanted => Waiters.Count > 0 || Pins > 0;
+    public bool IsWanted => Waiters.Count > 0 || Pins.Count > 0;
 
     public void Configure(LimitParts parts)
     {

@@ -19,7 +19,7 @@ internal sealed class WaitTicket(ILimitWaiter waiter, long number, long since)
 
     public List<LinkedListNode<WaitPlace>> Places { get; } = [];
 
-    public List<LimitBucket> Pinned { get; } = [];
+    public List<Charge> Pinned { get; } = [];
 
     /// <summary>The bucket that refused last.</summary>
     public LimitBucket? Blocker { get; set; }
@@ -118,8 +118,8 @@ internal sealed class LimitWaiters
             if (isTotal && bucket.Key is not null)
             {
                 // Otherwise, two nodes could swap the credit of the key and of the total forever.
-                bucket.Pins++;
-                ticket.Pinned.Add(bucket);
+                bucket.Pins.Add(charge.Cost);
+                ticket.Pinned.Add(charge);
             }
             else if (
                 ticket.Misses >= MissesMax
@@ -205,6 +205,11 @@ internal sealed class LimitWaiters
             {
                 if (ticket.IsWoken)
                 {
+                    if (ticket.Blocker is { Key: not null, Credit: { } credit })
+                    {
+                        credit.OnUnused(ticket.Places[0].Value.Cost, _parts.Now);
+                    }
+
                     Remove(ticket.Waiter, _parts.Now);
                 }
             }
@@ -323,7 +328,7 @@ internal sealed class LimitWaiters
             }
         }
 
-        ticket.Pinned.ForEach(static bucket => bucket.Pins--);
+        ticket.Pinned.ForEach(static pin => pin.Bucket.Pins.Remove(pin.Cost));
         ticket.Pinned.Clear();
         ticket.Places.Clear();
     }

@@ -2,6 +2,7 @@ using System.Collections;
 using System.Reflection;
 using Waverless.Cluster.Messages;
 using Waverless.Concurrency;
+using Waverless.Kv;
 using Waverless.Simulation.Clusters;
 using static System.TimeSpan;
 
@@ -269,6 +270,37 @@ public sealed class ClusterLimitTests(ITestOutputHelper output)
                         .GetValue(owner)!;
             }
         );
+
+    [Fact]
+    public void A_key_whose_turns_are_rare_keeps_its_credit_for_one_of_them()
+    {
+        List<string> runs = [];
+        _sim.App("mail")
+            .Function(
+                "send",
+                f => f.OnMessage().Limit("api").Concurrency(1),
+                call =>
+                {
+                    runs.Add(call.Text);
+                    return _sim.Loop.DelayAsync(8);
+                }
+            );
+        Run(
+            new() { ConcurrencyPerKey = 2 },
+            async () =>
+            {
+                foreach (var key in Enumerable.Repeat("large", 20).Append("small"))
+                {
+                    await _sim.Nodes[1]
+                        .Store("mail")
+                        .EnqueueTextAsync("send", key, new MessageOptions { FairnessKey = key });
+                }
+
+                await _sim.UntilAsync(() => runs.Contains("small"));
+                Assert.InRange(runs.Count, 1, 4);
+            }
+        );
+    }
 
     private Limiter On(uint id) => _sim.Nodes[id].Node.Limiter;
 

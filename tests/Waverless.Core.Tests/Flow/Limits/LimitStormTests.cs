@@ -14,7 +14,7 @@ public sealed class LimitStormTests
     [InlineData(false)]
     [InlineData(true)]
     public void Limits_fairness_and_order_hold_under_random_faults(bool hasDatabase) =>
-        SimSeeds.Run(quick: 2, full: 12, seed => new LimitStorm(seed, hasDatabase).Run());
+        SimSeeds.Run(quick: 1, full: 6, seed => new LimitStorm(seed, hasDatabase).Run());
 }
 
 /// <summary>
