@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
-using Waverless.Events;
 using Waverless.Kv;
 
 namespace Waverless.Storage.Postgres.Sql;

@@ -1,9 +1,7 @@
-using System.Diagnostics;
 using Harness.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Kv;
 using Waverless.Nodes;
-using Waverless.Storage;
 
 namespace Scorecard.Rows;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Harness.Nodes;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Flow;
 using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Runtime;

@@ -3,7 +3,6 @@ using Harness.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Flow;
 using Waverless.Kv;
-using Waverless.Nodes;
 using Waverless.Runtime;
 using Waverless.Storage;
 

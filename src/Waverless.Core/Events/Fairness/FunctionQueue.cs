@@ -194,7 +194,9 @@ internal sealed class FunctionQueue : ILimitWaiter
         }
     }
 
-    /// <summary>Checks the waiting events again, after a change of the rules or of the deployed apps.</summary>
+    /// <summary>
+    /// Checks the waiting events again, after a change of the rules or of the deployed apps.
+    /// </summary>
     public void Reconsider()
     {
         lock (Lock)
@@ -294,7 +296,9 @@ internal sealed class FunctionQueue : ILimitWaiter
         return false;
     }
 
-    /// <summary>Returns the next share if a slot is free, and sets aside the shares that cannot start.</summary>
+    /// <summary>
+    /// Returns the next share if a slot is free, and sets aside the shares that cannot start.
+    /// </summary>
     private LaneShare? FindNext(int reserved)
     {
         if (_parts.Catalog.Current is var catalog && catalog.Version != _catalogVersion)

@@ -3,7 +3,9 @@ using Waverless.Flow;
 
 namespace Waverless.Events;
 
-/// <summary>The events of one function in this node's partitions, without messages that are not due.</summary>
+/// <summary>
+/// The events of one function in this node's partitions, without messages that are not due.
+/// </summary>
 /// <param name="Function">The function.</param>
 /// <param name="Total">Figures for all keys. The key is null.</param>
 /// <param name="Keys">The keys with the most waiting events, largest first.</param>

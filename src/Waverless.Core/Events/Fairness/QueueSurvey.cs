@@ -108,6 +108,7 @@ internal static class QueueSurvey
         private long _oldestMs;
         private LaneShare? _share;
         private PendingEvent? _next;
+        private (EventStage, bool) _rank;
 
         public long Count { get; private set; }
 
@@ -122,9 +123,12 @@ internal static class QueueSurvey
             sinceMs = pending is { State: EventState.Due } ? pending.Record.CreatedMs : sinceMs;
             _oldestMs = Count == 0 ? sinceMs : Math.Min(_oldestMs, sinceMs);
             Count += count;
-            if (_next is null || pending?.Stage < _next.Stage)
+
+            // One held key does not explain the wait of a function whose other keys can start.
+            var rank = (pending?.Stage ?? EventStage.Running, share.Account.Wait is not null);
+            if (_share is null || rank.CompareTo(_rank) < 0)
             {
-                (_share, _next) = (share, pending);
+                (_share, _next, _rank) = (share, pending, rank);
             }
         }
 

@@ -145,7 +145,9 @@ internal sealed class LaneBatch(
         }
     }
 
-    /// <summary>Returns whether only partition keys, which the app does not declare, separate events.</summary>
+    /// <summary>
+    /// Returns whether only partition keys, which the app does not declare, separate events.
+    /// </summary>
     private bool CanMix(PendingEvent pending) =>
         _keyed is null
         && !lane.Queue.HasLimits

@@ -40,7 +40,9 @@ internal sealed class KeyChain(KvKey key)
     /// <summary>Whether the event that holds the key is ready.</summary>
     public bool IsReady { get; set; }
 
-    /// <summary>The key's events that were left on disk, one range per share. Null if there are none.</summary>
+    /// <summary>
+    /// The key's events that were left on disk, one range per share. Null if there are none.
+    /// </summary>
     public List<SpilledRange>? Ranges { get; set; }
 
     /// <summary>Called once when a further event begins to wait.</summary>

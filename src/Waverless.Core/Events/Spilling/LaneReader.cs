@@ -37,7 +37,9 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts, PostponedE
         }
     }
 
-    /// <summary>Returns whether the caller must call <see cref="Start"/>. Requires the queue's lock.</summary>
+    /// <summary>
+    /// Returns whether the caller must call <see cref="Start"/>. Requires the queue's lock.
+    /// </summary>
     public bool TryBegin() =>
         !_isReading
         && (_hasUnreadDue ? postponed.HasRoomToRead : _scan.NeedsRead)

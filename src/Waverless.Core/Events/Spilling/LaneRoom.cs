@@ -1,6 +1,8 @@
 namespace Waverless.Events;
 
-/// <summary>Divides the memory of a lane among its shares, and that of a share among its ordering keys.</summary>
+/// <summary>
+/// Divides the memory of a lane among its shares, and that of a share among its ordering keys.
+/// </summary>
 internal sealed class LaneRoom(EventBounds bounds, FairSchedule schedule)
 {
     /// <summary>Number of the lane's shares.</summary>
@@ -26,7 +28,9 @@ internal sealed class LaneRoom(EventBounds bounds, FairSchedule schedule)
     public bool NeedsUnseen(LaneBand band) =>
         band.HasUnseen && (HasRoomForManyKeys || band.Count <= BandMin / 4);
 
-    /// <summary>Returns whether a share can take an event. Blocked events use at most half of its room.</summary>
+    /// <summary>
+    /// Returns whether a share can take an event. Blocked events use at most half of its room.
+    /// </summary>
     public bool HasRoom(LaneShare share)
     {
         var room = PerShare;
@@ -39,7 +43,9 @@ internal sealed class LaneRoom(EventBounds bounds, FairSchedule schedule)
     public bool CanBlock(LaneShare share, KeyChain chain) =>
         !IsLong(chain) && share.BlockedCount < PerShare / 2;
 
-    /// <summary>Returns whether the share should look past an ordering key for events that can start.</summary>
+    /// <summary>
+    /// Returns whether the share should look past an ordering key for events that can start.
+    /// </summary>
     public bool ShouldPass(LaneShare share, KeyChain chain) =>
         IsLong(chain) || share.ReadyCount < 2 * ReadyMin;
 

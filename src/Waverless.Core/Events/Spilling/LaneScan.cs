@@ -1,6 +1,8 @@
 namespace Waverless.Events;
 
-/// <summary>Plans a lane's reads of ready events, and applies them. Callers must hold the queue's lock.</summary>
+/// <summary>
+/// Plans a lane's reads of ready events, and applies them. Callers must hold the queue's lock.
+/// </summary>
 /// <remarks>
 /// Ranges are loaded in rounds, in the order of the disk, so that no range starves. A scan is a sequence of
 /// adjacent pages. It also fills all other ranges that begin within it.
