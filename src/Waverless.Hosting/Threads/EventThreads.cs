@@ -184,7 +184,7 @@ internal sealed partial class EventThreads(int threadsMax, int processors, ILogg
                 lock (Lock)
                 {
                     hasChanged = Sample(Stopwatch.GetElapsedTime(began), isProcessBusy);
-                    Adapt();
+                    hasChanged |= Adapt();
                 }
             }
 
@@ -233,17 +233,19 @@ internal sealed partial class EventThreads(int threadsMax, int processors, ILogg
         return hasChanged;
     }
 
-    private void Adapt()
+    /// <summary>Returns whether the number of invocations of a function is growing.</summary>
+    private bool Adapt()
     {
-        var computing = 0;
+        var (computing, isGrowing) = (0, false);
         foreach (var function in _functions)
         {
-            function.Adapt();
+            isGrowing |= function.Adapt();
             computing += function[ThreadUse.Computing] > 0 ? 1 : 0;
         }
 
         ComputingFunctions = computing;
         _functions.RemoveWhere(static function => function is { Count: 0, IsHolding: false });
+        return isGrowing;
     }
 
     private void WarnIfPoolIsFixed()

@@ -27,6 +27,8 @@ internal sealed class FunctionThreads(EventThreads node, TimeSpan timeout) : IFu
     private const int ScoreThreshold = 32;
     private const int ScoreMax = 64;
 
+    private const int InitialWindow = 16;
+
     private static readonly TimeSpan StarvationDelay = TimeSpan.FromSeconds(1);
 
     private readonly int[] _threads = new int[(int)ThreadUse.Blocked + 1];
@@ -36,6 +38,10 @@ internal sealed class FunctionThreads(EventThreads node, TimeSpan timeout) : IFu
     private int _runs;
     private int _connectionWaits;
     private long _lastAdmission;
+
+    // Number of invocations that may run. The number grows with each sample, to 200 in about 80 ms, because
+    // requests would wait while the pool starts the threads for a whole burst.
+    private int _window = InitialWindow;
 
     // Stretches that may start in addition to the processors, because they will probably block.
     private int _extra;
@@ -67,6 +73,7 @@ internal sealed class FunctionThreads(EventThreads node, TimeSpan timeout) : IFu
                     ? int.MaxValue
                     : node.ProcessorShare * Math.Clamp(timeout.Ticks / 4 / computed, 2, 1 << 16);
             runsMax = _hasReachedThreadsMax ? Math.Min(runsMax, node.ThreadShare) : runsMax;
+            runsMax = Math.Min(runsMax, _window);
             return (int)Math.Min(runsMax - _runs, ConnectionWaitsMax - _connectionWaits);
         }
     }
@@ -141,13 +148,21 @@ internal sealed class FunctionThreads(EventThreads node, TimeSpan timeout) : IFu
     public void OnLongStretch() => _score = Math.Min(ScoreMax, _score + LongScore);
 
     /// <summary>Adapts the limit to the samples of all threads, and continues waiting work.</summary>
-    public void Adapt()
+    /// <returns>Whether the number of invocations is growing.</returns>
+    public bool Adapt()
     {
+        var isGrowing = IsHolding && _runs >= _window;
+        if (isGrowing)
+        {
+            _window += 2 + (_window / (_window < 256 ? 96 : 4));
+        }
+
         _extra =
             this[ThreadUse.Computing] >= node.ProcessorShare
                 ? _extra / 2
                 : Math.Min((2 * _extra) + 4, 4 * this[ThreadUse.Blocked]);
         Release();
+        return isGrowing;
     }
 
     /// <summary>Wakes the waiting threads and admits the held events for which there is room.</summary>
@@ -243,6 +258,7 @@ internal sealed class FunctionThreads(EventThreads node, TimeSpan timeout) : IFu
         if (Interlocked.Decrement(ref _runs) == 0)
         {
             _hasReachedThreadsMax = false;
+            _window = IsLimited ? InitialWindow : _window;
         }
     }
 
