@@ -53,6 +53,9 @@ internal sealed partial class EventThreads(int threadsMax, int processors, ILogg
 
     public bool IsFull => _count >= threadsMax;
 
+    /// <summary>Number of existing pool threads that neither events nor other work need.</summary>
+    public int SpareThreads => Math.Max(0, ThreadPool.ThreadCount - _count - (2 * processors));
+
     /// <summary>Number of processors for each function that computes.</summary>
     public int ProcessorShare => ((processors - 1) / Math.Max(1, ComputingFunctions)) + 1;
 
@@ -180,7 +183,9 @@ internal sealed partial class EventThreads(int threadsMax, int processors, ILogg
             for (var sample = 0; sample < SamplesPerRound; sample++)
             {
                 var began = Stopwatch.GetTimestamp();
+#pragma warning disable RS0030 // The watchdog samples real threads, and must not depend on the pool.
                 Thread.Sleep(hasChanged ? BusyIntervalMs : IntervalMs);
+#pragma warning restore RS0030
                 lock (Lock)
                 {
                     hasChanged = Sample(Stopwatch.GetElapsedTime(began), isProcessBusy);

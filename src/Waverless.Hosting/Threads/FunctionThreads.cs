@@ -161,6 +161,9 @@ internal sealed class FunctionThreads(EventThreads node, TimeSpan timeout) : IFu
             this[ThreadUse.Computing] >= node.ProcessorShare
                 ? _extra / 2
                 : Math.Min((2 * _extra) + 4, 4 * this[ThreadUse.Blocked]);
+
+        // Requests would wait in the pool's queue while many threads are created at once.
+        _extra = Math.Min(_extra, node.SpareThreads);
         Release();
         return isGrowing;
     }

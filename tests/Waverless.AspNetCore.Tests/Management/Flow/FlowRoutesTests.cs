@@ -178,8 +178,8 @@ public sealed class FlowRoutesTests : IDisposable
                 );
         }
 
-        await Assert.ThrowsAsync<InvalidOperationException>(
-            FlowOf(node).PauseAsync(FlowTarget.ForKey("new")).AsTask
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            FlowOf(node).PauseAsync(FlowTarget.ForKey("new")).AsTask()
         );
         await PostAsync(node, "pause?key=1");
         await PostAsync(node, "set-key?key=2&weight=none");
