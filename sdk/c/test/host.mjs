@@ -1,6 +1,6 @@
 // A minimal host for guest ABI 1, to test guests without the platform. It stores data in a Map,
 // validates pointers, batches and declared keys, creates an instance per invocation, and runs
-// events in order.
+// events in order. A test starts the function of a complete set of keys itself.
 import { readFileSync } from 'node:fs';
 
 const SET = 1, GET = 2, LOCK = 3, DELETE = 4;
@@ -16,7 +16,7 @@ export function readManifest(path) {
     const [, indent, name, value] = match;
     if (indent.length === 2) functions[name] = current = { keys: [] };
     if (indent.length === 4) inKeys = name === 'kvs';
-    if (indent.length === 4 && name === 'condition') {
+    if (indent.length === 4 && name === 'condition' && value.includes('kv_set')) {
       current.trigger = +/kv_set: (\d+)/.exec(value)[1];
     }
     if (indent.length === 6 && inKeys) {

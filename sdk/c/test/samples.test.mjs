@@ -24,8 +24,8 @@ function checkCount(bytes, host = start('word_count'), top = 20) {
   assert.equal(split.bytes, bytes.length);
   assert.deepEqual(JSON.parse(host.invoke('result', `top=${top}`)), reference(bytes, top));
   const left = [...host.store.keys()].sort();
-  const counts = [...Array(split.slices).keys()].map(i => `wordcount_${split.run}-${i}`);
-  assert.deepEqual(left, [...counts, 'wordcount_run'].sort());
+  const counts = [...Array(split.slices).keys()].map(i => `wordcount_counts_${split.run}_${i}`);
+  assert.deepEqual(left, [...counts, 'wordcount_run', `wordcount_slices_${split.run}`].sort());
   return host;
 }
 
@@ -227,6 +227,18 @@ test('a slice repeated after a crash before its commit counts once', () => {
   assert.deepEqual(JSON.parse(host.invoke('result')), reference(text));
 });
 
+test('result returns the stored total of the current run only', () => {
+  const text = words(4, 2 * SLICE), host = checkCount(text);
+  host.invoke('add_up', 'wordcount_slices_1');
+  assert.deepEqual(JSON.parse(host.invoke('result', 'top=3')), reference(text, 3));
+  host.store.delete('wordcount_counts_1_0');
+  assert.deepEqual(JSON.parse(host.invoke('result')), reference(text));
+  const tooLong = 'x'.repeat(3 * SLICE);
+  host.call('split_file', tooLong);
+  for (const run of [1, 2]) host.invoke('add_up', `wordcount_slices_${run}`);
+  assert.deepEqual(JSON.parse(host.invoke('result')), reference(tooLong));
+});
+
 test('an unfinished result says so', () => {
   const host = start('word_count'), text = words(4, 3 * SLICE);
   host.invoke('split_file', text);
@@ -251,7 +263,7 @@ test('what an interrupted run still has to count changes nothing', () => {
     host.drain();
     assert.deepEqual(JSON.parse(host.invoke('result')), reference(text));
     const run = new Int32Array(host.store.get('wordcount_run').buffer)[0];
-    const kept = new RegExp(`^wordcount_(run|${run}-\\d+)$`);
+    const kept = new RegExp(`^wordcount_(run|slices_${run}|counts_${run}_\\d+)$`);
     for (const key of host.store.keys()) assert.match(key, kept);
   }
 });
@@ -269,7 +281,8 @@ test('a run that begins while a slice commits leaves nothing of the old one', ()
   host.beforeCommit = () => {};
   host.drain();
   assert.deepEqual(JSON.parse(host.invoke('result')), reference(text));
-  assert.deepEqual([...host.store.keys()].sort(), ['wordcount_2-0', 'wordcount_run']);
+  const kept = ['wordcount_counts_2_0', 'wordcount_run', 'wordcount_slices_2'];
+  assert.deepEqual([...host.store.keys()].sort(), kept);
 });
 
 test('keys that are no slices of ours are refused', () => {

@@ -1,4 +1,4 @@
-// result: adds up what the slices of the current run counted.
+// add_up and result: add up what the slices of the current run counted.
 #include "counts.h"
 #include "run.h"
 #include "text.h"
@@ -7,6 +7,15 @@
 // Number of attempts. If a newer run starts during an attempt, the next one adds up the newer run.
 #define ATTEMPTS_MAX 3
 #define ENTRY_CHARACTERS 40  // {"word":"","count":4294967295},
+
+#define TOTAL_KEY WV_KEY("wordcount_total")
+#define VALUE_BYTES_MAX (1024u * 1024)
+
+// The value of TOTAL_KEY.
+typedef struct {
+  uint32_t run;
+  char json[];
+} run_total;
 
 typedef struct {
   uint64_t words;
@@ -96,7 +105,7 @@ static void keep_top(void *mark) {
 }
 
 // Adds up the run in `parts` parts. Returns 0 if one of them does not fit into memory.
-static int add_up(const run_record *run, uint32_t parts, totals *sum) {
+static int add_parts(const run_record *run, uint32_t parts, totals *sum) {
   void *mark = wv_heap_mark();
   *sum = (totals){.complete = run->complete};
   top.used = 0;
@@ -116,17 +125,20 @@ static totals add_up_in_memory(const run_record *run) {
   totals sum;
   void *mark = wv_heap_mark();
   for (uint32_t parts = 1; parts <= TALLY_PARTS_MAX; parts *= 4) {
-    if (add_up(run, parts, &sum)) return sum;
+    if (add_parts(run, parts, &sum)) return sum;
     wv_heap_reset(mark);
   }
   WV_FAIL("too many different words");
 }
 
-static void answer(const totals *sum) {
+static run_total *format(uint32_t run, const totals *sum, uint32_t *json_len) {
+  top_sort(&top);
   uint64_t room = 128;
   for (uint32_t i = 0; i < top.used; i++) room += ENTRY_CHARACTERS + top.words[i].len;
   if (room > INT32_MAX) WV_FAIL("the answer is above 2 GiB");
-  char *text = wv_alloc((uint32_t)room);
+  run_total *total = wv_alloc(sizeof(run_total) + (uint32_t)room);
+  total->run = run;
+  char *text = total->json;
   uint32_t len = put_text(text, 0, "{\"words\":");
   len += wv_decimal(text + len, sum->words);
   len = put_text(text, len, ",\"distinct\":");
@@ -143,7 +155,39 @@ static void answer(const totals *sum) {
   // "complete" is only present if the text is not fully split or counted yet.
   if (!sum->complete) len = put_text(text, len, ",\"complete\":false");
   text[len++] = '}';
-  wv_result(text, len);
+  *json_len = len;
+  return total;
+}
+
+// Starts when all slices of a run are counted. The key names the run.
+WV_EXPORT(add_up) void add_up(const char *key, uint32_t key_len) {
+  char text[KEY_MAX];
+  run_record run = read_run();
+  wv_key current = slices_key(text, run.run);
+  if (key_len != current.len || !wv_equal(key, current.text, key_len)) return;
+  top.wanted = TOP_DEFAULT;
+  totals sum = add_up_in_memory(&run);
+  uint32_t len;
+  run_total *total = format(run.run, &sum, &len);
+  // A newer run can have deleted counts, and very long words do not fit into a value.
+  if (!sum.complete || sizeof(run_total) + len > VALUE_BYTES_MAX) return;
+  WV_BATCH(batch, 1);
+  wv_set(&batch, TOTAL_KEY, total, sizeof(run_total) + len);
+  wv_run(&batch);
+}
+
+// Responds with the stored total. Returns 0 if the run has none.
+static int answer_stored(uint32_t run) {
+  int32_t len;
+  WV_BATCH(batch, 1);
+  wv_get(&batch, TOTAL_KEY, &len);
+  int32_t id = wv_run(&batch);
+  if (len < (int32_t)sizeof(run_total)) return 0;
+  run_total *total = wv_alloc((uint32_t)len);
+  wv_values(id, &(wv_value){0, total}, 1);
+  if (total->run != run) return 0;
+  wv_result(total->json, (uint32_t)len - sizeof(run_total));
+  return 1;
 }
 
 // Returns N of top=N in the query. An invalid number is ignored.
@@ -162,6 +206,7 @@ static uint32_t read_top(const char *query, uint32_t len) {
 WV_EXPORT(result) void result(const char *query, uint32_t query_len) {
   top.wanted = query ? read_top(query, query_len) : TOP_DEFAULT;
   run_record run = read_run();
+  if (top.wanted == TOP_DEFAULT && answer_stored(run.run)) return;
   totals sum = {.complete = 1};
   void *mark = wv_heap_mark();
   for (int attempt = 0; run.run > 0 && attempt < ATTEMPTS_MAX; attempt++) {
@@ -172,6 +217,7 @@ WV_EXPORT(result) void result(const char *query, uint32_t query_len) {
     sum.complete = 0;
     run = now;
   }
-  top_sort(&top);
-  answer(&sum);
+  uint32_t len;
+  run_total *total = format(run.run, &sum, &len);
+  wv_result(total->json, len);
 }

@@ -5,10 +5,10 @@ static uint32_t put(char *to, wv_key text) {
   return text.len;
 }
 
-static wv_key numbered(char *text, wv_key prefix, uint32_t run, uint32_t index) {
+static wv_key numbered(char *text, wv_key prefix, uint32_t run, char separator, uint32_t index) {
   uint32_t len = put(text, prefix);
   len += wv_decimal(text + len, run);
-  text[len++] = '-';
+  text[len++] = separator;
   len += wv_decimal(text + len, index);
   return (wv_key){text, len};
 }
@@ -16,13 +16,18 @@ static wv_key numbered(char *text, wv_key prefix, uint32_t run, uint32_t index) 
 #define SLICE_PREFIX WV_KEY("wordcount_slice_")
 
 wv_key slice_key(char text[KEY_MAX], slice_name name) {
-  wv_key key = numbered(text, SLICE_PREFIX, name.run, name.index);
+  wv_key key = numbered(text, SLICE_PREFIX, name.run, '-', name.index);
   if (name.continues) key.len += put(text + key.len, WV_KEY("-c"));
   return key;
 }
 
 wv_key counts_key(char text[KEY_MAX], uint32_t run, uint32_t index) {
-  return numbered(text, WV_KEY("wordcount_"), run, index);
+  return numbered(text, WV_KEY("wordcount_counts_"), run, '_', index);
+}
+
+wv_key slices_key(char text[KEY_MAX], uint32_t run) {
+  uint32_t len = put(text, WV_KEY("wordcount_slices_"));
+  return (wv_key){text, len + wv_decimal(text + len, run)};
 }
 
 slice_name read_slice_key(const char *key, uint32_t len) {

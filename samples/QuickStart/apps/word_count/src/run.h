@@ -31,6 +31,7 @@ typedef struct {
 
 wv_key slice_key(char text[KEY_MAX], slice_name name);
 wv_key counts_key(char text[KEY_MAX], uint32_t run, uint32_t index);
+wv_key slices_key(char text[KEY_MAX], uint32_t run);
 // Fails the invocation if the key was not created by slice_key.
 slice_name read_slice_key(const char *key, uint32_t len);
 

@@ -18,6 +18,7 @@ typedef struct {
 static void delete_old_counts(splitter *split) {
   static char texts[DELETES_MAX][KEY_MAX];
   WV_BATCH(batch, DELETES_MAX);
+  if (split->record.old_run > 0) wv_delete(&batch, slices_key(texts[0], split->record.old_run));
   for (uint32_t i = 0; i < split->record.old_slices; i++) {
     wv_delete(&batch, counts_key(texts[batch.ops], split->record.old_run, i));
     if (batch.ops == DELETES_MAX) wv_run(&batch);
@@ -47,9 +48,13 @@ static void begin_run(splitter *split) {
   delete_old_counts(split);
 }
 
+// Writes the number of counts for which add_up waits.
 static void end_run(splitter *split) {
-  WV_BATCH(batch, 2);
+  char key[KEY_MAX], slices[KEY_MAX];
+  WV_BATCH(batch, 3);
   split->record.complete = 1;
+  uint32_t len = wv_decimal(slices, split->record.slices);
+  wv_set(&batch, slices_key(key, split->record.run), slices, len);
   wv_set(&batch, RUN_KEY, &split->record, sizeof(run_record));
   wv_unlock(&batch, RUN_KEY, &split->lock_id);
   wv_run(&batch);
