@@ -16,8 +16,15 @@ public sealed class AllKeysTriggerAttribute(params string[] patterns) : Attribut
     public IReadOnlyList<string> Patterns { get; } = patterns;
 
     /// <summary>Number of parts that complete a set, at least 1.</summary>
-    public int Count { get; set; }
+    public int Count
+    {
+        get => NamedCount ?? 0;
+        set => NamedCount = value;
+    }
 
     /// <summary>Pattern of the key that contains the number of parts as decimal text.</summary>
     public string? CountKey { get; set; }
+
+    /// <summary>Null if <see cref="Count"/> is not set.</summary>
+    internal int? NamedCount { get; private set; }
 }

@@ -90,6 +90,7 @@ internal static class Names
         Sends,
         Retry,
         Batch,
+        Debounce,
         Affinity,
     ];
 

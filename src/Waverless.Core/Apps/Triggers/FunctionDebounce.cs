@@ -26,5 +26,10 @@ public sealed record FunctionDebounce(TimeSpan Quiet, TimeSpan DelayMax)
                 "The debounce of a function applies only to key triggers",
                 "a key trigger, or a debounce in the options of each message"
             )
+        : function is { Messages: true }
+            ? (
+                "The debounce of a function would not apply to its messages",
+                "a second function for the messages, and a debounce in their options"
+            )
         : null;
 }

@@ -467,7 +467,8 @@ public sealed class FunctionBuilder
 
     internal FunctionManifest Build() => Declare().Manifest;
 
-    internal FunctionDeclaration Declare() => _declared.Complete(Code);
+    internal FunctionDeclaration Declare() =>
+        KeyTriggerAttributes.AddTo(_declared, Code).Complete(Code);
 
     private FunctionBuilder On(KeyTriggerKind kind, string pattern) =>
         With(_declared.On(kind, Editor.Parse(pattern)));

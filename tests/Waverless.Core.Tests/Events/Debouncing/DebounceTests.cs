@@ -206,7 +206,7 @@ public sealed class DebounceTests
                     Assert.Single(await _node.DeadAsync("app", "work")).Payload.ToArray()
                 );
             },
-            f => f.Retry(2, 5 * Second, 5 * Second, RetryJitter.None)
+            f => f.OnMessage().Retry(2, 5 * Second, 5 * Second, RetryJitter.None)
         );
 
     [Fact]
@@ -220,7 +220,7 @@ public sealed class DebounceTests
                 await SendAsync(new() { Debounce = Debounce.AtMostOneWaiting("other") }, "c", "d");
                 _node.Node.Events.Resume();
             },
-            f => f.Batch(2, TimeSpan.Zero)
+            f => f.OnMessage().Batch(2, TimeSpan.Zero)
         );
 
     [Fact]
@@ -339,7 +339,7 @@ public sealed class DebounceTests
     private void Run(string[] expected, Func<Task> story, Action<FunctionBuilder>? declare = null)
     {
         _sim.App("app")
-            .Function("work", declare + (f => f.OnMessage()), ReceiveAsync)
+            .Function("work", declare ?? (f => f.OnMessage()), ReceiveAsync)
             .Function(
                 "send",
                 f => f.Rpc().Sends("work"),
