@@ -1,7 +1,10 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
+using Waverless.Flow;
+using Waverless.Functions;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Maintenance;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Workflows;
@@ -124,6 +127,98 @@ public sealed class AllKeysTriggerTests
 
         Assert.Equal(InvocationStatus.Failed, result.Status);
         Assert.Contains("'n' must contain the number of parts", result.Error);
+    }
+
+    [Fact]
+    public async Task The_attribute_of_a_lambda_declares_the_set()
+    {
+        await using var host = await StartAsync(
+            [AllKeysTrigger("a_{id}", "b_{id}")]
+            (string id) => id,
+            _ => { }
+        );
+
+        await host.Store("app").CommitAsync(Both);
+        await host.RunUntilIdleAsync();
+
+        Assert.Equal("1", Assert.Single(host.Invocations).Result.Text);
+        var failure = await Assert.ThrowsAnyAsync<ArgumentException>(() =>
+            StartAsync([AllKeysTrigger("p_{}", Count = 0)] () => { }, _ => { })
+        );
+        Assert.Contains("invalid count", failure.Message);
+    }
+
+    [Fact]
+    public async Task A_paused_key_is_refused_alone_at_its_quota_and_holds_back_no_shared_set()
+    {
+        await using var host = await StartAsync(
+            (string id) => id,
+            f => f.OnAllKeys("a_{id}", "b_{id}").BacklogPerKey(1)
+        );
+        var acme = FlowTarget.ForApp("app").WithKey("acme");
+        await host.Flow.PauseAsync(acme);
+        async Task<bool> WriteAsync(string tenant, KvBatch batch)
+        {
+            batch.FairnessKey = tenant;
+            var result = await host.Store("app").CommitAsync(batch);
+            await host.RunUntilIdleAsync();
+            return result.IsCommitted;
+        }
+
+        Assert.True(await WriteAsync("acme", Both.Set("a_2", ""u8)));
+        Assert.False(await WriteAsync("acme", new KvBatch().Set("a_3", ""u8)));
+        Assert.True(await WriteAsync("acme", new KvBatch().Delete("a_1")));
+        Assert.True(await WriteAsync("globex", new KvBatch().Set("b_2", ""u8)));
+        Assert.Equal("2", Assert.Single(host.Invocations).Result.Text);
+
+        await host.Flow.ResumeAsync(acme);
+        await host.RunUntilIdleAsync();
+        Assert.Equal(["2", "1"], host.Invocations.Select(call => call.Result.Text));
+    }
+
+    [Fact]
+    public async Task Uncounted_changes_are_listed_and_have_a_quota_for_each_key()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless
+                .Configure(options => (options.BacklogMax, options.BacklogPerKeyMax) = (1, 1))
+                .AddFunction("app/f", () => { }, f => f.OnAllKeys("a_{}", "b_{}"))
+        );
+        await host.Services.GetRequiredService<ITriggerSwitch>().PauseAsync();
+
+        var accepted = new List<bool>();
+        foreach (var tenant in (string[])["acme", "acme", "globex"])
+        {
+            var batch = new KvBatch { FairnessKey = tenant }.Set("a_1", ""u8);
+            accepted.Add((await host.Store("app").CommitAsync(batch)).IsCommitted);
+        }
+
+        Assert.Equal([true, false, true], accepted);
+        Assert.Equal(2, (await host.Flow.ListWaitingAsync(new("app/(key-sets)"))).Events.Count);
+    }
+
+    [Theory]
+    [InlineData("to be or not to be", 6)]
+    [InlineData(" ", 0)]
+    public async Task A_set_starts_the_guest_that_adds_up_each_word_count(string text, int words)
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless.AddApps(Path.Combine(AppContext.BaseDirectory, "word_count"))
+        );
+        var invoker = host.Services.GetRequiredService<IFunctionInvoker>();
+
+        foreach (var copies in (int[])[60_000, 1])
+        {
+            var body = Payload.FromText(string.Join(' ', Enumerable.Repeat(text, copies)));
+            await invoker.InvokeAsync(new InvocationRequest("word_count/split_file", body));
+            await host.RunUntilIdleAsync();
+            Assert.Contains(
+                $"\"words\":{words * copies},",
+                await host.Store("word_count").GetTextAsync("wordcount_total")
+            );
+        }
+
+        Assert.Equal(2, host.Invocations.Count(call => call.Function.Function == "add_up"));
     }
 
     private static Task<WaverlessTestHost> StartAsync(

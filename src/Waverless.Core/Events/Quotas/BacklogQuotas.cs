@@ -70,7 +70,8 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
             return null;
         }
 
-        var (shared, hasOthers) = (0L, false);
+        var sets = new FunctionAddress(app, KeySet.Lane);
+        var (shared, hasOthers) = (parts.Functions.CountOf(sets, null), KeyedCountOf(sets) > 0);
         foreach (var function in deployed.Functions.Values)
         {
             var isPaused = parts.Rules.IsPaused(function.Address);
@@ -114,6 +115,35 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
             ? null
             : Check(message.Resolve(app), message.FairnessKeyWith(sender.FairnessKey));
 
+    /// <summary>Returns the rejection of changes that can complete a set of keys, or null.</summary>
+    public CommitResult? Check(string app, SetChanges changes, string? key)
+    {
+        if (!changes.Items.Exists(change => change.IsPut))
+        {
+            return null;
+        }
+
+        var sets = new FunctionAddress(app, KeySet.Lane);
+        if (
+            key is not null
+            && parts.Backlog.Of(app) >= keyMax
+            && parts.Functions.CountOf(sets, key) is var count
+            && count >= keyMax
+        )
+        {
+            parts.Metrics.OverQuota(sets);
+            return KvRejection.KeyBacklog(sets, key, count, keyMax);
+        }
+
+        CommitResult? refusal = null;
+        foreach (var function in changes.Target.Functions)
+        {
+            refusal ??= Check(new FunctionAddress(app, function), key);
+        }
+
+        return refusal;
+    }
+
     /// <summary>Returns the rejection of a commit with events from another node, or null.</summary>
     public CommitResult? CheckForwarded(string app, Commit commit, bool isRoot) =>
         parts.Backlog.GetRejection(app, isRoot) ?? (isRoot ? Check(app, commit) : null);
@@ -127,14 +157,14 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
                 operation.Tag == CommitTag.Event
                 && EventRecord.Decode(operation.Value) is { } record
                 && WorkflowInput.Of(record) is not { IsStart: false }
-                && Check(
+                && CheckStored(
                     new FunctionAddress(
                         operation.PeerApp.IsEmpty
                             ? app
                             : Encoding.UTF8.GetString(operation.PeerApp),
                         Encoding.UTF8.GetString(operation.Function)
                     ),
-                    record.FairnessKey
+                    record
                 )
                     is { } refusal
             )
@@ -145,6 +175,11 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
 
         return null;
     }
+
+    private CommitResult? CheckStored(FunctionAddress lane, EventRecord record) =>
+        lane.Function == KeySet.Lane
+            ? Check(lane.App, SetChanges.Decode(record.Payload), record.FairnessKey)
+            : Check(lane, record.FairnessKey);
 
     private CommitResult? Check(DeployedFunction function, string key, long total, long least)
     {

@@ -56,11 +56,12 @@ internal sealed class FlowRules(
     public IEnumerable<KeyValuePair<RuleScope, Rule>> All => _rules ?? [];
 
     /// <summary>Returns whether a function or its app is paused.</summary>
-    public bool IsPaused(FunctionAddress function) => _pauses > 0 && Find(function, null).IsPaused;
+    public bool IsPaused(FunctionAddress function) =>
+        CanBePaused(function) && Find(function, null).IsPaused;
 
     /// <summary>Returns whether a fairness key is paused for a function.</summary>
     public bool IsPaused(FunctionAddress function, string key) =>
-        _pauses > 0 && Find(function, RuleScope.Encode(key)).IsPaused;
+        CanBePaused(function) && Find(function, RuleScope.Encode(key)).IsPaused;
 
     /// <summary>Returns the positive weight of a fairness key. Default: 1.</summary>
     public double WeightOf(FunctionAddress function, string key)
@@ -155,6 +156,10 @@ internal sealed class FlowRules(
         _resumes += resumed.Count;
         return resumed;
     }
+
+    // Counting the keys of sets runs no function. A paused key would hold back the sets that it shares.
+    private bool CanBePaused(FunctionAddress function) =>
+        _pauses > 0 && function.Function != KeySet.Lane;
 
     private Rule Find(FunctionAddress function, string? key) =>
         Find(new RuleScope(function.App, function.Function, key))

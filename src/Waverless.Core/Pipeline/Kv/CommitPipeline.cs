@@ -152,7 +152,7 @@ internal sealed class CommitPipeline(
         var delayed = 0;
         var refusal =
             AddEvents(app, partition, commit, origin, nowMs, ref delayed)
-            ?? SetMatcher.For(snapshot, app, commit, origin, limits, nowMs)?.Run(backlog)
+            ?? SetMatcher.For(snapshot, app, commit, origin, limits, nowMs)?.Run(backlog, Quotas)
             ?? AddMessages(snapshot, app, partition, commit, origin, nowMs, ref delayed)
             ?? TimerChange.AddAll(
                 snapshot,

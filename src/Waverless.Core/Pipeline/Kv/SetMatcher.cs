@@ -41,12 +41,12 @@ internal sealed class SetMatcher(
     ) => For(catalog, app, commit, default, limits, commit.StoreTimeMs)?.RunForwarded();
 
     /// <summary>Returns a rejection for an invalid count or a full backlog, otherwise null.</summary>
-    public CommitResult? Run(Backlog backlog)
+    public CommitResult? Run(Backlog backlog, BacklogQuotas quotas)
     {
         var before = commit.EventCount;
         foreach (var target in app.KeySets)
         {
-            if (Match(target) is { } refused)
+            if (Match(target, origin.Trace.FollowsEvent ? null : quotas) is { } refused)
             {
                 return refused;
             }
@@ -75,7 +75,7 @@ internal sealed class SetMatcher(
 
         foreach (var target in app.KeySets)
         {
-            if (!known.Contains(target.Keys.Text) && Match(target) is { } refused)
+            if (!known.Contains(target.Keys.Text) && Match(target, quotas: null) is { } refused)
             {
                 return refused;
             }
@@ -84,7 +84,7 @@ internal sealed class SetMatcher(
         return null;
     }
 
-    private CommitResult? Match(KeySetTarget target)
+    private CommitResult? Match(KeySetTarget target, BacklogQuotas? quotas)
     {
         var keys = target.Keys;
         Dictionary<KvKey, List<SetChange>>? sets = null;
@@ -143,7 +143,12 @@ internal sealed class SetMatcher(
         {
             foreach (var (anchor, changes) in sets)
             {
-                Append(target, anchor, changes);
+                var all = new SetChanges(target, changes, WasFirstAbsent: false);
+                var key = Append(anchor, all).FairnessKey;
+                if (quotas?.Check(app.Manifest.Name, all, key) is { } refusal)
+                {
+                    return refusal;
+                }
             }
         }
 
@@ -159,20 +164,25 @@ internal sealed class SetMatcher(
             _ => 0,
         };
 
-    private void Append(KeySetTarget target, KvKey anchor, List<SetChange> changes)
+    private EventRecord Append(KvKey anchor, SetChanges changes)
     {
-        foreach (var change in changes.Where(change => change.CanRemove))
+        foreach (var change in changes.Items.Where(change => change.CanRemove))
         {
-            var removal = SetRecords.KeyOf(target.Keys, SetRecord.Removal, change.Key);
+            var removal = SetRecords.KeyOf(changes.Target.Keys, SetRecord.Removal, change.Key);
             commit.Put(removal.Span, [], KeyArea.System);
         }
 
         // The store keeps exactly one of the two events.
-        AddEvent(EventCondition.KeyWasAbsent, anchor, new(target, changes, WasFirstAbsent: true));
-        AddEvent(EventCondition.KeyWasPresent, anchor, new(target, changes, WasFirstAbsent: false));
+        AddEvent(EventCondition.KeyWasAbsent, anchor, changes with { WasFirstAbsent = true });
+        return AddEvent(EventCondition.KeyWasPresent, anchor, changes);
     }
 
-    private void AddEvent(EventCondition when, KvKey anchor, SetChanges changes, ulong number = 0)
+    private EventRecord AddEvent(
+        EventCondition when,
+        KvKey anchor,
+        SetChanges changes,
+        ulong number = 0
+    )
     {
         // An upload counts the events of depth 1, and cannot know whether its key completes a set.
         var cascade = origin.Cascade with
@@ -182,6 +192,16 @@ internal sealed class SetMatcher(
         var named = origin.NamedKeys?.GetValueOrDefault(changes.Items[^1].Key);
         var value = app.Declared.ValueIn(anchor.Span);
         var partitionKey = value.IsEmpty ? null : Encoding.UTF8.GetString(value);
+        var record = new EventRecord
+        {
+            Kind = EventKind.KeySet,
+            Key = anchor.Utf8,
+            Payload = changes.Encode(),
+            Cascade = cascade.WantsResponse ? cascade with { Depth = 2 } : cascade,
+            Trace = origin.Trace.Named(named).For(partitionKey),
+            PartitionKey = partitionKey,
+            CreatedMs = nowMs,
+        };
         commit.AddEvent(
             when,
             changes.Items[0].Key.Span,
@@ -190,17 +210,9 @@ internal sealed class SetMatcher(
             EventState.Ready,
             dueMs: 0,
             EventPosition.NormalPriority,
-            new EventRecord
-            {
-                Kind = EventKind.KeySet,
-                Key = anchor.Utf8,
-                Payload = changes.Encode(),
-                Cascade = cascade.WantsResponse ? cascade with { Depth = 2 } : cascade,
-                Trace = origin.Trace.Named(named).For(partitionKey),
-                PartitionKey = partitionKey,
-                CreatedMs = nowMs,
-            },
+            record,
             number
         );
+        return record;
     }
 }

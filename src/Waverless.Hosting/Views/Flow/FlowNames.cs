@@ -56,6 +56,11 @@ internal sealed class FlowNames(Node node)
     /// <summary>Returns the error for an unknown app or function. Null if some node has it.</summary>
     public string? FindError(string app, string? function)
     {
+        if (function == KeySet.Lane)
+        {
+            return $"'{function}' counts the keys of sets and has no rules. Name the function of the set.";
+        }
+
         var deployed = Apps.GetValueOrDefault(app);
         if (
             deployed is null

@@ -40,7 +40,12 @@ internal sealed class WaitingView(Node node)
     )
     {
         var page = ViewPage.Of(query);
-        if (!FunctionAddress.TryParse(query["function"], out var function))
+        FunctionAddress function;
+        if (query["function"]?.Split('/') is [var app, KeySet.Lane])
+        {
+            function = new(app, KeySet.Lane);
+        }
+        else if (!FunctionAddress.TryParse(query["function"], out function))
         {
             return Invalid(query, "function", "app/function");
         }
@@ -57,14 +62,13 @@ internal sealed class WaitingView(Node node)
         }
 
         var names = new FlowNames(node);
-        if (names.FindError(function.App, function.Function) is { } unknown)
+        var declared = function.Function == KeySet.Lane ? null : function.Function;
+        if (names.FindError(function.App, declared) is { } unknown)
         {
             return ViewResponse.Error(ViewResponse.NotFound, unknown);
         }
 
-        var key = query["key"] is { } text
-            ? names.Normalize(function.App, function.Function, text)
-            : null;
+        var key = query["key"] is { } text ? names.Normalize(function.App, declared, text) : null;
         var (found, reads, bytes) = (new List<WaitingInfo>(), 0, 0L);
         await foreach (var (at, name, stored) in ReadAsync(function, after, ct))
         {
