@@ -162,13 +162,15 @@ internal sealed class Roster
         };
     }
 
-    private static ImmutableArray<RosterNode> FindConnected(List<RosterNode> members)
+    private ImmutableArray<RosterNode> FindConnected(List<RosterNode> members)
     {
         // Owners that run an earlier release come first, because they never give up their shards.
         var ranked = members
             .OrderBy(node => node is not { Host: null, IsOwner: true })
             .ThenBy(node => members.Count(node.IsCutFrom))
             .ThenBy(node => !node.IsOwner)
+            // An isolated node must not exclude the others one by one, as their probes fail.
+            .ThenBy(node => Nodes.Count(other => other.IsLive && node.IsCutFrom(other)))
             .ThenBy(node => node.Id.Value);
         var connected = new List<RosterNode>();
         foreach (var node in ranked)
