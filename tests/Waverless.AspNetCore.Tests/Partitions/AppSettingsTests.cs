@@ -71,6 +71,13 @@ public sealed class AppSettingsTests
         ),
         ("kvs", nameof(FunctionBuilder.Writes), nameof(WritesAttribute)),
         ("condition", nameof(FunctionBuilder.OnSet), nameof(KvTriggerAttribute)),
+        ("debounce", nameof(FunctionBuilder.Debounce), nameof(DebounceAttribute)),
+        ("named_limits limited_by", nameof(FunctionBuilder.Limit), nameof(LimitAttribute)),
+        (
+            "backlog_per_key",
+            nameof(FunctionBuilder.BacklogPerKey),
+            nameof(FunctionAttribute.BacklogPerKey)
+        ),
         ("timer", nameof(FunctionBuilder.Timer), nameof(TimerAttribute)),
     ];
 

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Nodes;
 
 namespace Waverless.AspNetCore.Telemetry;
 
@@ -37,8 +39,21 @@ public sealed class DocumentedMetricsTests
         await using var cluster = await WebCluster.StartAsync(
             1,
             (WebCluster.KeepsData, "yes"),
-            ("Waverless:Telemetry:Loki", loki.Address)
+            ("Waverless:Telemetry:Loki", loki.Address),
+            ("Waverless:Limits:api:Concurrency", "1")
         );
+
+        // The metrics of limits exist from the first use of a limit.
+        var limiter = cluster.ServicesOf(1).GetRequiredService<Node>().Limiter;
+        (
+            await limiter.AcquireAsync(
+                [new("api")],
+                null,
+                TimeSpan.Zero,
+                TestContext.Current.CancellationToken
+            )
+        ).Permit?.Release();
+        await Eventually.HoldsAsync(() => published.Count >= MetricsTable.Rows().Count());
 
         Assert.Equal(MetricsTable.Rows().Order(), published.Keys.Order());
 

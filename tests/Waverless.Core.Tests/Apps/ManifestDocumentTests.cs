@@ -13,7 +13,7 @@ public sealed class ManifestDocumentTests
     public void The_examples_in_the_manifest_docs_parse()
     {
         var blocks = Page.Split("```yaml\n")[1..].Select(part => part.Split("```")[0]).ToList();
-        Assert.Equal(3, blocks.Count);
+        Assert.Equal(4, blocks.Count);
         Assert.All(blocks, yaml => ManifestReader.Parse(yaml, "manifest.md", "app"));
     }
 

@@ -127,6 +127,25 @@ public sealed class ManifestKeyTests
         ["RetryOn.permission"] = "fns: {f: {retry: {on: {«permission: never»}}}}",
         ["RetryOn.too_large"] = "fns: {f: {retry: {on: {«too_large: never»}}}}",
         ["RetryOn.bad_payload"] = "fns: {f: {retry: {on: {«bad_payload: never»}}}}",
+        ["App.named_limits"] = "fns: {f: }«\nnamed_limits: {a: {rate: 1}}»",
+        ["Settings.limited_by"] = "fns: {f: {«limited_by: [a]»}}",
+        ["NamedLimit.rate"] = "fns: {f: }\nnamed_limits: {a: {rate: 1«0»}}",
+        ["LimitValues.rate"] = "fns: {f: }\nnamed_limits: {a: {per_key: {rate: 1«0»}}}",
+        ["NamedLimit.period"] = "fns: {f: }\nnamed_limits: {a: {rate: 1«, period: 1m»}}",
+        ["LimitValues.period"] =
+            "fns: {f: }\nnamed_limits: {a: {per_key: {rate: 1«, period: 1m»}}}",
+        ["NamedLimit.concurrency"] = "fns: {f: }\nnamed_limits: {a: {concurrency: 1«0»}}",
+        ["LimitValues.concurrency"] =
+            "fns: {f: }\nnamed_limits: {a: {per_key: {concurrency: 1«0»}}}",
+        ["NamedLimit.per_key"] = "fns: {f: }\nnamed_limits: {a: {rate: 9«, per_key: {rate: 1}»}}",
+        ["NamedLimit.circuit_breaker"] =
+            "fns: {f: }\nnamed_limits: {a: {rate: 1«, circuit_breaker: {failures: 1, pause: 1s}»}}",
+        ["CircuitBreaker.failures"] =
+            "fns: {f: }\nnamed_limits: {a: {circuit_breaker: {failures: 1«0», pause: 1s}}}",
+        ["CircuitBreaker.pause"] =
+            "fns: {f: }\nnamed_limits: {a: {circuit_breaker: {failures: 1, pause: 1«0»s}}}",
+        ["CircuitBreaker.per_key"] =
+            "fns: {f: }\nnamed_limits: {a: {circuit_breaker: {failures: 1, pause: 1s«, per_key: true»}}}",
         ["Batch.events"] = "fns: {f: {«batch: {events: 2}»}}",
         ["Batch.within"] = "fns: {f: {batch: {events: 2«, within: 1s»}}}",
         ["PartitionHome.header"] = "fns: {f: {«partition: {header: X}»}}",

@@ -64,8 +64,13 @@ public sealed class ClusterLoadTests
         {
             await sim.ConvergedAsync();
             var home = sim.OwnerOf("app");
-            await sim.Nodes[home].CallAsync("app/slow");
-            await sim.Loop.DelayAsync(3);
+
+            // A node can miss a report if a newer one replaces it.
+            for (var call = 0; call < 3; call++)
+            {
+                await sim.Nodes[home].CallAsync("app/slow");
+                await sim.Loop.DelayAsync(3);
+            }
 
             Assert.All(
                 sim.Nodes.Values,

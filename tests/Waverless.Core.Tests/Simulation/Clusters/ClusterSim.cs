@@ -195,13 +195,15 @@ internal sealed class ClusterSim : IFaultTarget
     }
 
     /// <summary>Boots a second process with the id of a node that still runs.</summary>
-    public Task<ClusterSimNode> BootAgainAsync(uint id)
+    public async Task<ClusterSimNode> BootAgainAsync(uint id)
     {
+        // A process that has not met the other nodes is never told that it was replaced.
+        await ConvergedAsync();
         var index = _file.FindIndex(node => node.Id.Value == id);
         var address = _file[index].Address with { Host = "elsewhere" };
         _file[index] = new ClusterNode(address, _file[index].Roles);
         LoseDisk(id);
-        return BootAsync(id);
+        return await BootAsync(id);
     }
 
     /// <summary>
