@@ -25,6 +25,7 @@ internal static class EventCodec
             Priority = pending.Position.Priority,
             Revision = pending.Position.Revision,
             Ordinal = pending.Position.Ordinal,
+            NeedsPermit = pending.Permit is null,
         };
     }
 

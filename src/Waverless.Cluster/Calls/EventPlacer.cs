@@ -35,9 +35,9 @@ internal sealed class EventPlacer(
     // Run numbers start at the boot id, so that a restarted node does not reuse earlier numbers.
     private ulong _lastRun = bootId;
 
-    public CallPlace PlaceOf(DeployedFunction function, PartitionId home, EventRecord record)
+    public CallPlace PlaceOf(DeployedFunction function, PartitionId home, EventRecord record, bool isSaturated)
     {
-        var isBusy = IsBusy(function);
+        var isBusy = IsBusy(function, isSaturated);
         if (function.Affinity.IsUnrestricted && !isBusy)
         {
             return CallPlace.Local;
@@ -58,6 +58,9 @@ internal sealed class EventPlacer(
             ? CallPlace.Local
             : Pick(function, home, record, choice.Cluster);
     }
+
+    public int CountNodes(DeployedFunction function) =>
+        picker.Allowed(function) is { HasNodes: true } choice ? choice.Cluster.Nodes.Length : 0;
 
     public bool MustRunRemotely(DeployedFunction function) =>
         !function.Affinity.IsUnrestricted
@@ -231,7 +234,7 @@ internal sealed class EventPlacer(
         return node == picker.Self ? CallPlace.Local : CallPlace.On(node);
     }
 
-    private static bool IsBusy(DeployedFunction function) =>
+    private static bool IsBusy(DeployedFunction function, bool isSaturated) =>
         function is { UsesTransaction: false, Manifest.IsWorkflow: false }
-        && (function.Gate.Active >= CallLimits.BusyThreshold || function.Gate.Waiting > 0);
+        && (isSaturated || function.Gate.Active >= CallLimits.BusyThreshold || function.Gate.Waiting > 0);
 }

@@ -5,6 +5,7 @@ using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Messaging;
@@ -26,6 +27,9 @@ internal sealed class EventRequests(
     /// owner that the function is overdue. The function keeps running.
     /// </summary>
     private static readonly TimeSpan OverdueDelay = OverdueRuns.GracePeriod;
+
+    /// <summary>Longest wait for a named limit, after which the event waits on its owner.</summary>
+    private static readonly TimeSpan PermitTimeout = TimeSpan.FromSeconds(5);
 
     private readonly OverdueEvents _overdue = new(runner.Time);
 
@@ -159,7 +163,9 @@ internal sealed class EventRequests(
                 }
             }
 
-            var outcome = await RunAsync(function, wire, pending, value, deadline, caller.Token);
+            var outcome = wire.NeedsPermit && !function.Manifest.LimitedBy.IsEmpty
+                ? await RunLimitedAsync(function, wire, pending, caller.Token)
+                : await RunAsync(function, wire, pending, value, deadline, caller.Token);
             var result = outcome.Result;
             if (
                 result.Status == InvocationStatus.Cancelled
@@ -223,6 +229,49 @@ internal sealed class EventRequests(
         catch (OperationCanceledException)
         {
             return CallRejection.Cancelled(function.Address);
+        }
+    }
+
+    /// <summary>Runs an event whose owner lacks the function, or has a version without limits.</summary>
+    private async ValueTask<FunctionOutcome> RunLimitedAsync(
+        DeployedFunction function,
+        RunRequest wire,
+        PendingEvent pending,
+        CancellationToken ct
+    )
+    {
+        var manifest = function.Manifest;
+        LimitPermit? permit = null;
+        try
+        {
+            (permit, var wait) = await runner.Limiter.AcquireAsync(
+                manifest.LimitedBy,
+                pending.Record.FairnessKey,
+                PermitTimeout,
+                ct
+            );
+            if (permit is not null)
+            {
+                pending.Permit = permit;
+                var deadline = Deadline.After(runner.Time, manifest.Limits.Timeout);
+                var outcome = await RunAsync(function, wire, pending, null, deadline, ct);
+                if (permit.Report(outcome.Result, manifest.Retry) || outcome.Result.IsCompleted)
+                {
+                    return outcome;
+                }
+            }
+
+            var delay = wait.Until - runner.Time.GetUtcNow();
+            var later = Throttle.FromMs(delay?.TotalMilliseconds, isRequested: false);
+            return new(later.ToResult($"'{function.Address}' waits for a named limit."), false);
+        }
+        catch (OperationCanceledException) when (permit is null)
+        {
+            return new(CallRejection.Cancelled(function.Address), false);
+        }
+        finally
+        {
+            permit?.Release();
         }
     }
 

@@ -325,6 +325,32 @@ public sealed class EventPlacementTests
         }
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    public void Events_on_other_nodes_do_not_use_the_slots_of_their_owner(int concurrency)
+    {
+        var sim = new ClusterSim(nodes: 4) { Scheduler = new RandomScheduler(new(3)) };
+        var (running, peak) = (0, 0);
+        var app = Orders(
+            sim,
+            async _ =>
+            {
+                peak = Math.Max(peak, ++running);
+                await sim.Loop.DelayAsync(0.5);
+                running--;
+            }
+        );
+        app.Limits = app.Limits with { Concurrency = concurrency };
+        sim.Run(async () =>
+        {
+            await sim.ConvergedAsync();
+            await OrderAsync(sim, 40);
+            await sim.DrainedAsync();
+            Assert.InRange(peak, (2 * concurrency) + 1, 4 * concurrency);
+        });
+    }
+
     [Fact]
     public void A_busy_owner_sends_events_to_the_nodes_that_the_scheduler_picks()
     {

@@ -31,6 +31,9 @@ internal sealed class FunctionQueue : ILimitWaiter
     private int _concurrency = FunctionLimits.ConcurrencyDefault;
     private FlowWait? _wait;
     private int _freeDrains;
+    private int _remoteRuns;
+    private int _nodes = 1;
+    private bool _hadRoomForKeys = true;
     private long _idleSince;
     private volatile bool _isPolling;
 
@@ -57,6 +60,10 @@ internal sealed class FunctionQueue : ILimitWaiter
     public int Running { get; private set; }
 
     public bool HasLimits => !_limits.IsEmpty;
+
+    /// <summary>Whether several events wait only because all slots of this node are taken.</summary>
+    public bool IsSaturated =>
+        !HasLimits && Running - _remoteRuns >= _concurrency && Schedule.ReadyCount > 1;
 
     private bool IsPaused => _parts.Rules.IsPaused(Address);
 
@@ -212,6 +219,44 @@ internal sealed class FunctionQueue : ILimitWaiter
         StartDrain();
     }
 
+    /// <summary>Frees this node's slot of a run that another node executes.</summary>
+    /// <param name="nodes">Number of nodes that may run the function.</param>
+    public void BeginRemoteRun(int nodes)
+    {
+        lock (Lock)
+        {
+            // A run with a permit must not wait in another node's queue.
+            _nodes = HasLimits ? 1 : Math.Max(1, nodes);
+            _remoteRuns++;
+            if (!NeedsDrain())
+            {
+                return;
+            }
+        }
+
+        StartDrain();
+    }
+
+    public void EndRemoteRun()
+    {
+        using var locked = Lock.EnterScope();
+        _remoteRuns--;
+    }
+
+    /// <summary>Resumes the reads that the keys of other lanes have stopped. Requires the lock.</summary>
+    public void SetRoomForKeys(bool hasRoom)
+    {
+        if (hasRoom && !_hadRoomForKeys)
+        {
+            foreach (var lane in Lanes.Where(lane => lane.Reader.TryBegin()))
+            {
+                lane.Reader.Start();
+            }
+        }
+
+        _hadRoomForKeys = hasRoom;
+    }
+
     public void Wake() => Wake(null);
 
     /// <summary>Takes a permit that a limit offers to a key, or with null to the whole function.</summary>
@@ -327,7 +372,8 @@ internal sealed class FunctionQueue : ILimitWaiter
             }
             else if (share.Lane.KeepsEligible(share))
             {
-                return Running + reserved < _concurrency ? share : null;
+                var elsewhere = Math.Min(_remoteRuns, (_nodes - 1L) * _concurrency);
+                return Running + reserved - elsewhere < _concurrency ? share : null;
             }
         }
 

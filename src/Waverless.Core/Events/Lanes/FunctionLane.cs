@@ -151,11 +151,11 @@ internal sealed class FunctionLane : IDisposable
     /// <summary>Adds the partition key of a message to its ordering key. Requires the lock.</summary>
     public void Scope(PendingEvent pending)
     {
-        // A spilled event must have the same ordering key when it is read again.
+        // Events that wait in memory or on disk must have the same ordering key as later events.
         if (
             _parts.Catalog.Current is var catalog
             && catalog.Version != _scope.Version
-            && Spill.Ranges.Count == 0
+            && Spill.Ranges.Count + Events.Keys.Count == 0
         )
         {
             _scope = (
@@ -424,6 +424,7 @@ internal sealed class FunctionLane : IDisposable
     {
         using var locked = Queue.Lock.EnterScope();
         var chain = running.Chain;
+        chain?.IsWatched = true;
         chain?.Watcher = () => _parts.Tasks.Start(arrived);
         return
         [
@@ -457,6 +458,7 @@ internal sealed class FunctionLane : IDisposable
                     lane._wasClosed = false;
                 }
 
+                lane.Queue.SetRoomForKeys(lane.Spill.Room.HasRoomForManyKeys);
                 (drain, read) = (!isByDrain && lane.Queue.NeedsDrain(), lane.Reader.TryBegin());
             }
             finally

@@ -58,7 +58,11 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
             pending.State == EventState.Ready
             && (
                 (pending.Record.Flags & EventFlags.WantsOldValue) != 0
-                || (bytes > 0 && _payloadBytes + bytes > bytesMax / 4 * 3)
+                || (
+                    bytes > 0
+                    && _payloadBytes + bytes > bytesMax / 4 * 3
+                    && (_payloadBytes + bytes > bytesMax || Keys.Find(pending) is not { IsWatched: true })
+                )
             )
         )
         {
@@ -152,7 +156,7 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
         (pending.HoldsKey, pending.Chain) = (false, null);
         if (chain is not null)
         {
-            (chain.IsHeld, chain.Watcher) = (false, null);
+            (chain.IsHeld, chain.IsWatched, chain.Watcher) = (false, false, null);
             Advance(chain);
         }
     }

@@ -8,6 +8,8 @@ internal sealed class OrderingKeys
 {
     private readonly Dictionary<KvKey, KeyChain> _chains = [];
 
+    public int Count => _chains.Count;
+
     /// <summary>Returns the chain of an event's ordering key. Null if the key is not in use.</summary>
     public KeyChain? Find(PendingEvent pending) =>
         pending.Chain
@@ -44,6 +46,9 @@ internal sealed class KeyChain(KvKey key)
     /// The key's events that were left on disk, one range per share. Null if there are none.
     /// </summary>
     public List<SpilledRange>? Ranges { get; set; }
+
+    /// <summary>Whether the event that holds the key receives the later events while it runs.</summary>
+    public bool IsWatched { get; set; }
 
     /// <summary>Called once when a further event begins to wait.</summary>
     public Action? Watcher { get; set; }

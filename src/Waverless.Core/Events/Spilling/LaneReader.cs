@@ -60,25 +60,46 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts, PostponedE
     /// <summary>Reads the payloads that were left on disk. Returns false if the lane has stopped.</summary>
     public async ValueTask<bool> LoadPayloadsAsync(IEnumerable<PendingEvent> events)
     {
-        foreach (var pending in events.Where(pending => pending.LacksPayload))
+        var missing = new Queue<PendingEvent>(
+            events
+                .Where(pending => pending.LacksPayload)
+                .OrderBy(pending => (pending.Position.Priority, pending.Order))
+        );
+        await RetryAsync(async () =>
         {
-            await RetryAsync(async () =>
+            // Pages grow while the events are adjacent on disk.
+            for (var count = 1; missing.Count > 0 && !IsStopped; )
             {
-                var page = await ReadPageAsync(
-                    EventState.Ready,
-                    pending.Order.Before(pending.Position.Priority),
-                    OneEvent,
-                    CancellationToken.None
-                );
-                pending.Restore(
-                    page.Events is [var stored] && stored.Position == pending.Position
-                        ? stored.Record
-                        : null
-                );
-            });
+                var before = missing.Count;
+                await LoadPageAsync(missing, Math.Min(count, before));
+                count = 2 * (before - missing.Count);
+            }
+        });
+        return !IsStopped;
+    }
+
+    /// <summary>Restores the first of the events, and the further events on the same page.</summary>
+    private async Task LoadPageAsync(Queue<PendingEvent> missing, int count)
+    {
+        var first = missing.Peek();
+        var page = await ReadPageAsync(
+            EventState.Ready,
+            first.Order.Before(first.Position.Priority),
+            new(count, Math.Max(1, parts.Bounds.LaneBytesMax / 4)),
+            CancellationToken.None
+        );
+        if (page.Events is [] || page.Events[0].Position != first.Position)
+        {
+            missing.Dequeue().Restore(null);
         }
 
-        return !IsStopped;
+        foreach (var stored in page.Events)
+        {
+            if (missing.TryPeek(out var next) && next.Position == stored.Position)
+            {
+                missing.Dequeue().Restore(stored.Record);
+            }
+        }
     }
 
     private async Task RetryAsync(Func<Task> read)

@@ -1,3 +1,4 @@
+using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -13,11 +14,14 @@ namespace Waverless.Events;
 /// </remarks>
 internal sealed class LaneSpill
 {
+    /// <summary>Number of messages for a running workflow that need no room in their share.</summary>
+    private const int WatchedMax = 16;
+
     private readonly FunctionLane _lane;
     private readonly FairSchedule _schedule;
     private readonly int _earlyMax;
 
-    // New events that entered memory ahead of unseen events. Reads skip them.
+    // New events that entered memory ahead of unseen or spilled events. Reads skip them.
     private readonly HashSet<CommitOrder> _early = [];
 
     public LaneSpill(FunctionLane lane, FairSchedule schedule, EventBounds bounds)
@@ -127,7 +131,7 @@ internal sealed class LaneSpill
         share ??= AddShare(band, pending.Record.FairnessKey);
         _lane.Inbox.Recovered(pending);
         _lane.Scope(pending);
-        if (share.Spilled is not null || !TryPlace(share, pending, scan: null))
+        if (!TryPassToWatcher(share, pending) && (share.Spilled is not null || !TryPlace(share, pending, scan: null)))
         {
             var range = share.Spilled ??= Open(new SpilledRange(share, null, pending));
             Append(range, pending);
@@ -241,6 +245,12 @@ internal sealed class LaneSpill
     /// <summary>Adds the positions below which the function has no ready events to a commit.</summary>
     public void AddCursors(Commit commit)
     {
+        if (_early.Count > 0 && Ranges.Count > 0 && !HasUnseen)
+        {
+            var firstSpilled = Ranges.Min(range => range.From);
+            _early.RemoveWhere(order => order < firstSpilled);
+        }
+
         foreach (var band in Bands.Where(band => band.Seen != default))
         {
             var (revision, ordinal) = Ranges
@@ -265,6 +275,30 @@ internal sealed class LaneSpill
         {
             Priority = band.Priority,
         };
+    }
+
+    /// <summary>
+    /// Lets a message for a running workflow, such as a cancellation, pass the backlog of its share.
+    /// </summary>
+    private bool TryPassToWatcher(LaneShare share, PendingEvent pending)
+    {
+        if (
+            !WorkflowInput.IsIn(pending.Record.Key.Span)
+            || _lane.Events.Keys.Find(pending) is not { IsWatched: true, Ranges: null, Count: < WatchedMax }
+            || (share.Spilled is not null && _early.Count >= _earlyMax)
+            || Order.HasRecorded(pending)
+        )
+        {
+            return false;
+        }
+
+        if (share.Spilled is not null)
+        {
+            _early.Add(pending.Order);
+        }
+
+        _lane.Events.Add(pending, share);
+        return true;
     }
 
     /// <summary>Puts the next event of a share into memory, or into the range of its ordering key.</summary>

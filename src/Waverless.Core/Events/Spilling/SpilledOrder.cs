@@ -1,4 +1,5 @@
 using Waverless.Binary;
+using Waverless.Jobs;
 
 namespace Waverless.Events;
 
@@ -99,7 +100,15 @@ internal sealed class SpilledOrder(HashSet<SpilledRange> ranges)
             }
         }
 
-        return _table?.Any(
+        return HasRecorded(pending);
+    }
+
+    /// <summary>
+    /// Returns whether an earlier event with the same ordering key is recorded. For an event in memory,
+    /// only other shares count. The messages of workflows are always recorded.
+    /// </summary>
+    public bool HasRecorded(PendingEvent pending) =>
+        _table?.Any(
                 FrozenHash.Of(pending.OrderingKey.Span),
                 (Ranges: _byTag, Event: pending),
                 static (state, tag) =>
@@ -107,7 +116,6 @@ internal sealed class SpilledOrder(HashSet<SpilledRange> ranges)
                     && range.Share != state.Event.Share
                     && range.From <= state.Event.Order
             ) == true;
-    }
 
     private static Kind KindOf(PendingEvent pending)
     {
@@ -115,6 +123,7 @@ internal sealed class SpilledOrder(HashSet<SpilledRange> ranges)
         var scope = record.Kind.IsKeyChange() ? record.PartitionKey : pending.OrderScope;
         return pending.Position.Priority != EventPosition.NormalPriority
             || scope != record.FairnessKey
+            || (record.Kind == EventKind.Message && WorkflowInput.IsIn(record.Key.Span))
                 ? Kind.Other
             : scope is null ? Kind.WithoutKey
             : Kind.ByPartitionKey;

@@ -20,6 +20,13 @@ internal sealed partial class EventRunner
             return default;
         }
 
+        if (pending.IsConsumed)
+        {
+            lane.Inbox.Ended(lane, [pending]);
+            lane.Release(pending);
+            return default;
+        }
+
         if (lane.Inbox.IsHeld || mayArrive(lane.Inbox.Id.App))
         {
             settlement.PostponeOverloaded(lane, pending);

@@ -314,7 +314,7 @@ internal sealed partial class EventRunner(
         FunctionLane lane,
         PendingEvent pending
     ) =>
-        placer?.PlaceOf(function, lane.Inbox.Id, pending.Record) is { IsLocal: false } place
+        placer?.PlaceOf(function, lane.Inbox.Id, pending.Record, lane.Queue.IsSaturated) is { IsLocal: false } place
             ? RunRemotelyAsync(placer, place, function, lane, pending)
             : default;
 
@@ -333,7 +333,15 @@ internal sealed partial class EventRunner(
         }
 
         var ends = pending.Run?.Token ?? functions.Stopping;
-        return await nodes.RunAsync(place, function, lane.Function, pending, lane.Inbox.Id, ends);
+        lane.Queue.BeginRemoteRun(nodes.CountNodes(function));
+        try
+        {
+            return await nodes.RunAsync(place, function, lane.Function, pending, lane.Inbox.Id, ends);
+        }
+        finally
+        {
+            lane.Queue.EndRemoteRun();
+        }
     }
 
     /// <summary>

@@ -218,6 +218,22 @@ public sealed class FairnessTests
             };
     }
 
+    [Fact]
+    public void A_partition_finds_a_new_key_after_the_keys_of_another_partition_have_ended() =>
+        Run(
+            async () =>
+            {
+                await SetRuleAsync("paused", new Rule(true, null, null));
+                await SendAsync("paused", 400, i => new() { PartitionKey = $"{i % 8}" });
+                await SendAsync("slow", 100, i => new() { FairnessKey = $"key{i}", PartitionKey = "0" });
+                await SendAsync("small", 8, i => new() { PartitionKey = $"{i}" });
+                await _sim.DelayAsync(20_000);
+
+                Assert.Equal((100, 8), (CountOf("slow"), CountOf("small")));
+            },
+            partitions: 4
+        );
+
     private int CountOf(string tenant) => _started.Count(started => started == tenant);
 
     private Task<uint[]> SetRuleAsync(string key, Rule rule) =>
