@@ -35,7 +35,12 @@ internal sealed class EventPlacer(
     // Run numbers start at the boot id, so that a restarted node does not reuse earlier numbers.
     private ulong _lastRun = bootId;
 
-    public CallPlace PlaceOf(DeployedFunction function, PartitionId home, EventRecord record, bool isSaturated)
+    public CallPlace PlaceOf(
+        DeployedFunction function,
+        PartitionId home,
+        EventRecord record,
+        bool isSaturated
+    )
     {
         var isBusy = IsBusy(function, isSaturated);
         if (function.Affinity.IsUnrestricted && !isBusy)
@@ -236,5 +241,9 @@ internal sealed class EventPlacer(
 
     private static bool IsBusy(DeployedFunction function, bool isSaturated) =>
         function is { UsesTransaction: false, Manifest.IsWorkflow: false }
-        && (isSaturated || function.Gate.Active >= CallLimits.BusyThreshold || function.Gate.Waiting > 0);
+        && (
+            isSaturated
+            || function.Gate.Active >= CallLimits.BusyThreshold
+            || function.Gate.Waiting > 0
+        );
 }

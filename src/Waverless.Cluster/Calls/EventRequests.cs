@@ -163,9 +163,10 @@ internal sealed class EventRequests(
                 }
             }
 
-            var outcome = wire.NeedsPermit && !function.Manifest.LimitedBy.IsEmpty
-                ? await RunLimitedAsync(function, wire, pending, caller.Token)
-                : await RunAsync(function, wire, pending, value, deadline, caller.Token);
+            var outcome =
+                wire.NeedsPermit && !function.Manifest.LimitedBy.IsEmpty
+                    ? await RunLimitedAsync(function, wire, pending, caller.Token)
+                    : await RunAsync(function, wire, pending, value, deadline, caller.Token);
             var result = outcome.Result;
             if (
                 result.Status == InvocationStatus.Cancelled

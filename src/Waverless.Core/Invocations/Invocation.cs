@@ -140,6 +140,7 @@ public sealed class Invocation
         new()
         {
             FairnessKey = FairnessKey,
+            IsKeyImplied = !_trace.HasNamedKey && FairnessKey is not null,
             Priority = _trace.Priority,
             FollowsEvent = _trace.FollowsEvent || Event is not null,
         };

@@ -29,8 +29,13 @@ public sealed class BusyQueueTests
         );
         var flow = node.Services.GetRequiredService<IFlowControl>();
 
-        await Task.WhenAll(Enumerable.Range(0, Tenants).Select(tenant => Task.Run(() => SendAsync(tenant))));
-        await Eventually.HoldsAsync(() => node.Node.Backlog.Of("app") == 0, () => string.Join(' ', done));
+        await Task.WhenAll(
+            Enumerable.Range(0, Tenants).Select(tenant => Task.Run(() => SendAsync(tenant)))
+        );
+        await Eventually.HoldsAsync(
+            () => node.Node.Backlog.Of("app") == 0,
+            () => string.Join(' ', done)
+        );
 
         Assert.Empty(violations);
         Assert.All(done, count => Assert.Equal(PerTenant / OrderingKeys, count));
@@ -49,9 +54,14 @@ public sealed class BusyQueueTests
                     var options = new MessageOptions
                     {
                         OrderingKey = $"{tenant}/{number % OrderingKeys}",
-                        Priority = random.Next(50) == 0 ? MessagePriority.High : MessagePriority.Normal,
+                        Priority =
+                            random.Next(50) == 0 ? MessagePriority.High : MessagePriority.Normal,
                     };
-                    batch.Enqueue("work", Encoding.UTF8.GetBytes($"{(tenant * PerTenant) + number}"), options);
+                    batch.Enqueue(
+                        "work",
+                        Encoding.UTF8.GetBytes($"{(tenant * PerTenant) + number}"),
+                        options
+                    );
                 }
 
                 Assert.True((await node.Store("app").CommitAsync(batch)).IsCommitted);
@@ -59,7 +69,9 @@ public sealed class BusyQueueTests
                 // The later tenants begin with a backlog on disk.
                 if (chunk[0] >= tenant * PerTenant / Tenants)
                 {
-                    await (random.Next(3) == 0 ? flow.PauseAsync(target) : flow.ResumeAsync(target));
+                    await (
+                        random.Next(3) == 0 ? flow.PauseAsync(target) : flow.ResumeAsync(target)
+                    );
                     await Task.Delay(1);
                 }
             }
@@ -69,12 +81,20 @@ public sealed class BusyQueueTests
 
         async Task WorkAsync(byte[] payload)
         {
-            var (tenant, number) = Math.DivRem(int.Parse(payload, CultureInfo.InvariantCulture), PerTenant);
+            var (tenant, number) = Math.DivRem(
+                int.Parse(payload, CultureInfo.InvariantCulture),
+                PerTenant
+            );
             var key = (tenant * OrderingKeys) + (number % OrderingKeys);
-            var (all, own) = (Interlocked.Increment(ref total), Interlocked.Increment(ref running[tenant]));
+            var (all, own) = (
+                Interlocked.Increment(ref total),
+                Interlocked.Increment(ref running[tenant])
+            );
             if (all > 6 || own > 2 || done[key] != number / OrderingKeys)
             {
-                violations.Enqueue($"{tenant}/{number} after {done[key]}, with {own} of {all} runs");
+                violations.Enqueue(
+                    $"{tenant}/{number} after {done[key]}, with {own} of {all} runs"
+                );
             }
 
             await Task.Yield();
@@ -98,13 +118,21 @@ public sealed class BusyQueueTests
                 .Configure(options => options.DataFolder = null)
         );
         var flows = node.Node.Workflows;
-        var id = await flows.StartAsync("app/flow", "", new WorkflowOptions { FairnessKey = "large" });
+        var id = await flows.StartAsync(
+            "app/flow",
+            "",
+            new WorkflowOptions { FairnessKey = "large" }
+        );
         try
         {
             await Eventually.HoldsAsync(() => started == 1);
             for (var i = 0; i < 200; i++)
             {
-                await flows.StartAsync("app/flow", "", new WorkflowOptions { FairnessKey = i < 70 ? $"t{i}" : "large" });
+                await flows.StartAsync(
+                    "app/flow",
+                    "",
+                    new WorkflowOptions { FairnessKey = i < 70 ? $"t{i}" : "large" }
+                );
             }
 
             Assert.NotEmpty(node.Node.Events.Lane(new PartitionId("app", 0), "flow").Spill.Ranges);
@@ -117,7 +145,10 @@ public sealed class BusyQueueTests
         }
 
         await Eventually.HoldsAsync(() => node.Node.Backlog.Of("app") == 0);
-        Assert.Equal((201, WorkflowState.Terminated), (started, (await flows.FindAsync("app/flow", id))!.State));
+        Assert.Equal(
+            (201, WorkflowState.Terminated),
+            (started, (await flows.FindAsync("app/flow", id))!.State)
+        );
 
         Task HoldAsync()
         {

@@ -65,7 +65,7 @@ internal sealed class FunctionQueue : ILimitWaiter
     public bool IsSaturated =>
         !HasLimits && Running - _remoteRuns >= _concurrency && Schedule.ReadyCount > 1;
 
-    private bool IsPaused => _parts.Rules.IsPaused(Address);
+    public bool IsPaused => _parts.Rules.IsPaused(Address);
 
     private bool IsHeld => _parts.Switch.IsHeld || !_parts.Rules.IsLoaded || IsPaused;
 

@@ -151,7 +151,7 @@ internal sealed class LaneBatch(
     private bool CanMix(PendingEvent pending) =>
         _keyed is null
         && !lane.Queue.HasLimits
-        && pending.Record.Trace.FairnessKey is null
+        && !pending.Record.Trace.HasNamedKey
         && !lane.Queue.IsKeyPaused(pending.Record.FairnessKey);
 
     private IEnumerable<LaneShare> SharesFor(PendingEvent first) =>

@@ -61,7 +61,10 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
                 || (
                     bytes > 0
                     && _payloadBytes + bytes > bytesMax / 4 * 3
-                    && (_payloadBytes + bytes > bytesMax || Keys.Find(pending) is not { IsWatched: true })
+                    && (
+                        _payloadBytes + bytes > bytesMax
+                        || Keys.Find(pending) is not { IsWatched: true }
+                    )
                 )
             )
         )

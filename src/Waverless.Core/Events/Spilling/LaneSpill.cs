@@ -131,7 +131,10 @@ internal sealed class LaneSpill
         share ??= AddShare(band, pending.Record.FairnessKey);
         _lane.Inbox.Recovered(pending);
         _lane.Scope(pending);
-        if (!TryPassToWatcher(share, pending) && (share.Spilled is not null || !TryPlace(share, pending, scan: null)))
+        if (
+            !TryPassToWatcher(share, pending)
+            && (share.Spilled is not null || !TryPlace(share, pending, scan: null))
+        )
         {
             var range = share.Spilled ??= Open(new SpilledRange(share, null, pending));
             Append(range, pending);
@@ -284,7 +287,8 @@ internal sealed class LaneSpill
     {
         if (
             !WorkflowInput.IsIn(pending.Record.Key.Span)
-            || _lane.Events.Keys.Find(pending) is not { IsWatched: true, Ranges: null, Count: < WatchedMax }
+            || _lane.Events.Keys.Find(pending)
+                is not { IsWatched: true, Ranges: null, Count: < WatchedMax }
             || (share.Spilled is not null && _early.Count >= _earlyMax)
             || Order.HasRecorded(pending)
         )

@@ -109,13 +109,13 @@ internal sealed class SpilledOrder(HashSet<SpilledRange> ranges)
     /// </summary>
     public bool HasRecorded(PendingEvent pending) =>
         _table?.Any(
-                FrozenHash.Of(pending.OrderingKey.Span),
-                (Ranges: _byTag, Event: pending),
-                static (state, tag) =>
-                    state.Ranges[tag - 1] is { } range
-                    && range.Share != state.Event.Share
-                    && range.From <= state.Event.Order
-            ) == true;
+            FrozenHash.Of(pending.OrderingKey.Span),
+            (Ranges: _byTag, Event: pending),
+            static (state, tag) =>
+                state.Ranges[tag - 1] is { } range
+                && range.Share != state.Event.Share
+                && range.From <= state.Event.Order
+        ) == true;
 
     private static Kind KindOf(PendingEvent pending)
     {

@@ -70,6 +70,7 @@ internal static class EventInvocation
         return first.Record.Trace with
         {
             FairnessKey = key,
+            IsKeyImplied = key is not null && !first.Record.Trace.HasNamedKey,
             Priority = priority,
         };
     }

@@ -237,8 +237,9 @@ internal sealed partial class EventRunner(
             return elsewhere;
         }
 
+        var mustWait = !function.Gate.TryEnter();
         if (
-            !function.Gate.TryEnter()
+            mustWait
             && !await waiter.On(function.Gate.EnterTriggeredAsync(lane.Inbox.Ownership.Token))
         )
         {
@@ -247,6 +248,14 @@ internal sealed partial class EventRunner(
 
         try
         {
+            if (
+                mustWait
+                && (lane.Queue.IsPaused || lane.Queue.IsKeyPaused(pending.Record.FairnessKey))
+            )
+            {
+                return null;
+            }
+
             if (pending.Job is { } job && !await waiter.On(BeginJobAsync(lane, pending, job)))
             {
                 return CancelledJob(function.Address);
@@ -314,7 +323,8 @@ internal sealed partial class EventRunner(
         FunctionLane lane,
         PendingEvent pending
     ) =>
-        placer?.PlaceOf(function, lane.Inbox.Id, pending.Record, lane.Queue.IsSaturated) is { IsLocal: false } place
+        placer?.PlaceOf(function, lane.Inbox.Id, pending.Record, lane.Queue.IsSaturated)
+            is { IsLocal: false } place
             ? RunRemotelyAsync(placer, place, function, lane, pending)
             : default;
 
@@ -336,7 +346,14 @@ internal sealed partial class EventRunner(
         lane.Queue.BeginRemoteRun(nodes.CountNodes(function));
         try
         {
-            return await nodes.RunAsync(place, function, lane.Function, pending, lane.Inbox.Id, ends);
+            return await nodes.RunAsync(
+                place,
+                function,
+                lane.Function,
+                pending,
+                lane.Inbox.Id,
+                ends
+            );
         }
         finally
         {

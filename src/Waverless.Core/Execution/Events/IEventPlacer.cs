@@ -8,7 +8,12 @@ namespace Waverless.Events;
 internal interface IEventPlacer
 {
     /// <summary>Returns the node on which an event of a partition must run.</summary>
-    CallPlace PlaceOf(DeployedFunction function, PartitionId home, EventRecord record, bool isSaturated);
+    CallPlace PlaceOf(
+        DeployedFunction function,
+        PartitionId home,
+        EventRecord record,
+        bool isSaturated
+    );
 
     /// <summary>Returns the number of nodes that may run a function.</summary>
     int CountNodes(DeployedFunction function);

@@ -88,7 +88,7 @@ public sealed record EventRecord
     internal string? FairnessKey => Trace.FairnessKey ?? FairnessKeys.Of(PartitionKey);
 
     /// <summary>The trace, fairness key and priority of the events that follow this event.</summary>
-    internal TraceRef Inherited => Trace with { FairnessKey = FairnessKey };
+    internal TraceRef Inherited => Trace.OrImplied(PartitionKey);
 
     /// <summary>Error of the last attempt. Null if no attempt has failed.</summary>
     public string? LastError { get; init; }

@@ -7,6 +7,7 @@ namespace Waverless.Events;
 /// <summary>
 /// Encodes the keys and the priority of an event as the trace state entry <c>wvl=PARTITION,</c> or
 /// <c>wvl=PARTITION;FAIRNESS;PRIORITY,</c>. The keys are escaped, and the priority has two hex digits.
+/// A colon before the priority stands for <see cref="TraceRef.IsKeyImplied"/>.
 /// </summary>
 /// <remarks>Earlier releases pass the entry on in HTTP headers, so it must be valid there.</remarks>
 internal static class KeyEntry
@@ -37,7 +38,7 @@ internal static class KeyEntry
         {
             to[at++] = (byte)';';
             at += Encoding.UTF8.GetBytes(Escape(trace.FairnessKey), to[at..]);
-            to[at++] = (byte)';';
+            to[at++] = (byte)(trace.IsKeyImplied ? ':' : ';');
             to[at++] = "0123456789abcdef"u8[trace.Priority >> 4];
             to[at++] = "0123456789abcdef"u8[trace.Priority & 15];
         }
@@ -73,6 +74,7 @@ internal static class KeyEntry
             {
                 FairnessKey = Unescape(entry[(first + 1)..last]),
                 Priority = priority,
+                IsKeyImplied = entry[last] == ':',
             };
             entry = entry[..first];
         }

@@ -68,8 +68,13 @@ public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Sp
     internal string? FairnessKey
     {
         get => _texts as string ?? (_texts as TextAndKey)?.Key;
-        init => _texts = value == FairnessKey ? _texts : Pack(Text, value);
+        init => (_texts, IsKeyImplied) = (value == FairnessKey ? _texts : Pack(Text, value), false);
     }
+
+    /// <summary>Whether the fairness key comes from a partition key. Setting a key resets this.</summary>
+    internal bool IsKeyImplied { get; init; }
+
+    internal bool HasNamedKey => FairnessKey is not null && !IsKeyImplied;
 
     /// <summary>Priority that was named or inherited, as in <see cref="EventPosition"/>.</summary>
     internal byte Priority
@@ -142,6 +147,7 @@ public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Sp
         this with
         {
             FairnessKey = other.FairnessKey,
+            IsKeyImplied = other.IsKeyImplied,
             Priority = other.Priority,
             FollowsEvent = other.FollowsEvent,
         };
@@ -156,6 +162,16 @@ public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Sp
             ? this with
             {
                 FairnessKey = null,
+            }
+            : this;
+
+    /// <summary>Sets the fairness key that a partition key implies, unless there is a key.</summary>
+    internal TraceRef OrImplied(string? partitionKey) =>
+        FairnessKey is null && FairnessKeys.Of(partitionKey) is { } key
+            ? this with
+            {
+                FairnessKey = key,
+                IsKeyImplied = true,
             }
             : this;
 

@@ -35,7 +35,9 @@ public sealed class LimitedUpdateTests
             Assert.Equal([owner.Id], hosts.OwnersOf("shop"));
             for (var i = 0; i < 10; i++)
             {
-                await sender.On(async () => await sender.Store("shop").EnqueueTextAsync("send", "m"));
+                await sender.On(async () =>
+                    await sender.Store("shop").EnqueueTextAsync("send", "m")
+                );
             }
 
             await hosts.DelayAsync(30);

@@ -225,7 +225,11 @@ public sealed class FairnessTests
             {
                 await SetRuleAsync("paused", new Rule(true, null, null));
                 await SendAsync("paused", 400, i => new() { PartitionKey = $"{i % 8}" });
-                await SendAsync("slow", 100, i => new() { FairnessKey = $"key{i}", PartitionKey = "0" });
+                await SendAsync(
+                    "slow",
+                    100,
+                    i => new() { FairnessKey = $"key{i}", PartitionKey = "0" }
+                );
                 await SendAsync("small", 8, i => new() { PartitionKey = $"{i}" });
                 await _sim.DelayAsync(20_000);
 

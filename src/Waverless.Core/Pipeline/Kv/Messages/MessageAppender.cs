@@ -90,9 +90,10 @@ internal readonly ref struct MessageAppender(
                     : null
             );
         var priority = (byte?)options.NamedPriority ?? origin.Trace.Priority;
-        var trace = origin.Trace with
+        var trace = origin
+            .Trace.Named(options.FairnessKey)
+            .OrImplied(message.PartitionKey ?? options.PartitionKey) with
         {
-            FairnessKey = message.FairnessKeyWith(origin.Trace.FairnessKey),
             Priority = priority,
         };
         var record = new EventRecord
