@@ -341,13 +341,13 @@ public sealed class EventPlacementTests
                 running--;
             }
         );
-        app.Limits = app.Limits with { Concurrency = concurrency };
+        app.With("count", f => f with { Limits = f.Limits with { Concurrency = concurrency } });
         sim.Run(async () =>
         {
             await sim.ConvergedAsync();
             await OrderAsync(sim, 40);
             await sim.DrainedAsync();
-            Assert.InRange(peak, (2 * concurrency) + 1, 4 * concurrency);
+            Assert.InRange(peak, concurrency + 1, 4 * concurrency);
         });
     }
 

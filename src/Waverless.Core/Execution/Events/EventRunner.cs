@@ -19,7 +19,7 @@ namespace Waverless.Events;
 /// Returns whether the cluster may still deploy an app that is missing from the catalog. The events
 /// of such an app wait.
 /// </param>
-internal sealed partial class EventRunner(
+internal sealed class EventRunner(
     EventParts parts,
     FunctionRunner functions,
     EventSettlement settlement,
@@ -27,6 +27,9 @@ internal sealed partial class EventRunner(
     Func<string, bool> mayArrive
 )
 {
+    private UndeployedEvents Undeployed =>
+        field ??= new(this, parts, functions, settlement, mayArrive);
+
     /// <summary>
     /// Runs an event. If <paramref name="waiter"/> is not null, all of the work runs on the calling
     /// thread.
@@ -40,7 +43,7 @@ internal sealed partial class EventRunner(
 
         if (Enter(lane) is not { } function)
         {
-            await waiter.On(HandleUndeployedAsync(lane, pending));
+            await waiter.On(Undeployed.HandleAsync(lane, pending));
             return;
         }
 
@@ -88,7 +91,7 @@ internal sealed partial class EventRunner(
             foreach (var group in BatchGroups.Of(events))
             {
                 lane.Return(null, [.. group.Skip(1).Select(later => events[later])]);
-                await waiter.On(HandleUndeployedAsync(lane, events[group[0]]));
+                await waiter.On(Undeployed.HandleAsync(lane, events[group[0]]));
             }
 
             return;
@@ -147,7 +150,7 @@ internal sealed partial class EventRunner(
     /// Notifies the callers that wait for the job or workflow to which an event belongs. A job's
     /// event is never batched with other events.
     /// </summary>
-    private void NotifyWaiters(FunctionLane lane, PendingEvent pending, bool isWorkflow)
+    public void NotifyWaiters(FunctionLane lane, PendingEvent pending, bool isWorkflow)
     {
         if (pending.Job is { } job)
         {
@@ -271,14 +274,14 @@ internal sealed partial class EventRunner(
         }
     }
 
-    private bool IsStopped(FunctionLane lane) =>
+    public bool IsStopped(FunctionLane lane) =>
         parts.Tasks.IsStopping || lane.Inbox.Ownership.HasEnded;
 
     /// <summary>
     /// Waits until the commits that created the events are durable. Otherwise, the function could
     /// cause side effects for an event that is then lost in a crash.
     /// </summary>
-    private ValueTask WaitDurableAsync(FunctionLane lane, PendingEvent pending, EventBatch? batch)
+    public ValueTask WaitDurableAsync(FunctionLane lane, PendingEvent pending, EventBatch? batch)
     {
         return parts.Engine is IEarlyEvents { AnnouncesEarly: true } engine ? WaitAsync() : default;
 
@@ -364,7 +367,7 @@ internal sealed partial class EventRunner(
     /// <summary>
     /// Records the start of a job. Returns false if the job has already been cancelled.
     /// </summary>
-    private async ValueTask<bool> BeginJobAsync(FunctionLane lane, PendingEvent pending, JobTag job)
+    public async ValueTask<bool> BeginJobAsync(FunctionLane lane, PendingEvent pending, JobTag job)
     {
         if (job.Caller is not null)
         {
@@ -377,7 +380,7 @@ internal sealed partial class EventRunner(
         return !pending.Run.IsCancelled;
     }
 
-    private static FunctionOutcome CancelledJob(FunctionAddress function) =>
+    public static FunctionOutcome CancelledJob(FunctionAddress function) =>
         new(
             InvocationResult.Fail(
                 InvocationStatus.Cancelled,

@@ -90,10 +90,10 @@ public sealed class WaitingEventTests
     {
         var app = _sim.App("app");
         app.Limits = app.Limits with { Concurrency = 1 };
-        app.Function("slow", f => f.OnMessage(), _ => _sim.DelayAsync(1_000));
+        app.Function("slow", f => f.OnMessage().Concurrency(1), _ => _sim.DelayAsync(1_000));
         app.Function(
             "work",
-            f => f.OnMessage(),
+            f => f.OnMessage().Concurrency(1),
             call =>
             {
                 _seen.Add($"attempt {call.Invocation.Attempt}");

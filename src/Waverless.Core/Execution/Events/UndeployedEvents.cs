@@ -2,8 +2,14 @@ using Waverless.Invocations;
 
 namespace Waverless.Events;
 
-/// <content>Handles events whose function this node does not have.</content>
-internal sealed partial class EventRunner
+/// <summary>Handles events whose function this node does not have.</summary>
+internal sealed class UndeployedEvents(
+    EventRunner runner,
+    EventParts parts,
+    FunctionRunner functions,
+    EventSettlement settlement,
+    Func<string, bool> mayArrive
+)
 {
     /// <summary>
     /// Runs an event on another node that has its function. If there is none, the event waits for a
@@ -13,9 +19,9 @@ internal sealed partial class EventRunner
     /// If the node is stopping, the event stays in the store instead. If the node may still receive
     /// the app from its cluster, the event is postponed.
     /// </remarks>
-    private ValueTask HandleUndeployedAsync(FunctionLane lane, PendingEvent pending)
+    public ValueTask HandleAsync(FunctionLane lane, PendingEvent pending)
     {
-        if (IsStopped(lane))
+        if (runner.IsStopped(lane))
         {
             return default;
         }
@@ -67,7 +73,7 @@ internal sealed partial class EventRunner
         {
             run = await RequestAsync(remote, lane, pending);
         }
-        catch (OperationCanceledException) when (IsStopped(lane))
+        catch (OperationCanceledException) when (runner.IsStopped(lane))
         {
             return;
         }
@@ -86,7 +92,7 @@ internal sealed partial class EventRunner
 
         if (run is not { Result.Status: not InvocationStatus.Unavailable } ended)
         {
-            if (!IsStopped(lane))
+            if (!runner.IsStopped(lane))
             {
                 settlement.Postpone(lane, pending, AwaitedFunctions.RetryDelay);
             }
@@ -102,7 +108,7 @@ internal sealed partial class EventRunner
         await settlement.SettleAsync(lane, pending, ended.Function, outcome);
 
         // This node cannot know whether the function is a workflow. An unneeded signal has no effect.
-        NotifyWaiters(lane, pending, isWorkflow: true);
+        runner.NotifyWaiters(lane, pending, isWorkflow: true);
     }
 
     private async ValueTask<RemoteRun?> RequestAsync(
@@ -111,12 +117,12 @@ internal sealed partial class EventRunner
         PendingEvent pending
     )
     {
-        await WaitDurableAsync(lane, pending, batch: null);
-        if (pending.Job is { } job && !await BeginJobAsync(lane, pending, job))
+        await runner.WaitDurableAsync(lane, pending, batch: null);
+        if (pending.Job is { } job && !await runner.BeginJobAsync(lane, pending, job))
         {
             var target = new EventTarget(lane.Address, Apps.FunctionRetry.Default, default);
             return new RemoteRun(
-                CancelledJob(lane.Address).Result,
+                EventRunner.CancelledJob(lane.Address).Result,
                 CompletionCommitted: false,
                 IsConflict: false,
                 target
