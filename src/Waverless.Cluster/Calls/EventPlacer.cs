@@ -241,6 +241,8 @@ internal sealed class EventPlacer(
 
     private static bool IsBusy(DeployedFunction function, bool isSaturated) =>
         function is { UsesTransaction: false, Manifest.IsWorkflow: false }
+        // Only this node can count the start against a rate.
+        && function.Manifest.LimitedBy.IsEmpty
         && (
             isSaturated
             || function.Gate.Active >= CallLimits.BusyThreshold

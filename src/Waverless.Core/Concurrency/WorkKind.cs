@@ -45,6 +45,13 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
             "Limited events and steps wait, and calls get status 429."
         );
 
+    public static WorkKind Holds { get; } =
+        new(
+            "holds",
+            "Storing the delays of",
+            "A restart would end requested delays and close circuits."
+        );
+
     public static WorkKind Outbox { get; } =
         new("outbox", "Sending the messages of", "Messages to other partitions are delayed.");
 

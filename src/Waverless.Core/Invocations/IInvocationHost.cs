@@ -20,7 +20,8 @@ public interface IInvocationHost
 {
     /// <summary>
     /// Reports that the instance has started and that the function's own code is about to run. If a
-    /// runtime does not call this method, its cold starts do not appear in the metrics.
+    /// runtime does not call this method, its cold starts do not appear in the metrics, and an
+    /// asynchronous run counts against named rates from its end.
     /// </summary>
     void InstanceReady() { }
 

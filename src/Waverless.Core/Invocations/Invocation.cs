@@ -160,6 +160,9 @@ public sealed class Invocation
     /// <summary>Whether the current run counts as load of its partition.</summary>
     internal bool IsMetered { get; set; }
 
+    /// <summary>Permit of the function's named limits. Null if this node has taken none.</summary>
+    internal LimitPermit? Permit { get; set; }
+
     /// <summary>Idempotency record to add to the commit. Null if there is none.</summary>
     internal IdempotentCall? Idempotency { get; set; }
 

@@ -248,6 +248,7 @@ internal sealed class Node : IAsyncDisposable
         }
         else
         {
+            await Limiter.LoadAsync(ct);
             await RuleStore.LoadAsync(Engine, ct);
             RuleStore.SetLoaded();
         }

@@ -143,6 +143,34 @@ public sealed class LimitedCallTests
     }
 
     [Fact]
+    public async Task A_function_keeps_its_slot_after_its_caller_has_left()
+    {
+        var (began, ends) = (new TaskCompletionSource(), new TaskCompletionSource());
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.AddLimit("api", limit => limit.Concurrency(1))
+                .AddFunction(
+                    "app/run",
+                    [Limit("api")]
+                    () => began.TrySetResult() ? ends.Task : Task.CompletedTask
+                )
+        );
+        using var leave = new CancellationTokenSource();
+        var call = host
+            .Services.GetRequiredService<IFunctionInvoker>()
+            .InvokeAsync(new InvocationRequest("app/run", default), leave.Token)
+            .AsTask();
+        await began.Task;
+        await leave.CancelAsync();
+        await Task.WhenAny(call);
+
+        var refused = await CallAsync(host);
+        ends.SetResult();
+
+        Assert.Equal(InvocationStatus.Throttled, refused.Status);
+        await Eventually.HoldsAsync(async () => (await CallAsync(host)).IsCompleted);
+    }
+
+    [Fact]
     public async Task Bad_input_does_not_open_the_circuit()
     {
         await using var host = await WaverlessTestHost.StartAsync(w =>

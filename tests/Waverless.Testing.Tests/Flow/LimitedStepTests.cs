@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Waverless.Flow;
 using Waverless.Testing.Workflows;
 using Waverless.Workflows;
@@ -155,6 +156,63 @@ public sealed class LimitedStepTests
             StringComparison.Ordinal
         );
         Assert.Throws<ArgumentException>(() => new StepOptions { Limits = [new("api", 0)] });
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.LimitUnusable)]
+    public async Task A_step_that_costs_more_than_a_changed_limit_shows_in_health_until_the_reset()
+    {
+        await using var flow = await StartAsync(
+            limit => limit.Concurrency(3),
+            (context, _) =>
+                context.Step(
+                    "send",
+                    () => Task.FromResult("sent"),
+                    new() { Limits = [new("api", 3)] }
+                )
+        );
+        var health = flow.Host.Services.GetRequiredService<HealthCheckService>();
+        await flow.Host.Flow.ChangeLimitAsync("api", limit => limit with { Concurrency = 2 });
+        var id = await flow.BeginAsync();
+
+        await flow.AdvanceAsync(30 * Second);
+        Assert.True(await IsReportedAsync());
+        await flow.Host.Flow.ResetLimitAsync("api");
+        await flow.Host.RunUntilIdleAsync();
+
+        Assert.Equal("\"sent\"", await flow.ResultAsync(id));
+        Assert.False(await IsReportedAsync());
+
+        async Task<bool> IsReportedAsync() =>
+            (await health.CheckHealthAsync()).Entries.Values.Any(entry =>
+                $"{entry.Description}".Contains("costs 3", StringComparison.Ordinal)
+            );
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.StepRetried)]
+    public async Task A_step_that_ignores_its_timeout_keeps_its_slot_for_five_minutes()
+    {
+        var (runs, hangs) = (0, new TaskCompletionSource<string>());
+        await using var flow = await StartAsync(
+            limit => limit.Concurrency(1),
+            (context, _) =>
+                context.Step(
+                    "send",
+                    () => ++runs == 1 ? hangs.Task : Task.FromResult("sent"),
+                    new() { Limits = [new("api")], Timeout = Second }
+                )
+        );
+        await flow.Workflows.StartAsync(FlowHost.Function, "");
+        await Eventually.HoldsAsync(() => runs == 1);
+
+        await flow.AdvanceAsync(290 * Second);
+        Assert.Equal(1, runs);
+        await Eventually.HoldsAsync(async () =>
+        {
+            await flow.AdvanceAsync(20 * Second);
+            return runs > 1;
+        });
     }
 
     private Task<string> SendAsync(WorkflowContext context, string input) =>

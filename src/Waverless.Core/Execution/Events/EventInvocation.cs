@@ -45,6 +45,7 @@ internal static class EventInvocation
             Attempt = record.Attempt + 1,
             Batch = batch,
             Run = pending.Run,
+            Permit = pending.Permit,
             Cascade = batch is null
                 ? record.Cascade
                 : record.Cascade with

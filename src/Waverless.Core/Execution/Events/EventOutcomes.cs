@@ -32,7 +32,14 @@ internal static class EventOutcomes
         pending.Permit?.PauseAfter(pending.Record.Attempt + 1, isLast) is { } pause
             ? nowMs
                 + (long)pause.TotalMilliseconds
-                + Math.Clamp((nowMs - pending.Record.CreatedMs) / AgesPerDelay, 1, OutageDelayMsMax)
+                + Math.Clamp(
+                    (nowMs - pending.Record.CreatedMs) / AgesPerDelay,
+                    1,
+                    Math.Max(
+                        OutageDelayMsMax,
+                        (long)pending.Permit.Outage.TotalMilliseconds / AgesPerDelay
+                    )
+                )
             : null;
 
     public static EventRecord WithFailure(

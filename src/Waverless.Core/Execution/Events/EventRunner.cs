@@ -165,7 +165,7 @@ internal sealed class EventRunner(
 
     /// <summary>
     /// Runs an event or a batch of events when the function's concurrency limit allows it. Returns null
-    /// if the function's queue is full.
+    /// if the function's queue is full, or if a named limit was held back meanwhile.
     /// </summary>
     private ValueTask<FunctionOutcome?> RunAdmittedAsync(
         DeployedFunction function,
@@ -259,6 +259,11 @@ internal sealed class EventRunner(
                 return null;
             }
 
+            if (pending.Permit?.CanStart() == false)
+            {
+                return null;
+            }
+
             if (pending.Job is { } job && !await waiter.On(BeginJobAsync(lane, pending, job)))
             {
                 return CancelledJob(function.Address);
@@ -345,6 +350,7 @@ internal sealed class EventRunner(
             return CancelledJob(function.Address);
         }
 
+        pending.Permit?.Begin();
         var ends = pending.Run?.Token ?? functions.Stopping;
         lane.Queue.BeginRemoteRun(nodes.CountNodes(function));
         try

@@ -248,6 +248,12 @@ internal sealed class FunctionRunner
         var run = new InvocationRun(this, function, call, activity);
         var host = new InvocationHost(run, isCold);
         var fault = Listeners.FaultOf(call.Invocation);
+        if (call.Invocation.Permit is { } permit && function.App.Loaded.Traits.RunsSynchronously)
+        {
+            // Other runtimes can wait for an instance, and report the start themselves.
+            permit.Begin();
+        }
+
         ValueTask<InvocationResult> running;
         run.EarlyRead?.Enter();
         try

@@ -55,9 +55,11 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
     /// <summary>Returns whether the limit was found to be reached at or after a time.</summary>
     public bool IsExhaustedSince(long time) => _exhaustedAt >= time;
 
+    public bool IsValid(long now) => now < _validUntil;
+
     public Shortage? Check(long cost, long now)
     {
-        var isValid = now < _validUntil;
+        var isValid = IsValid(now);
         if (bucket.IsOpen && isShared && !_canProbe)
         {
             return new(WaitReason.CircuitOpen, NeedsCredit: true);
@@ -75,11 +77,13 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
 
     public Shortage? CheckRate(long cost, long now)
     {
-        var isValid = now < _validUntil;
-        if (bucket.RateMax > 0 && (!isValid || bucket.Window.Cost + cost > _rate.Usable))
+        var isValid = IsValid(now);
+        if (bucket.RateMax > 0 && (!isValid || bucket.Spent + cost > _rate.Usable))
         {
             var isOwn = isValid && !IsLong && cost <= _rate.Usable;
-            var until = isOwn ? bucket.Window.TimeOf(_rate.Usable - cost, now) : _freeAt;
+            var until = isOwn
+                ? bucket.Window.TimeOf(_rate.Usable - bucket.Unstarted - cost, now)
+                : _freeAt;
             return new(WaitReason.LimitRate, until, NeedsCredit: true);
         }
 
@@ -116,7 +120,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
     public void OnConfigured()
     {
         (_freeAt, _exhaustedAt) = (0, 0);
-        _isOutdated |= IsActive || bucket.Running > 0 || bucket.Window.Cost > 0;
+        _isOutdated |= IsActive || bucket.Running > 0 || bucket.Spent > 0;
     }
 
     /// <summary>Sends the bucket's hold, and a change of its circuit, with the next report.</summary>
@@ -141,7 +145,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
 
         if (
             _slots.Held > Math.Max(_slots.Target, bucket.Running)
-            || _rate.Held > _rate.Target
+            || _rate.Held > Math.Max(_rate.Target, bucket.Unstarted)
             || (IsLong && 2 * _started > _rate.Held)
         )
         {
@@ -171,7 +175,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
         var window = bucket.Window;
         var running = SlotsMax > 0 ? bucket.Running : 0;
         var isWanted = IsWanted(now);
-        var isBusy = isWanted || running > 0 || bucket.Probe is not null;
+        var isBusy = isWanted || running + bucket.Unstarted > 0 || bucket.Probe is not null;
         var isIdle = isStopping || (!isBusy && now - bucket.UsedAt >= CreditTimes.IdleTimeout);
         if (isIdle || now >= _validUntil)
         {
@@ -179,10 +183,14 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
         }
 
         window.Trim(now);
-        var kept = IsLong ? Math.Max(0, _rate.Usable - window.Cost) : _rate.Usable;
+        var unstarted = bucket.RateMax > 0 ? bucket.Unstarted : 0;
+        var spent = IsLong ? window.Cost : 0;
+        var usable = Math.Max(0, _rate.Usable - spent);
+        var kept = Math.Max(usable, Math.Min(unstarted, _rate.Held - spent));
+        var unreserved = Math.Max(0, kept - unstarted);
         _returned.Span = window.Span;
-        _returned.Add(window.Take(window.Cost - (IsLong ? 0 : kept), newest: true, 0), 0);
-        _rate = new(kept, kept);
+        _returned.Add(window.Take(window.Cost - (IsLong ? 0 : unreserved), newest: true, 0), 0);
+        _rate = new(kept, usable);
         _slots = new(Math.Max(_slots.Usable, running), _slots.Usable);
 
         var isWaiting = !isIdle && (isWanted || now - WaitedAt < CreditTimes.Turn / 2);
@@ -199,11 +207,11 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
         _reportedAt = now;
 
         var next = isWaiting ? NextCost : 0;
-        var spare = Math.Min(bucket.RateMax / SparesPerRate, Math.Max(4 * _started, kept));
+        var spare = Math.Min(bucket.RateMax / SparesPerRate, Math.Max(4 * _started, unreserved));
         var slots = _lacksSlots ? SlotsMax : Math.Max(_peak, running + next);
         var rate =
             IsLong ? (isWanted ? Math.Max(bucket.WaitingCost + bucket.Pins.Sum(), next) : 0) + spare
-            : _lacksRate ? bucket.RateMax
+            : _lacksRate ? bucket.RateMax - unstarted
             : window.Cost + next;
         _refusedSince = isWanted ? _refusedSince : 0;
         var since =
@@ -212,12 +220,17 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
         {
             Acknowledged = _acknowledged,
             Slots = new(SlotsMax, _slots.Held, running, isIdle ? 0 : slots),
-            Rate = new(bucket.RateMax, kept, window.Cost, isIdle ? 0 : rate),
+            Rate = new(
+                bucket.RateMax,
+                kept,
+                window.Cost + unstarted,
+                isIdle ? 0 : rate + unstarted
+            ),
             Span = window.Span,
             Starts = [.. _returned.Entries.Select(entry => entry with { At = entry.At - now })],
             Cost = NextCost,
             Waited = isWaiting && (isWanted || !IsLong) ? now - since : null,
-            HasCalls = Calls().Any(),
+            HasCalls = bucket.WaitingCalls > 0,
             IsIdle = isIdle,
             Hold = _hasNews ? Math.Max(0, bucket.HeldUntil - now) : 0,
             Circuit = _circuit,
@@ -246,6 +259,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
         if (!_hasNews)
         {
             bucket.HeldUntil = Math.Max(bucket.HeldUntil, grant.Hold > 0 ? now + grant.Hold : 0);
+            bucket.OpenedAt = bucket.IsOpen ? bucket.OpenedAt : now;
             (bucket.IsOpen, _canProbe) = (
                 grant.IsOpen && bucket.Breaker is not null,
                 grant.CanProbe
@@ -260,13 +274,14 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
 
         var change = Math.Max(_freeAt, bucket.HeldUntil);
         var delay =
-            isShared && Calls().Any() ? CreditTimes.CallInterval
+            isShared && bucket.WaitingCalls > 0 ? CreditTimes.CallInterval
             : grant.IsUnsettled ? CreditTimes.Turn
             : CreditTimes.ReportInterval;
         if (bucket.Waiters.Count > 0 && change > now)
         {
             // Without credit, the node has no lease to renew. It reports in time to keep its turn.
-            var rest = _slots.Held + _rate.Held > 0 || Calls().Any() ? 0 : change - now - delay;
+            var rest =
+                _slots.Held + _rate.Held > 0 || bucket.WaitingCalls > 0 ? 0 : change - now - delay;
             return isShared
                 ? Math.Min(change, now + Math.Clamp(rest, delay, CreditTimes.Expiry))
                 : change;
@@ -295,7 +310,8 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
     public IEnumerable<WaitTicket> Calls() =>
         bucket
             .Waiters.Select(place => place.Ticket)
-            .Where(ticket => ticket.Waiter is LimitCall { IsImmediate: true });
+            .Where(ticket => ticket.IsImmediate)
+            .Take(bucket.WaitingCalls);
 
     private bool IsWanted(long now) => bucket.IsWanted || now < _keepUntil;
 
@@ -307,7 +323,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
         if (bucket.WaitingCost is > 0 and var cost)
         {
             _lacksSlots |= SlotsMax > 0 && bucket.Running + cost > _slots.Usable;
-            _lacksRate |= bucket.RateMax > 0 && bucket.Window.Cost + cost > _rate.Usable;
+            _lacksRate |= bucket.RateMax > 0 && bucket.Spent + cost > _rate.Usable;
         }
     }
 }

@@ -262,6 +262,7 @@ internal sealed class CreditAccount
         var rateLeft = _rate.Max - _rate.Used - claim.Cost;
         var isRateReached = _rate.Max > 0 && _starts.Cost > rateLeft;
         var freeIn = isRateReached ? _starts.TimeOf(rateLeft, now) - now : 0;
+        var lackedRate = claim.LacksRate;
         var isReached =
             isRateReached
             || (_slots.Max > 0 && _slots.Used + claim.Cost > _slots.Max)
@@ -272,6 +273,17 @@ internal sealed class CreditAccount
         var moved = IsLong ? 0 : Math.Min(addedRate, _starts.Cost - _rate.Free);
         IsChanged |= added + addedRate > 0;
         var others = _claims.FindAll(other => other != claim && other.IsLive(now));
+        if (IsLong && addedRate > 0)
+        {
+            var lead = Math.Max(0, addedRate - claim.Owed);
+            claim.Owed -= addedRate - lead;
+            claim.CompetesUntil = lackedRate ? now + CreditTimes.Turn : claim.CompetesUntil;
+            foreach (var other in others.Where(other => other.Competes(now)))
+            {
+                other.Owed = Math.Min(other.Owed + lead, _rate.Max);
+            }
+        }
+
         var isContended = others.Exists(other => other.IsWaiting);
         var age = others
             .Where(other => other.HasCredit)
@@ -285,7 +297,7 @@ internal sealed class CreditAccount
             FreeIn = freeIn,
             ExhaustedAgo = isReached ? age ?? 0 : null,
             IsContended = isContended,
-            IsUnsettled = IsOverdrawn || (isContended && mayYield),
+            IsUnsettled = IsOverdrawn || _rate.IsSetAside || (isContended && mayYield),
             Hold = Math.Max(0, _heldUntil - now),
             IsOpen = _isOpen,
             CanProbe = _prober == claim,

@@ -34,6 +34,12 @@ internal sealed class CreditClaim(ulong holder)
     /// <summary>Whether the node was asked for a report that has not arrived.</summary>
     public bool IsRecalled { get; set; }
 
+    /// <summary>Part of a long rate by which other nodes have got ahead of this node.</summary>
+    public long Owed { get; set; }
+
+    /// <summary>Time until which the node competes for a long rate although it has credit.</summary>
+    public long CompetesUntil { get; set; }
+
     public CreditStake Slots { get; } = new();
 
     public CreditStake Rate { get; } = new();
@@ -43,6 +49,10 @@ internal sealed class CreditClaim(ulong holder)
     public bool IsWaiting => Report?.Waited is not null;
 
     public long Cost => Math.Max(1, Report?.Cost ?? 1);
+
+    public bool LacksRate => IsWaiting && Rate.Held - Rate.Demand.Used < Cost;
+
+    public bool Competes(long now) => IsLive(now) && (LacksRate || now < CompetesUntil);
 
     public bool IsLive(long now) =>
         Report is { IsIdle: false } && now - ReportedAt < CreditTimes.SilenceTimeout;
@@ -65,6 +75,9 @@ internal sealed class CreditPool(List<CreditClaim> claims, Func<CreditClaim, Cre
     /// <summary>Whether a node with waiting work gets nothing.</summary>
     public bool IsScarce { get; private set; }
 
+    /// <summary>Whether a node gets less because credit is owed to other nodes.</summary>
+    public bool IsSetAside { get; private set; }
+
     /// <summary>Credit that can be granted. Negative after a limit was lowered.</summary>
     public long Free { get; private set; }
 
@@ -79,7 +92,7 @@ internal sealed class CreditPool(List<CreditClaim> claims, Func<CreditClaim, Cre
         List<CreditClaim> live = [];
         long held = 0,
             lost = 0;
-        (Max, Used, IsScarce) = (0, 0, false);
+        (Max, Used, IsScarce, IsSetAside) = (0, 0, false, false);
         foreach (var claim in claims)
         {
             var stake = stakeOf(claim);
@@ -90,6 +103,9 @@ internal sealed class CreditPool(List<CreditClaim> claims, Func<CreditClaim, Cre
                 live.Add(claim);
                 Max = Max == 0 ? stake.Demand.Max : Math.Min(Max, stake.Demand.Max);
                 Used += stake.Demand.Used;
+
+                // The used part of a long rate belongs to runs that are about to begin.
+                stake.Target = spent is null ? 0 : stake.Demand.Used;
             }
             else
             {
@@ -99,18 +115,19 @@ internal sealed class CreditPool(List<CreditClaim> claims, Func<CreditClaim, Cre
 
         Used += lost;
         Free = Max - held - (spent ?? 0);
-        var left = Max - lost - (spent ?? 0);
+        var left = spent is null ? Max - lost : Max - Used - spent.Value;
         List<CreditClaim> served = [];
         foreach (var claim in live.OrderBy(claim => claim.RankAt(now)))
         {
-            if (stakeOf(claim).Demand.Wanted == 0 || claim.Cost > Max)
+            if (stakeOf(claim).Demand.Wanted <= stakeOf(claim).Target || claim.Cost > Max)
             {
                 continue;
             }
 
             if (claim.Cost <= left)
             {
-                left -= stakeOf(claim).Target = claim.Cost;
+                stakeOf(claim).Target += claim.Cost;
+                left -= claim.Cost;
                 served.Add(claim);
             }
             else if (claim.IsWaiting)
@@ -124,6 +141,10 @@ internal sealed class CreditPool(List<CreditClaim> claims, Func<CreditClaim, Cre
         if (spent is null)
         {
             Spread(live, left, isSpare: true);
+        }
+        else
+        {
+            SetAsideOwed(served, now);
         }
     }
 
@@ -144,6 +165,33 @@ internal sealed class CreditPool(List<CreditClaim> claims, Func<CreditClaim, Cre
             : stakeOf(claim).Target < Math.Min(stakeOf(claim).Held, stakeOf(claim).SentTarget)
                 && claims.Exists(Lacks)
                 || (claim.IsWaiting && stakeOf(claim).SentTarget < stakeOf(claim).Target);
+
+    // Otherwise, the node with the shortest round trip would take almost all of a long rate.
+    private void SetAsideOwed(List<CreditClaim> served, long now)
+    {
+        claims.ForEach(claim => claim.Owed = claim.Competes(now) ? claim.Owed : 0);
+
+        // The longest wait gets its next run in any case, once the nodes behind have used their grants.
+        var oldest = served.Find(claim => claim.LacksRate);
+        if (claims.Exists(other => !other.LacksRate && other.Owed > oldest?.Owed))
+        {
+            oldest = null;
+        }
+
+        foreach (var claim in served)
+        {
+            var stake = stakeOf(claim);
+            var owed = claims.Sum(other => Math.Max(0, other.Owed - claim.Owed));
+            var allowed = Math.Max(
+                stake.Held + Math.Max(0, Free - owed),
+                stake.Demand.Used + (claim == oldest ? claim.Cost : 0)
+            );
+            if (owed > 0 && allowed < stake.Target)
+            {
+                (stake.Target, IsSetAside) = (allowed, true);
+            }
+        }
+    }
 
     private bool Lacks(CreditClaim claim) =>
         claim.IsWaiting && stakeOf(claim).Held < stakeOf(claim).Target;

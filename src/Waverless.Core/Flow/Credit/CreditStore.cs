@@ -71,17 +71,16 @@ internal sealed class CreditStore(LimitParts parts)
         _sweepOrder.Clear();
     }
 
+    // The hash bounds the length, and keeps the names of tenants out of the metadata.
+    public static string KeyOf(BucketId bucket) =>
+        bucket.Key is null
+            ? Prefix + bucket.Limit
+            : $"{Prefix}{bucket.Limit}/"
+                + Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(bucket.Key)), 0, 16);
+
     public async ValueTask<CreditAccount> GetAsync(BucketId bucket)
     {
-        // The hash bounds the length, and keeps the names of tenants out of the metadata.
-        var key = Prefix + bucket.Limit;
-        if (bucket.Key is not null)
-        {
-            key +=
-                "/"
-                + Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(bucket.Key)), 0, 16);
-        }
-
+        var key = KeyOf(bucket);
         if (!_accounts.TryGetValue(key, out var account))
         {
             account = (await ReadAsync(key)).Found ? Decode(_buffer.WrittenSpan) : new();

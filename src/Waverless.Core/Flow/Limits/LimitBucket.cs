@@ -56,6 +56,12 @@ internal sealed class LimitBucket(LimitState limit, string? key)
 
     public long Running { get; set; }
 
+    /// <summary>Cost of the permits whose runs have not begun.</summary>
+    public long Unstarted { get; set; }
+
+    /// <summary>Cost that counts against the rate.</summary>
+    public long Spent => Window.Cost + Unstarted;
+
     /// <summary>Time of the last attempt to start a run.</summary>
     public long UsedAt { get; set; }
 
@@ -63,6 +69,8 @@ internal sealed class LimitBucket(LimitState limit, string? key)
     public long HeldUntil { get; set; }
 
     public int Failures { get; set; }
+
+    public long OpenedAt { get; set; }
 
     public bool IsOpen
     {
@@ -82,6 +90,9 @@ internal sealed class LimitBucket(LimitState limit, string? key)
 
     public long WaitingCost { get; set; }
 
+    /// <summary>Number of the waiters that wait only for credit.</summary>
+    public int WaitingCalls { get; set; }
+
     /// <summary>Costs of the waiters that this key admits and that wait for a total, oldest first.</summary>
     public List<long> Pins { get; } = [];
 
@@ -90,6 +101,9 @@ internal sealed class LimitBucket(LimitState limit, string? key)
 
     public bool IsWanted => Waiters.Count > 0 || Pins.Count > 0;
 
+    public static long MarginOf(long period, LimitParts parts) =>
+        parts.IsClockFrozen ? 0 : Math.Min(period / PeriodsPerMargin, TimeSpan.TicksPerSecond);
+
     public void Configure(LimitParts parts)
     {
         var (settings, isKey) = (limit.Settings, key is not null);
@@ -97,9 +111,7 @@ internal sealed class LimitBucket(LimitState limit, string? key)
         var period = LimitParts.TicksOf(rate?.Period ?? default);
         SlotsMax = (isKey ? settings?.ConcurrencyPerKey : settings?.Concurrency) ?? 0;
         RateMax = rate?.Count ?? 0;
-        Margin = parts.IsClockFrozen
-            ? 0
-            : Math.Min(period / PeriodsPerMargin, TimeSpan.TicksPerSecond);
+        Margin = MarginOf(period, parts);
         Window.Span = period + Margin;
         Breaker = settings?.CircuitBreaker is { } set && set.IsPerKey == isKey ? set : null;
         if (IsOpen)
@@ -131,9 +143,9 @@ internal sealed class LimitBucket(LimitState limit, string? key)
         if (RateMax > 0)
         {
             Window.Trim(now);
-            if (Window.Cost + cost > RateMax)
+            if (Spent + cost > RateMax)
             {
-                return new(WaitReason.LimitRate, Window.TimeOf(RateMax - cost, now));
+                return new(WaitReason.LimitRate, Window.TimeOf(RateMax - Unstarted - cost, now));
             }
         }
 
@@ -147,20 +159,16 @@ internal sealed class LimitBucket(LimitState limit, string? key)
     {
         Window.Trim(now);
         return HeldUntil > now ? Check(cost, 0, now)
-            : RateMax > 0 && Window.Cost + cost > RateMax
-                ? new Shortage(WaitReason.LimitRate, Window.TimeOf(RateMax - cost, now))
+            : RateMax > 0 && Spent + cost > RateMax
+                ? new Shortage(WaitReason.LimitRate, Window.TimeOf(RateMax - Unstarted - cost, now))
             : Credit?.CheckRate(cost, now);
     }
 
-    public void Take(Charge charge, LimitPermit permit, long now)
+    public void Take(Charge charge, LimitPermit permit)
     {
         var cost = charge.Cost;
         Running += charge.IsRateOnly ? 0 : cost;
-        if (RateMax > 0)
-        {
-            Window.Add(now, cost);
-        }
-
+        Unstarted += permit.IsReserved ? cost : 0;
         if (IsOpen && !charge.IsRateOnly)
         {
             Probe = permit;
@@ -177,7 +185,7 @@ internal sealed class LimitBucket(LimitState limit, string? key)
         Window.Trim(now);
         var memory = IsOpen || Failures > 0 ? CircuitIdleMax : 0;
         return Running == 0
-            && Window.Cost == 0
+            && Spent == 0
             && !IsWanted
             && Credit is not { IsActive: true }
             && Math.Max(UsedAt, HeldUntil) + memory <= now;

@@ -37,6 +37,9 @@ internal sealed class LimitParts(TimeProvider time)
     /// <summary>Null on a single node. Set before the node starts.</summary>
     public ICreditPeers? Peers { get; set; }
 
+    /// <summary>Null in a cluster, and on a node without limits.</summary>
+    public StoredHolds? Holds { get; set; }
+
     /// <summary>Guards the buckets, waiters and credit of all limits.</summary>
     public Lock Gate { get; } = new();
 

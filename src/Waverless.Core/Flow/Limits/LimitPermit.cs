@@ -1,8 +1,12 @@
 namespace Waverless.Flow;
 
 /// <summary>The right to start one run, with the slots that the run holds. Thread-safe.</summary>
+/// <remarks>Until <see cref="Begin"/>, the cost is reserved in each rate.</remarks>
 internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long startedAt)
 {
+    /// <summary>Longest time for which abandoned code keeps its slots.</summary>
+    private static readonly TimeSpan AbandonedMax = TimeSpan.FromMinutes(5);
+
     private bool? _isAttempt;
     private bool _isReleased;
     private CircuitBreakerSettings? _breaker;
@@ -11,6 +15,15 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
     /// <summary>Whether runs usually end within the margin of a rate.</summary>
     public bool IsUsuallyShort { get; set; }
 
+    /// <summary>Whether the cost is part of <see cref="LimitBucket.Unstarted"/>.</summary>
+    public bool IsReserved { get; set; }
+
+    /// <summary>Code that continues after its run has ended, and keeps the slots. Usually null.</summary>
+    public Task? Abandoned { get; set; }
+
+    /// <summary>Time for which the circuit had been open at the reported failure.</summary>
+    public TimeSpan Outage { get; private set; }
+
     /// <summary>Returns the circuit's pause if the reported failure must not use an attempt.</summary>
     /// <param name="attempt">Number of the attempt.</param>
     /// <param name="isLast">
@@ -18,44 +31,58 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
     /// </param>
     public TimeSpan? PauseAfter(int attempt, bool isLast) =>
         _isAttempt == false
-        || (isLast && attempt > 1 && _failuresInRow >= Math.Min(attempt, _breaker?.Failures ?? 0))
+        || (
+            isLast
+            && attempt > 1
+            && _failuresInRow >= Math.Clamp(_breaker?.Failures ?? 0, 2, attempt)
+        )
             ? _breaker?.Pause
             : null;
 
-    /// <summary>Moves the start to the current time. Returns false if the run must wait again.</summary>
-    public bool TryStartLate()
+    /// <summary>Returns false if a limit is held back, or the lease has ended. Takes no lock.</summary>
+    public bool CanStart()
     {
+        foreach (var (bucket, _) in charges)
+        {
+            if (
+                (bucket.HeldUntil > startedAt || bucket.Credit is not null)
+                && limiter.Parts.Now is var now
+                && (bucket.HeldUntil > now || bucket.Credit?.IsValid(now) == false)
+            )
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Counts the run against the rates from this time on. Further calls do nothing.</summary>
+    public void Begin()
+    {
+        if (!IsReserved)
+        {
+            return;
+        }
+
+        var now = limiter.Parts.Now;
         lock (limiter.Parts.Gate)
         {
-            var now = limiter.Parts.Now;
-            foreach (var (bucket, cost) in charges)
+            if (!IsReserved)
             {
-                if (
-                    bucket.HeldUntil > now
-                    || (HasLeftWindow(bucket) && bucket.CheckRate(cost, now) is not null)
-                )
-                {
-                    return false;
-                }
+                return;
             }
 
+            (IsReserved, startedAt) = (false, now);
             foreach (var (bucket, cost) in charges)
             {
-                if (HasLeftWindow(bucket))
+                bucket.Unstarted -= cost;
+                if (bucket.RateMax > 0)
                 {
                     bucket.Window.Add(now, cost);
-                }
-                else
-                {
-                    bucket.Window.Postpone(startedAt, now, cost);
+                    limiter.Review(bucket, now);
                 }
             }
-
-            startedAt = now;
-            return true;
-
-            bool HasLeftWindow(LimitBucket bucket) =>
-                bucket.RateMax > 0 && startedAt + bucket.Window.Span <= now;
         }
     }
 
@@ -76,6 +103,7 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
                 {
                     (bucket.IsOpen, bucket.Probe) = (false, null);
                     bucket.Credit?.Publish(CircuitChange.Closed);
+                    limiter.Parts.Holds?.Update(bucket);
                     LimitLog.CircuitClosed(limiter.Logger, bucket);
                 }
             }
@@ -113,8 +141,16 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
     }
 
     /// <summary>Frees the slots. Call this once, after any report, and outside of locks.</summary>
+    /// <remarks>A run that has not begun returns its part of the rates.</remarks>
     public void Release()
     {
+        if (Abandoned is { IsCompleted: false } running)
+        {
+            Abandoned = null;
+            limiter.Parts.Tasks.Health.Observe(ReleaseAfterAsync(running), "named limits");
+            return;
+        }
+
         var now = limiter.Parts.Now;
         lock (limiter.Parts.Gate)
         {
@@ -126,9 +162,11 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
             _isReleased = true;
             foreach (var charge in charges)
             {
+                charge.Bucket.Unstarted -= IsReserved ? charge.Cost : 0;
                 Free(charge.Bucket, charge.IsRateOnly ? 0 : charge.Cost, now);
             }
 
+            IsReserved = false;
             if (!limiter.Waiters.TryBeginWake())
             {
                 return;
@@ -136,6 +174,14 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
         }
 
         limiter.Waiters.Wake();
+    }
+
+    private async Task ReleaseAfterAsync(Task running)
+    {
+        using var ended = new CancellationTokenSource();
+        await Task.WhenAny(running, Task.Delay(AbandonedMax, limiter.Parts.Time, ended.Token));
+        ended.Cancel();
+        Release();
     }
 
     private void Free(LimitBucket bucket, long cost, long now)
@@ -153,7 +199,7 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
         }
 
         // A first connection or a stall can have delayed the request until the end of the run.
-        if (cost > 0 && IsUsuallyShort && bucket.Margin > 0 && took > bucket.Margin)
+        if (cost > 0 && IsUsuallyShort && !IsReserved && bucket.Margin > 0 && took > bucket.Margin)
         {
             var delay = Math.Min(took - bucket.Margin, bucket.Window.Span / 2);
             bucket.Window.Postpone(startedAt, startedAt + delay, cost);
@@ -175,6 +221,7 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
             }
 
             isAttempt &= !bucket.IsOpen;
+            Outage = bucket.IsOpen ? new(limiter.Parts.Now - bucket.OpenedAt) : Outage;
             if (bucket.IsOpen || (isAttempt && bucket.Failures >= _failuresInRow))
             {
                 (_breaker, _failuresInRow) = (breaker, bucket.Failures + 1);
@@ -184,6 +231,7 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
             {
                 if (!bucket.IsOpen)
                 {
+                    bucket.OpenedAt = limiter.Parts.Now;
                     LimitLog.CircuitOpened(limiter.Logger, bucket, bucket.Failures, breaker.Pause);
                 }
 
@@ -200,6 +248,7 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
         var now = limiter.Parts.Now;
         bucket.HeldUntil = Math.Max(bucket.HeldUntil, now + LimitParts.TicksOf(delay));
         bucket.Credit?.Publish(change);
+        limiter.Parts.Holds?.Update(bucket);
         limiter.Review(bucket, now);
     }
 }

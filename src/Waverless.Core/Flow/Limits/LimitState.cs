@@ -18,6 +18,7 @@ internal sealed class LimitState
         Total = new LimitBucket(this, null);
         Parked = new LimitBucket(this, null);
         Configure(settings);
+        parts.Holds?.Restore(Total, parts.Now);
     }
 
     public string Name { get; }
@@ -70,6 +71,8 @@ internal sealed class LimitState
             bucket.Configure(_parts);
         }
 
+        _parts.Holds?.MarkInUse(this);
+
         static int Lower(int? slots, LimitRate? rate) =>
             Math.Min(slots ?? int.MaxValue, rate?.Count ?? int.MaxValue);
     }
@@ -95,6 +98,7 @@ internal sealed class LimitState
         {
             _keys[key] = bucket = new LimitBucket(this, key);
             bucket.Configure(_parts);
+            _parts.Holds?.Restore(bucket, now);
         }
 
         return bucket;

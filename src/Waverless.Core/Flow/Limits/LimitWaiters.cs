@@ -15,6 +15,8 @@ internal sealed class WaitTicket(ILimitWaiter waiter, long number, long since)
 
     public long Number => number;
 
+    public bool IsImmediate => waiter is LimitCall { IsImmediate: true };
+
     public long Since => since;
 
     public List<LinkedListNode<WaitPlace>> Places { get; } = [];
@@ -159,6 +161,25 @@ internal sealed class LimitWaiters
     /// <summary>Makes a waiter try again, even if it will be refused.</summary>
     public void Force(WaitTicket ticket) => _forced.Enqueue(ticket);
 
+    /// <summary>Wakes the waiters that may have to wait elsewhere, and signals the others.</summary>
+    public void Reconsider(LimitBucket bucket)
+    {
+        // A refusal takes time in proportion to the waiter's place, so not all waiters are forced.
+        foreach (var (index, place) in bucket.Waiters.Index())
+        {
+            if (
+                index < WakesMax
+                || place.Cost > bucket.Limit.CostMax
+                || bucket != bucket.Limit.Total
+            )
+            {
+                Force(place.Ticket);
+            }
+        }
+
+        Signal(bucket);
+    }
+
     /// <summary>Returns true if the caller must call <see cref="Wake"/>.</summary>
     public bool TryBeginWake()
     {
@@ -301,6 +322,7 @@ internal sealed class LimitWaiters
 
         ticket.Places.Add(before is null ? queue.AddFirst(place) : queue.AddAfter(before, place));
         charge.Bucket.WaitingCost += charge.Cost;
+        charge.Bucket.WaitingCalls += ticket.IsImmediate ? 1 : 0;
     }
 
     private void Leave(WaitTicket ticket, LimitBucket? returnsTo, long now)
@@ -310,6 +332,7 @@ internal sealed class LimitWaiters
             var bucket = node.Value.Bucket;
             bucket.Waiters.Remove(node);
             bucket.WaitingCost -= node.Value.Cost;
+            bucket.WaitingCalls -= ticket.IsImmediate ? 1 : 0;
             if (bucket == returnsTo)
             {
                 continue;

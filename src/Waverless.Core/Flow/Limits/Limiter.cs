@@ -173,19 +173,30 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
         }
     }
 
+    /// <summary>Reads what a single node has stored about its limits. Called before the first run.</summary>
+    public Task LoadAsync(CancellationToken ct) =>
+        declared.All.IsEmpty ? Task.CompletedTask : (parts.Holds = new(parts)).LoadAsync(ct);
+
     /// <summary>Stops the timers, and returns the node's credit. Called after the last run.</summary>
     public Task StopAsync()
     {
         lock (parts.Gate)
         {
+            var saved = parts.Holds?.StopAsync(_limits.Values) ?? Task.CompletedTask;
             if (_limits.Count == 0)
             {
-                return Task.CompletedTask;
+                return saved;
             }
 
             Waiters.Stop();
-            return _credit?.StopAsync(_limits.Values.SelectMany(limit => limit.Buckets))
-                ?? Task.CompletedTask;
+            var returned = _credit?.StopAsync(_limits.Values.SelectMany(limit => limit.Buckets));
+            return BothAsync(saved, returned ?? Task.CompletedTask);
+        }
+
+        static async Task BothAsync(Task first, Task second)
+        {
+            await first;
+            await second;
         }
     }
 
@@ -287,8 +298,13 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
         var permit = new LimitPermit(this, charges.ToArray(), now);
         foreach (var charge in charges)
         {
+            permit.IsReserved |= charge.Bucket.RateMax > 0;
+        }
+
+        foreach (var charge in charges)
+        {
             var (bucket, cost) = charge;
-            bucket.Take(charge, permit, now);
+            bucket.Take(charge, permit);
             permit.IsUsuallyShort |= bucket.Limit.RunTime < bucket.Margin;
             bucket.Credit?.OnStarted(cost);
             Review(bucket, now);
@@ -374,7 +390,7 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
         if (limit.Parked.HeldUntil <= now)
         {
             // The new pause must not keep the other waiters from their attempt.
-            ForceAll(limit.Parked);
+            Waiters.Reconsider(limit.Parked);
             limit.Parked.HeldUntil = now + ParkInterval;
         }
 
@@ -388,6 +404,7 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
     {
         if (_limits.Count == 0)
         {
+            parts.Holds ??= parts.Peers is null ? new(parts) : null;
             declared.Changed += ApplyChanges;
             rules.Changed += ApplyChanges;
 
@@ -418,21 +435,13 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
                 parts.Tasks.Health.Clear(WorkKind.Limit, limit.Name);
                 foreach (var bucket in limit.Buckets)
                 {
-                    ForceAll(bucket);
+                    Waiters.Reconsider(bucket);
                     bucket.Credit?.OnConfigured();
                     Review(bucket, parts.Now);
                 }
             }
 
             Waiters.WakeLater();
-        }
-    }
-
-    private void ForceAll(LimitBucket bucket)
-    {
-        foreach (var place in bucket.Waiters)
-        {
-            Waiters.Force(place.Ticket);
         }
     }
 

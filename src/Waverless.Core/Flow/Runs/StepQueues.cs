@@ -152,14 +152,11 @@ internal sealed class StepQueues(
     private LimitPermit? Claim(Ticket ticket)
     {
         var queue = ticket.Queue;
-        if (ticket.Permit!.TryStartLate())
+        if (ticket.Permit!.CanStart())
         {
-            queue.GrantsMax = Math.Min(queue.GrantsMax + 1, UnclaimedMax);
             return Remove(ticket);
         }
 
-        // If resuming takes longer than the period, further grants would use up the rate again.
-        queue.GrantsMax = 1;
         var next = new Ticket(ticket.Workflow, queue);
         next.Place = queue.Waiting.AddFirst(next);
         ticket.Workflow.Tickets.Add(next);
@@ -189,7 +186,7 @@ internal sealed class StepQueues(
     {
         while (
             queue.Waiting.First?.Value is { } ticket
-            && queue.Unclaimed < queue.GrantsMax
+            && queue.Unclaimed < UnclaimedMax
             && !tasks.IsStopping
         )
         {
@@ -346,9 +343,6 @@ internal sealed class StepQueues(
         public LinkedList<Ticket> Waiting { get; } = [];
 
         public int Unclaimed { get; set; }
-
-        /// <summary>Current maximum of <see cref="Unclaimed"/>.</summary>
-        public int GrantsMax { get; set; } = UnclaimedMax;
 
         /// <summary>Whether the limiter will call <see cref="Wake"/>.</summary>
         public bool IsRefused { get; set; }

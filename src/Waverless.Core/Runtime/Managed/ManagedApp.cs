@@ -74,7 +74,6 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         InvocationResult result;
         try
         {
-            host.InstanceReady();
             if (environment.HasTransactions && host is INodeHost { UsesTransaction: true })
             {
                 await context.Resources.ConnectAsync(context);
@@ -96,6 +95,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
                 watched.Begin();
             }
 
+            host.InstanceReady();
             var pending = function.Handler(context);
             if (pending.IsCompleted)
             {
@@ -124,6 +124,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         await context.Gate.CloseAsync(result.Status == InvocationStatus.Cancelled);
         if (leftBehind is not null)
         {
+            call.Permit?.Abandoned = leftBehind;
             _ = AbandonAsync(leftBehind, context, result.Status);
         }
         else if (context.Resources.Transaction is { } transaction && host is INodeHost committing)

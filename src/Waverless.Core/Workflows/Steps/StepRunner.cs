@@ -132,7 +132,11 @@ internal sealed class StepRunner(
             );
         }
 
-        Task<byte[]> Start() => TurnScheduler.RunOutside(() => step.Code!(attempt.Token));
+        Task<byte[]> Start()
+        {
+            attempt.Permit?.Begin();
+            return TurnScheduler.RunOutside(() => step.Code!(attempt.Token));
+        }
 
         // A step with SQL has waited for its connection, and must not use the state of the turn here.
         if (step.Timeout is null && (usesSql || run.Open.NextWait is null))
@@ -164,6 +168,7 @@ internal sealed class StepRunner(
         ended.Cancel();
         if (!running.IsCompleted)
         {
+            attempt.Permit?.Abandoned = running;
             attempt.Cancel();
             throw new InvocationRefusedException(
                 InvocationStatus.TimedOut,

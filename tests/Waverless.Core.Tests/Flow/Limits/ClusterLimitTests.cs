@@ -34,10 +34,7 @@ public sealed class ClusterLimitTests(ITestOutputHelper output)
                 await _sim.Loop.DelayAsync(FromMilliseconds(40 * periodMs));
                 output.WriteLine(string.Join(", ", all.Select(work => work.Runs)));
                 Assert.InRange(_receiver.Cost, 38 * count, 40 * count);
-
-                // A long rate goes to the nodes that ask, and the ledger's own node asks without delay.
-                var costMin = periodMs < 2_000 ? 6 * count : Math.Max(6, count);
-                Assert.All(all, work => Assert.InRange(work.Runs * cost, costMin, 40 * count));
+                Assert.All(all, work => Assert.InRange(work.Runs * cost, 6 * count, 40 * count));
             }
         );
 
@@ -88,6 +85,45 @@ public sealed class ClusterLimitTests(ITestOutputHelper output)
                     .AllEndedAsync();
                 Assert.Equal(19, rest.Sum());
                 Assert.NotNull((await On(1).CallAsync()).Wait.Until);
+            }
+        );
+
+    [Theory]
+    [InlineData(1_000)]
+    [InlineData(3_000)]
+    public void Runs_that_begin_long_after_their_permit_keep_to_the_rate(int periodMs) =>
+        Run(
+            new() { Rate = new(20, FromMilliseconds(periodMs)) },
+            async () =>
+            {
+                foreach (var id in _sim.Nodes.Keys)
+                {
+                    new EndlessWork(_sim.Loop, On(id), new LimitUse("api", (int)id))
+                    {
+                        Receiver = _receiver,
+                        StartDelay = () => FromMilliseconds(_sim.Loop.Random.Next(2 * periodMs)),
+                    }.Start();
+                    await _sim.Loop.DelayAsync(FromMilliseconds(5.5 * periodMs));
+                }
+
+                Assert.InRange(_receiver.Cost, 120, 340);
+            }
+        );
+
+    [Fact]
+    public void A_single_run_gets_the_next_credit_of_a_long_rate_beside_a_backlog() =>
+        Run(
+            new() { Rate = new(600, FromMinutes(1)) },
+            async () =>
+            {
+                var large = new EndlessWork(_sim.Loop, On(1), new LimitUse("api")).Start();
+                await _sim.Loop.DelayAsync(20);
+                var (permit, _) = await On(2)
+                    .AcquireAsync([new("api")], "small", FromSeconds(42), default);
+                Assert.NotNull(permit);
+                permit.Begin();
+                await _sim.Loop.DelayAsync(2);
+                Assert.InRange(large.Runs, 1_190, 1_199);
             }
         );
 

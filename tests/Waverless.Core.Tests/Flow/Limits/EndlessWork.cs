@@ -14,6 +14,8 @@ internal sealed class EndlessWork(
 
     public TimeSpan RunTime { get; init; }
 
+    public Func<TimeSpan>? StartDelay { get; init; }
+
     public Receiver? Receiver { get; init; }
 
     public Action<LimitPermit>? Report { get; init; }
@@ -34,15 +36,31 @@ internal sealed class EndlessWork(
     {
         while (limiter.TryAcquire(uses, Key, this, this, out var permit, out _))
         {
-            Runs++;
-            Receiver?.Arrive(Key, uses[0].Cost, RunTime);
+            if (StartDelay is null)
+            {
+                Begin(permit);
+            }
+
             limiter.Parts.Tasks.Start(async () =>
             {
+                if (StartDelay is not null)
+                {
+                    await loop.DelayAsync(StartDelay());
+                    Begin(permit);
+                }
+
                 await loop.DelayAsync(RunTime);
                 Report?.Invoke(permit);
                 permit.Release();
             });
         }
+    }
+
+    private void Begin(LimitPermit permit)
+    {
+        permit.Begin();
+        Runs++;
+        Receiver?.Arrive(Key, uses[0].Cost, RunTime);
     }
 }
 
@@ -53,7 +71,17 @@ internal static class LimiterExtensions
         string? key = null,
         int cost = 1,
         string limit = "api"
-    ) => await limiter.AcquireAsync([new(limit, cost)], key, TimeSpan.Zero, CancellationToken.None);
+    )
+    {
+        var result = await limiter.AcquireAsync(
+            [new(limit, cost)],
+            key,
+            TimeSpan.Zero,
+            CancellationToken.None
+        );
+        result.Permit?.Begin();
+        return result;
+    }
 
     /// <summary>Makes concurrent calls, and returns the number that were admitted.</summary>
     public static async Task<int> BurstAsync(this Limiter limiter, int calls, string? key = null)

@@ -99,6 +99,140 @@ public sealed class LimiterTests
             }
         );
 
+    [Theory]
+    [InlineData(false, 0, 0)]
+    [InlineData(false, 1_100, 5)]
+    [InlineData(true, 10, 0)]
+    public void A_quick_restart_does_not_renew_a_short_rate(
+        bool isCrash,
+        int idleMs,
+        int admitted
+    ) =>
+        Run(
+            new() { RatePerKey = new(5, FromSeconds(1)) },
+            async limiter =>
+            {
+                Assert.Equal(5, await limiter.BurstAsync(9));
+                await _sim.DelayAsync(idleMs);
+                await (isCrash ? Task.CompletedTask : _node.Node.StopAsync(default));
+                _node.Crash();
+                limiter = (await _sim.BootAsync()).Node.Limiter;
+                Assert.Equal(admitted, await limiter.BurstAsync(9));
+                await _sim.DelayAsync(1_100);
+                Assert.Equal(5, await limiter.BurstAsync(9));
+            }
+        );
+
+    [Fact]
+    [ExpectsLog(LogId.CircuitOpened)]
+    public void A_requested_delay_and_an_open_circuit_survive_a_crash() =>
+        Run(
+            new() { ConcurrencyPerKey = 5, CircuitBreaker = new(1, FromMinutes(1)) },
+            async limiter =>
+            {
+                (await limiter.CallAsync("a")).Permit!.RetryLater(FromMinutes(1));
+                (await limiter.CallAsync(limit: "other")).Permit!.Failed();
+                await _sim.DelayAsync(30_000);
+                _node.Crash();
+                limiter = (await _sim.BootAsync()).Node.Limiter;
+                Assert.Equal(WaitReason.RetryLater, (await limiter.CallAsync("a")).Wait.Reason);
+                Assert.Equal(1, await limiter.BurstAsync(1, "b"));
+                Assert.Null((await limiter.CallAsync(limit: "other")).Permit);
+                await _sim.DelayAsync(30_001);
+                Assert.Equal(1, await limiter.BurstAsync(1, "a"));
+                Assert.NotNull((await limiter.CallAsync(limit: "other")).Permit);
+                Assert.Equal(
+                    WaitReason.CircuitOpen,
+                    (await limiter.CallAsync(limit: "other")).Wait.Reason
+                );
+            }
+        );
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(10)]
+    public void A_permit_reserves_the_rate_until_it_is_returned_unused(int seconds) =>
+        Run(
+            new() { Rate = new(1, FromSeconds(seconds)) },
+            async limiter =>
+            {
+                var (permit, _) = await limiter.AcquireAsync([new("api")], null, Zero, default);
+                await _sim.DelayAsync(30_000);
+                Assert.Equal(0, await limiter.BurstAsync(1));
+                Assert.True(permit!.CanStart());
+                permit.RetryLater(FromMilliseconds(100));
+                Assert.False(permit.CanStart());
+                permit.Release();
+                await _sim.DelayAsync(200);
+                Assert.Equal(1, await limiter.BurstAsync(2));
+            }
+        );
+
+    [Fact]
+    public void Events_that_wait_for_their_apps_slots_keep_to_the_rate()
+    {
+        var limit = new LimitSettings { Rate = new(2, FromSeconds(1)) };
+        var receiver = new Receiver(_sim.Loop, limit);
+        _sim.App("mail")
+            .Function(
+                "send",
+                f => f.OnMessage().Limit("api").Concurrency(8),
+                _ =>
+                {
+                    receiver.Arrive("", 1, Zero);
+                    return Task.CompletedTask;
+                }
+            );
+        Run(
+            limit,
+            async _ =>
+            {
+                Assert.True(_node.Node.Catalog.Current.TryFind("mail", "send", out var function));
+                for (var i = 0; i < 8; i++)
+                {
+                    Assert.True(function.Gate.TryEnter());
+                }
+
+                for (var i = 0; i < 8; i++)
+                {
+                    await _node.Node.Store("mail").EnqueueTextAsync("send", "");
+                }
+
+                await _sim.DelayAsync(5_000);
+                for (var i = 0; i < 8; i++)
+                {
+                    function.Gate.Exit();
+                }
+
+                await _sim.DelayAsync(4_000);
+                Assert.Empty(receiver.Violations);
+                Assert.Equal(8, receiver.Cost);
+            }
+        );
+    }
+
+    [Fact]
+    public void A_raised_limit_admits_the_waiters_of_many_keys() =>
+        Run(
+            new() { Concurrency = 1 },
+            async _ =>
+            {
+                var limiter = CreateFrozen();
+                var calls = Enumerable
+                    .Range(0, 2_000)
+                    .Select(key =>
+                        limiter
+                            .AcquireAsync([new("api")], $"{key}", Timeout.InfiniteTimeSpan, default)
+                            .AsTask()
+                    )
+                    .ToList();
+                _rules.Limits = _rules.Limits.Add("api", new() { Concurrency = 500 });
+                _rules.NotifyChanged();
+                await _sim.DelayAsync(100);
+                Assert.Equal(500, calls.Count(call => call.IsCompleted));
+            }
+        );
+
     [Fact]
     public void Cheap_and_costly_work_and_work_with_two_limits_all_get_turns() =>
         Run(

@@ -63,6 +63,7 @@ internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
     {
         var rates = call.Function.LimitedBy.Select(use => use with { IsRateOnly = true });
         var (permit, wait) = await TakeAsync([.. rates], TimeSpan.Zero, ct);
+        permit?.Begin();
         permit?.Release();
         return permit is null ? new FunctionOutcome(Refusal(wait, ct), false) : null;
     }

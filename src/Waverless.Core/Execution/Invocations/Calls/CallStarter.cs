@@ -74,6 +74,7 @@ internal sealed class CallStarter(
             return runner.Listeners.Rejected(function, refusal);
         }
 
+        invocation.Permit = permit;
         try
         {
             var result = await StartAsync(

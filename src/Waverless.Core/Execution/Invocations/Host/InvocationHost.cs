@@ -248,6 +248,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
 
     public void InstanceReady()
     {
+        run.Call.Permit?.Begin();
         if (isCold)
         {
             run.Runner.Listeners.StartedCold(run.Function, run.TicksSinceBegin);
@@ -259,6 +260,12 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     /// </summary>
     public ValueTask<FunctionOutcome> FinishAsync(InvocationResult result)
     {
+        if (run.Call.Permit is { } permit && result.Status != InvocationStatus.Unavailable)
+        {
+            // A runtime does not have to report the start.
+            permit.Begin();
+        }
+
         if (result.Error is not null)
         {
             result = run.Log.WithoutSecrets(result);
