@@ -90,7 +90,7 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
                 // Earlier releases, which can run an app without keys, could not parse the cron expression.
                 Flow =
                     timer.When.Cron is null || function.App.Manifest.IsKeyed
-                        ? flow.Named(change.FairnessKey)
+                        ? flow.Named(change.FairnessKey).For(scope)
                         : default,
             };
             Set(commit, stored, record, nowMs);

@@ -22,7 +22,7 @@ public sealed class FairnessKeyTests
     )
     {
         var flow = new TraceRef { FairnessKey = named, Priority = priority };
-        var trace = flow with { State = "wvl=x;y;40,", Carried = "a=1" };
+        var trace = flow with { State = "wvf=y;40,wvk=x,", Carried = "a=1" };
         var record = new EventRecord
         {
             Kind = EventKind.Message,
@@ -46,6 +46,17 @@ public sealed class FairnessKeyTests
             (read.PartitionKey, read.Trace, read.FairnessKey)
         );
         Assert.Equal(timer, TimerRecord.Decode(timer.Encode()));
+    }
+
+    [Fact]
+    public void The_first_trace_state_entry_contains_only_the_partition_key()
+    {
+        var flow = new TraceRef { FairnessKey = "acme", Priority = 64 };
+        var bytes = new byte[KeyEntry.Bytes("p", flow)];
+
+        KeyEntry.Write(bytes, "p", flow);
+
+        Assert.Equal("wvk=p,wvf=acme;40,"u8, bytes);
     }
 
     [Fact]

@@ -46,7 +46,7 @@ public sealed class FairnessKeysGuide
             "GET /hooks/key",
             null,
             "traceparent: 00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01",
-            "tracestate: wvl=;acme;40,a=1"
+            "tracestate: wvk=p,wvf=acme;40,a=1"
         );
         var invalid = await host.SendAsync(
             "GET /hooks/key",
