@@ -45,7 +45,7 @@ public sealed class PauseTests
     }
 
     [Fact]
-    public async Task Each_spelling_of_a_guid_selects_the_same_partition_key()
+    public async Task A_guid_selects_the_named_key_with_its_spelling_and_the_partition_key()
     {
         const string Id = "6f9619ff-8b86-d011-b42d-00c04fc964ff";
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
@@ -58,7 +58,29 @@ public sealed class PauseTests
 
         await host.Flow.PauseAsync(FlowTarget.ForKey(Id.ToUpperInvariant()));
 
-        Assert.Equal(Id, Assert.Single(await host.Flow.ListRulesAsync()).Target.Key);
+        var rules = await host.Flow.ListRulesAsync();
+        Assert.Equal([Id.ToUpperInvariant(), Id], rules.Select(rule => rule.Target.Key));
+        await host.Flow.ResumeAsync(rules[0].Target);
+        Assert.Empty(await host.Flow.ListRulesAsync());
+    }
+
+    [Fact]
+    public async Task A_named_key_is_not_parsed_as_a_numeric_partition_key()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless.AddFunction(
+                "desk/note",
+                (int order) => _ran.Enqueue($"{order}"),
+                f => f.OnMessage().PartitionBy("order")
+            )
+        );
+        await host.Flow.PauseAsync(FlowTarget.ForKey("007"));
+
+        await host.Store("desk").EnqueueTextAsync("note", "1", new() { FairnessKey = "007" });
+        await host.Store("desk").EnqueueTextAsync("note", "7");
+        await host.RunUntilIdleAsync();
+
+        Assert.Equal(["7"], _ran);
     }
 
     [Theory]

@@ -54,9 +54,9 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
     {
         CallerContext.Leave();
         var scope = await ResolveAsync(target, ct);
-        var wasPaused = Rules.Find(scope).IsPaused;
-        var unreached = await node.RuleStore.ChangeAsync(
-            scope,
+        var wasPaused = ScopesOf(target, scope).Any(one => Rules.Find(one).IsPaused);
+        var unreached = await ChangeAsync(
+            ScopesOf(target, scope),
             rule => rule with { IsPaused = isPaused },
             ct
         );
@@ -86,7 +86,7 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
             _ => null,
         };
         return error is null
-            ? new($"Changed {target}.", await node.RuleStore.ChangeAsync(scope, change, ct))
+            ? new($"Changed {target}.", await ChangeAsync(ScopesOf(target, scope), change, ct))
             : throw new ArgumentException($"The {target} was not changed. {error}");
     }
 
@@ -218,6 +218,28 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
         ArgumentNullException.ThrowIfNull(target);
         await OpenAsync(ct);
         return await new FlowNames(node).ResolveAsync(target, ct);
+    }
+
+    private IEnumerable<RuleScope> ScopesOf(FlowTarget target, RuleScope scope) =>
+        target is { Timer: null, Key: { } text }
+            ? new FlowNames(node)
+                .SpellingsOf(target.App, target.Function, text)
+                .Select(key => scope with { Key = key })
+            : [scope];
+
+    private async Task<uint[]> ChangeAsync(
+        IEnumerable<RuleScope> scopes,
+        Func<Rule, Rule> change,
+        CancellationToken ct
+    )
+    {
+        var unreached = new SortedSet<uint>();
+        foreach (var scope in scopes)
+        {
+            unreached.UnionWith(await node.RuleStore.ChangeAsync(scope, change, ct));
+        }
+
+        return [.. unreached];
     }
 
     /// <summary>Returns a sentence about another pause that overlaps a scope, or an empty text.</summary>

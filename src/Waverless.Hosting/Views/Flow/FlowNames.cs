@@ -40,7 +40,7 @@ internal sealed class FlowNames(Node node)
             target.Key is null ? null : RuleScope.Encode(target.Key),
             target.Timer is not null
         );
-        if (target.Key is { } key && rules.Find(scope) == default)
+        if (scope.IsTimer && target.Key is { } key && rules.Find(scope) == default)
         {
             scope = scope with { Key = Normalize(app, function, key) };
         }
@@ -85,10 +85,25 @@ internal sealed class FlowNames(Node node)
     }
 
     /// <summary>
-    /// Returns a key as events contain it. If the functions parse it as a <see cref="Guid"/> or number,
-    /// each spelling of the value selects the same key.
+    /// Returns the normalized fairness keys that a text selects. A sender can name any spelling of a
+    /// <see cref="Guid"/>, but a partition key has only one.
     /// </summary>
-    public string Normalize(string? app, string? function, string key)
+    public string[] SpellingsOf(string? app, string? function, string key)
+    {
+        var exact = RuleScope.Encode(key);
+        return
+            Guid.TryParse(key, out _)
+            && Normalize(app, function, key) is var parsed
+            && parsed != exact
+            ? [exact, parsed]
+            : [exact];
+    }
+
+    /// <summary>
+    /// Returns a partition key as it is stored. If the functions parse it as a <see cref="Guid"/> or
+    /// number, each spelling of the value selects the same key.
+    /// </summary>
+    private string Normalize(string? app, string? function, string key)
     {
         var parsed =
             from deployed in Apps.Values

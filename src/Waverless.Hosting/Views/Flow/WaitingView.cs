@@ -68,13 +68,15 @@ internal sealed class WaitingView(Node node)
             return ViewResponse.Error(ViewResponse.NotFound, unknown);
         }
 
-        var key = query["key"] is { } text ? names.Normalize(function.App, declared, text) : null;
+        var keys = query["key"] is { } text
+            ? names.SpellingsOf(function.App, declared, text)
+            : null;
         var (found, reads, bytes) = (new List<WaitingInfo>(), 0, 0L);
         await foreach (var (at, name, stored) in ReadAsync(function, after, ct))
         {
             if (
                 EventRecord.Decode(stored.Record.Span) is { } record
-                && (key is null || key == KeyOf(record))
+                && (keys is null || (KeyOf(record) is { } key && keys.Contains(key)))
                 && (job is null || job == JobTag.Of(record)?.Key)
                 && Describe(new(function.App, at.Partition), name, at, record) is { } waiting
             )
