@@ -184,6 +184,7 @@ internal sealed class PartitionRequests(
                     );
                 }
 
+                commit.FollowsEvent = request.FollowsEvent;
                 return PartitionCodec.Reply(
                     await commits.CommitForwardedAsync(partition, commit, request.IsRoot, ct)
                 );

@@ -162,6 +162,7 @@ internal sealed class RemotePartitions(OwnerClient client)
                 Commit = encoded,
                 Version = version,
                 IsRoot = isRoot,
+                FollowsEvent = commit.FollowsEvent,
             },
             CommitReply.Parser,
             ct,

@@ -12,15 +12,19 @@ public sealed class FairnessScope : IDisposable
 {
     private static readonly AsyncLocal<FairnessScope?> Running = new();
 
-    private readonly TraceRef _flow;
     private readonly FairnessScope? _outer;
-    private readonly bool _isNamed;
+    private readonly FairnessScope _root;
 
-    private FairnessScope(in TraceRef flow, FairnessScope? outer, bool isNamed) =>
-        (_flow, _outer, _isNamed) = (flow, outer, isNamed);
+    // Null for the scope of an invocation.
+    private readonly string? _key;
+    private TraceRef _flow;
+
+    private FairnessScope(string? key, FairnessScope? outer) =>
+        (_key, _outer, _root) = (key, outer, outer?._root ?? this);
 
     /// <summary>The key and priority that the calling code passes on, without a trace context.</summary>
-    internal static TraceRef Inherited => Running.Value?._flow ?? default;
+    internal static TraceRef Inherited =>
+        Running.Value is { } scope ? scope._root._flow.Named(scope._key) : default;
 
     /// <summary><see cref="Inherited"/> with the context of the current activity.</summary>
     internal static TraceRef Trace =>
@@ -29,8 +33,7 @@ public sealed class FairnessScope : IDisposable
             : Inherited;
 
     /// <summary>Key that the calling code has passed to <see cref="Begin"/>. Null if there is none.</summary>
-    internal static string? NamedKey =>
-        Running.Value is { _isNamed: true } scope ? scope._flow.FairnessKey : null;
+    internal static string? NamedKey => Running.Value?._key;
 
     /// <summary>Begins a scope, which lasts until it is disposed.</summary>
     /// <param name="key">The fairness key: 1 to 255 bytes in UTF-8, without control characters.</param>
@@ -38,11 +41,7 @@ public sealed class FairnessScope : IDisposable
     public static FairnessScope Begin(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return Running.Value = new(
-            Inherited.Named(FairnessKeys.Checked(key)),
-            Running.Value,
-            isNamed: true
-        );
+        return Running.Value = new(FairnessKeys.Checked(key), Running.Value);
     }
 
     /// <summary>Restores the previous key.</summary>
@@ -54,18 +53,10 @@ public sealed class FairnessScope : IDisposable
         }
     }
 
-    /// <summary>
-    /// Passes an invocation's key and priority to injected services, until the calling async method returns.
-    /// </summary>
-    internal static void Enter(in TraceRef flow)
-    {
-        if (flow.HasFlow)
-        {
-            Running.Value = new(flow, null, isNamed: false);
-        }
-        else if (Running.Value is not null)
-        {
-            Running.Value = null;
-        }
-    }
+    /// <summary>Passes an invocation's key and priority to injected services.</summary>
+    internal static void Enter(in TraceRef flow) =>
+        Running.Value = flow.HasFlow || flow.FollowsEvent ? new(null, null) { _flow = flow } : null;
+
+    /// <summary>Replaces the key and priority of the running invocation, also for its tasks.</summary>
+    internal static void Replace(in TraceRef flow) => Running.Value?._root._flow = flow;
 }

@@ -215,7 +215,8 @@ public sealed class InvocationRequest
     /// <summary>Returns the call with the key and priority of the calling code.</summary>
     internal InvocationRequest InScope()
     {
-        if (Hops > 0 || FairnessScope.Inherited is not { HasFlow: true } flow)
+        var flow = FairnessScope.Inherited;
+        if (Hops > 0 || !(flow.HasFlow || flow.FollowsEvent))
         {
             return this;
         }

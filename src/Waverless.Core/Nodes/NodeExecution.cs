@@ -34,6 +34,7 @@ internal sealed class NodeExecution
             WatchThreads = parts.WatchThreads,
             Jobs = writes.Jobs,
             Limiter = node.Limiter,
+            Rules = node.Rules,
             StepQueues = new(() => new(node.Limiter, node.Limits, node.Rules, node.Tasks)),
             Retries = events.Retries,
             Transactions = new TransactionMetrics(parts.Meters, parts.Labels),

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -182,6 +183,45 @@ public static class FunctionContextWorkflowExtensions
         return id;
     }
 
+    /// <summary>
+    /// Gives a message the key of its workflow if the sender's key is paused. Otherwise, the message would
+    /// hold back a workflow of another key.
+    /// </summary>
+    private static async ValueTask<Message> WithoutPausedKeyAsync(
+        FunctionContext context,
+        Message message
+    )
+    {
+        var target = message.Resolve(context.Address.App);
+        if (
+            (FairnessScope.NamedKey ?? context.FairnessKey) is not { } key
+            || context.Host is not INodeHost { Workflows: var host }
+            || !host.Rules.IsPaused(target, key)
+            || !host.Catalog.Apps.TryGetValue(target.App, out var app)
+        )
+        {
+            return message;
+        }
+
+        try
+        {
+            var location = new WorkflowLocation(
+                host.Engine,
+                app.Partitions,
+                target,
+                message.Options.OrderingKey!
+            );
+            await location.ReadAsync(context.CancellationToken);
+            return location.Status is { } workflow
+                ? WorkflowMessage.InFlowOf(workflow, message)
+                : message;
+        }
+        catch (StorageException failure)
+        {
+            throw host.ToException(failure);
+        }
+    }
+
     private static async ValueTask CommitAsync(
         FunctionContext context,
         Message message,
@@ -189,7 +229,7 @@ public static class FunctionContextWorkflowExtensions
     )
     {
         batch ??= new KvBatch();
-        batch.Add(message);
+        batch.Add(message.TakesKey ? message : await WithoutPausedKeyAsync(context, message));
         var result = await context.CommitAsync(batch);
         if (!result.IsCommitted)
         {

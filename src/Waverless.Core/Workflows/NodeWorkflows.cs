@@ -316,7 +316,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
                 await TryCommitAsync(
                     location.Home,
                     location.Replace(running),
-                    [InFlowOf(workflow, message) with { Home = location.Home }],
+                    [WorkflowMessage.InFlowOf(workflow, message) with { Home = location.Home }],
                     ct
                 )
             )
@@ -345,17 +345,6 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         ReadOnlyMemory<byte> payload = default
     ) => WorkflowMessage.Create(function, id, new WorkflowInput(kind, step), payload);
 
-    /// <summary>Gives a message the key and priority of its workflow, for pauses and limits.</summary>
-    private static Message InFlowOf(Workflow workflow, Message message) =>
-        message with
-        {
-            Options = message.Options with
-            {
-                FairnessKey = workflow.Flow.FairnessKey ?? workflow.PartitionKey,
-                Priority = (MessagePriority)workflow.Flow.Priority,
-            },
-        };
-
     private async ValueTask<bool> SendAsync(Message message, CancellationToken ct)
     {
         var id = message.Options.OrderingKey!;
@@ -368,7 +357,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         return await TryCommitAsync(
             LocationOf(message.Target, id).Directory,
             new Commit(),
-            [InFlowOf(workflow, message)],
+            [WorkflowMessage.InFlowOf(workflow, message)],
             ct
         );
     }

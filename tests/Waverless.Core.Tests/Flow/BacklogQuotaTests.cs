@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -49,6 +50,7 @@ public sealed class BacklogQuotaTests
             node = await _sim.BootAsync();
             await _sim.DelayAsync(1);
 
+            using var metrics = new MetricSums(_sim.Meters);
             var store = node.Store("app");
             var refused = await store.CommitAsync(
                 new KvBatch { FairnessKey = key }.Set("k_1", "x"u8)
@@ -58,6 +60,7 @@ public sealed class BacklogQuotaTests
             Assert.Null(await store.GetTextAsync("k_1"));
             var call = await node.Node.Invoker.InvokeAsync(new("app/nest") { FairnessKey = key });
             Assert.Equal(InvocationStatus.QueueFull, call.Status);
+            Assert.Equal(2, metrics["waverless.event.quota_rejections app work"]);
 
             var timer = new NamedTimer(
                 "t",
@@ -91,6 +94,76 @@ public sealed class BacklogQuotaTests
             await node.DrainedAsync("app");
             Assert.Equal(2_000, _runs);
         });
+
+    [Fact]
+    public void The_backlog_of_a_pause_refuses_no_work_after_the_resume()
+    {
+        _sim.App("slow")
+            .Function("work", f => f.OnMessage().Concurrency(1), _ => _sim.Loop.DelayAsync(1));
+        _sim.Run(async () =>
+        {
+            var (node, work) = (await _sim.BootAsync(), Work with { App = "slow" });
+            await SetAsync(node.Node, work, Paused);
+            await node.Store("slow").CommitAsync(Messages("work", null, 30));
+            await SetAsync(node.Node, work, default);
+            await _sim.Loop.DelayAsync(2.5);
+
+            Assert.True(node.Node.Backlog.HasRoomForTimers("slow"));
+            Assert.Equal(10, await FillAsync(node.Store("slow"), null));
+            await _sim.Loop.DelayAsync(60);
+            Assert.Equal(10, await FillAsync(node.Store("slow"), null));
+        });
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(20_000)]
+    public void Messages_that_each_have_their_own_partition_key_fill_the_backlog_of_the_app(int max)
+    {
+        var sim = new Sim { Settings = new() { BacklogSoftMax = max } };
+        sim.App("app")
+            .Function("work", f => f.OnMessage().Concurrency(1), _ => sim.Loop.DelayAsync(20))
+            .Partitions = 2;
+        sim.Run(async () =>
+        {
+            var node = await sim.BootAsync();
+            await node.Store("app").CommitAsync(Messages("work", "big", 2 * Math.Min(max, 100)));
+            foreach (var keys in Enumerable.Range(1, max - 1).Chunk(500))
+            {
+                var batch = new KvBatch();
+                Array.ForEach(
+                    keys,
+                    key => batch.Enqueue("work", [], new MessageOptions { PartitionKey = $"{key}" })
+                );
+                Assert.True((await node.Store("app").CommitAsync(batch)).IsCommitted);
+            }
+
+            await sim.Loop.DelayAsync(5);
+            Assert.Equal(0, await FillAsync(node.Store("app"), "new"));
+            node.Crash();
+        });
+    }
+
+    [Fact]
+    public void An_event_with_an_injected_store_passes_a_remote_quota_but_not_the_limit_of_the_app()
+    {
+        var sim = new ClusterSim { Settings = new() { BacklogSoftMax = 10 } };
+        sim.App("app").Function("work", f => f.OnMessage(), _ => sim.Loop.DelayAsync(20));
+        sim.Run(async () =>
+        {
+            var node = sim.Other(sim.OwnerOf("app"));
+            await sim.ConvergedAsync();
+            var accepted = await node.On(async () =>
+            {
+                FairnessScope.Enter(new() { FollowsEvent = true });
+                return (
+                    await FillAsync(node.Store("app"), "big"),
+                    await FillAsync(node.Store("app"), null)
+                );
+            });
+            Assert.Equal((100, 9), accepted);
+        });
+    }
 
     [Fact]
     public void Many_keys_leave_half_of_the_hard_limit_to_functions() =>

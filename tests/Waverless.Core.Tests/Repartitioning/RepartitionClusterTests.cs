@@ -47,6 +47,60 @@ public sealed class RepartitionClusterTests
             );
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("t1")]
+    public void Paused_work_moves_to_other_partitions_and_runs_after_the_resume(string? key)
+    {
+        var (sim, partitions) = (new ClusterSim(1, 1, loop => new SimDatabase(loop)), 16);
+        sim.Functions = _ => TenantApp.Create(partitions, sim.Loop.Clock, sim.Violations);
+        sim.Run(async () =>
+        {
+            await PauseAsync(true);
+            Assert.True(
+                (
+                    await sim.Nodes[1]
+                        .CallAsync("shop/add", new TenantApp.Order("t1", 0, true).Json())
+                ).IsCompleted
+            );
+            await sim.Loop.DelayAsync(60);
+
+            partitions = 2;
+            await sim.LeaveAsync(1);
+            await sim.BootAsync(1);
+            await sim.Loop.DelayAsync(60);
+            var app = sim.Nodes[1].Node.Catalog.Current.Apps["shop"];
+            Assert.Equal((2, false), (app.Partitions.Count, app.LayoutGate.IsChanging));
+            await AssertCountsAsync(null);
+
+            await PauseAsync(false);
+            await sim.Loop.DelayAsync(60);
+            await AssertCountsAsync("1");
+        });
+
+        Task PauseAsync(bool isPaused) =>
+            sim.Nodes[1]
+                .On(() =>
+                    sim.Nodes[1]
+                        .Node.RuleStore.ChangeAsync(
+                            new("shop", null, key),
+                            _ => new(isPaused, null, null),
+                            default
+                        )
+                );
+
+        async Task AssertCountsAsync(string? count)
+        {
+            foreach (var kind in TenantApp.Kinds.Skip(1))
+            {
+                Assert.Equal(
+                    (kind, count),
+                    (kind, await sim.Nodes[1].GetAsync("shop", $"count_t1_{kind}"))
+                );
+            }
+        }
+    }
+
     [Fact]
     public void All_work_takes_effect_once_and_in_order_when_hosts_fail_during_repartitionings() =>
         SimSeeds.Run(

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Kv;
 using Waverless.Maintenance;
@@ -45,6 +46,33 @@ public sealed class BackupGuide : IDisposable
             var statistics = await maintenance.GetStatisticsAsync(ct);
             Assert.NotEmpty(statistics.Partitions);
         }
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.TriggersPaused)]
+    public async Task A_restore_brings_back_the_flow_rules_of_the_backup()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var backup = Path.Combine(_folder.FullName, "monday");
+        var dataFolder = Path.Combine(_folder.FullName, "data");
+        var acme = FlowTarget.ForApp("app").WithKey("acme");
+        await using (var host = await StartAsync(dataFolder))
+        {
+            var flow = host.Services.GetRequiredService<IFlowControl>();
+            await flow.PauseAsync(acme, ct);
+            await flow.SetWeightAsync(acme, 3, ct);
+            var maintenance = host.Services.GetRequiredService<IStoreMaintenance>();
+            Assert.True((await maintenance.VerifyAsync(ct)).IsSound);
+            await maintenance.BackupAsync(backup, ct);
+            await flow.ResumeAsync(acme, ct);
+            await flow.PauseAsync(FlowTarget.ForKey("later"), ct);
+        }
+
+        await WaverlessBackup.RestoreAsync(backup, dataFolder, ct);
+
+        await using var restored = await StartAsync(dataFolder);
+        var rules = await restored.Services.GetRequiredService<IFlowControl>().ListRulesAsync(ct);
+        Assert.Equal(new(acme, true, 3, null), Assert.Single(rules));
     }
 
     private static Task<GuideHost> StartAsync(string dataFolder) =>

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Entities;
 using Waverless.Flow;
+using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -16,6 +17,13 @@ namespace Waverless.Testing;
 
 [Entity("crate_{Id}", PartitionBy = nameof(Id))]
 internal sealed partial record Crate(string Id);
+
+[Functions("quota")]
+public sealed class SmallQuota
+{
+    [QueueTrigger, Function(BacklogPerKey = 1), PartitionBy("tenant")]
+    public static string Note([Sensitive] string tenant) => tenant;
+}
 
 /// <summary>Work has the fairness key and the priority of the work that started it.</summary>
 public sealed class InheritanceTests
@@ -228,6 +236,62 @@ public sealed class InheritanceTests
         await host.RunUntilIdleAsync();
 
         AssertSeen($"{Tenant} Low", "handler replay");
+    }
+
+    [Fact]
+    public async Task A_task_that_outlives_its_function_inherits_nothing()
+    {
+        var (ended, loop) = (new TaskCompletionSource(), Task.CompletedTask);
+        await using var host = await StartAsync(waverless =>
+            waverless.AddFunction(
+                "a/start",
+                (IJobs jobs) =>
+                {
+                    loop = SendLaterAsync(jobs);
+                },
+                f => f.OnMessage()
+            )
+        );
+        await host.Store("a").EnqueueTextAsync("start", "", Low);
+        await host.RunUntilIdleAsync();
+
+        ended.SetResult();
+        await loop;
+        await host.RunUntilIdleAsync();
+
+        AssertSeen(" Normal", "later");
+
+        async Task SendLaterAsync(IJobs jobs)
+        {
+            await ended.Task;
+            await jobs.EnqueueTextAsync("a/see", "later");
+        }
+    }
+
+    [Fact]
+    public async Task A_declared_quota_refuses_host_code_but_not_the_services_of_an_event_without_a_key()
+    {
+        await using var host = await StartAsync(waverless =>
+            waverless
+                .AddSmallQuota()
+                .AddFunction(
+                    "a/start",
+                    async (IJobs jobs) => await jobs.EnqueueTextAsync("quota/note", "secret"),
+                    f => f.OnMessage()
+                )
+        );
+        await host.Flow.PauseAsync(FlowTarget.ForApp("quota"));
+        await host.Store("quota").EnqueueTextAsync("note", "secret");
+        await host.Store("a").EnqueueTextAsync("start", "");
+        await host.RunUntilIdleAsync();
+
+        var refused = await host.Store("quota").EnqueueTextAsync("note", "secret");
+
+        Assert.Contains(
+            "'***' has 2 events for 'quota/note', and its quota is 1.",
+            refused.Reason,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

@@ -35,6 +35,9 @@ internal sealed class FairSchedule(FunctionQueue queue)
     /// <summary>Number of waiting and running events, in memory and on disk.</summary>
     public long Count { get; private set; }
 
+    /// <summary>Events without a key, plus one per key. No quota limits the number of keys.</summary>
+    public long SharedCount => _accounts.Count + (Find(null) is { } rest ? rest.Count - 1 : 0);
+
     public KeyAccount? Find(string? key) => _accounts.GetValueOrDefault(key ?? "");
 
     /// <summary>Returns the account for a new share.</summary>

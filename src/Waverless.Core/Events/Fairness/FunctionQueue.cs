@@ -59,6 +59,9 @@ internal sealed class FunctionQueue : ILimitWaiter
     /// <summary>Number of running invocations.</summary>
     public int Running { get; private set; }
 
+    /// <summary>The part of <see cref="FairSchedule.SharedCount"/> that a pause has left.</summary>
+    public long PausedBacklog { get; private set; }
+
     public bool HasLimits => !_limits.IsEmpty;
 
     /// <summary>Whether several events wait only because all slots of this node are taken.</summary>
@@ -359,6 +362,10 @@ internal sealed class FunctionQueue : ILimitWaiter
             }
         }
 
+        PausedBacklog =
+            IsPaused ? long.MaxValue
+            : PausedBacklog > 0 ? Math.Min(PausedBacklog, Schedule.SharedCount)
+            : 0;
         if (_wait is not null || IsHeld)
         {
             return null;

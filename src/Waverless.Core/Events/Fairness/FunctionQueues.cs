@@ -84,7 +84,8 @@ internal sealed class FunctionQueues
             ? QueueSurvey.Explain(queue, partition.Number, stored)
             : new(WaitReason.Partition);
 
-    private List<FunctionQueue> QueuesOf(string? app)
+    /// <summary>Returns the queues of an app, or with null those of all apps.</summary>
+    public List<FunctionQueue> QueuesOf(string? app)
     {
         lock (_lock)
         {

@@ -65,21 +65,25 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
     /// <inheritdoc cref="Backlog.CountShared"/>
     public long? CountShared(string app)
     {
-        if (!parts.Catalog.Current.Apps.TryGetValue(app, out var deployed))
+        var (shared, assigned, hasOthers, hasTooManyKeys) = (0L, 0L, false, false);
+        foreach (var queue in parts.Functions.QueuesOf(app))
         {
-            return null;
+            var isPaused = parts.Rules.IsPaused(queue.Address);
+            lock (queue.Lock)
+            {
+                var schedule = queue.Schedule;
+                var count = isPaused ? 0 : Math.Max(0, schedule.SharedCount - queue.PausedBacklog);
+                shared += count;
+                assigned += schedule.Count;
+                hasOthers |= count < schedule.Count;
+                hasTooManyKeys |= count > 0 && schedule.ShareCount > parts.Bounds.FairKeysMax / 2;
+            }
         }
 
-        var sets = new FunctionAddress(app, KeySet.Lane);
-        var (shared, hasOthers) = (parts.Functions.CountOf(sets, null), KeyedCountOf(sets) > 0);
-        foreach (var function in deployed.Functions.Values)
-        {
-            var isPaused = parts.Rules.IsPaused(function.Address);
-            hasOthers = hasOthers || isPaused || KeyedCountOf(function.Address) > 0;
-            shared += isPaused ? 0 : parts.Functions.CountOf(function.Address, null);
-        }
-
-        return hasOthers ? shared : null;
+        // No quota limits the events whose keys have no room in memory.
+        return !hasOthers ? null
+            : hasTooManyKeys ? shared + Math.Max(0, parts.Backlog.Of(app) - assigned)
+            : shared;
     }
 
     /// <summary>Returns the rejection of a new event. Null if the event is allowed.</summary>
@@ -131,8 +135,7 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
             && count >= keyMax
         )
         {
-            parts.Metrics.OverQuota(sets);
-            return KvRejection.KeyBacklog(sets, key, count, keyMax);
+            return Refuse(sets, key, count, keyMax);
         }
 
         CommitResult? refusal = null;
@@ -146,7 +149,8 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
 
     /// <summary>Returns the rejection of a commit with events from another node, or null.</summary>
     public CommitResult? CheckForwarded(string app, Commit commit, bool isRoot) =>
-        parts.Backlog.GetRejection(app, isRoot) ?? (isRoot ? Check(app, commit) : null);
+        parts.Backlog.GetRejection(app, isRoot)
+        ?? (isRoot && !commit.FollowsEvent ? Check(app, commit) : null);
 
     private CommitResult? Check(string app, Commit commit)
     {
@@ -191,13 +195,14 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
 
         // The app's total needs no lock, and is usually far below the quota.
         var count = total + elsewhere < max ? 0 : parts.Functions.CountOf(address, key) + elsewhere;
-        if (count < max)
-        {
-            return null;
-        }
+        return count < max ? null : Refuse(address, key, count, quota);
+    }
 
+    private CommitResult Refuse(FunctionAddress address, string key, long count, long quota)
+    {
         parts.Metrics.OverQuota(address);
-        return KvRejection.KeyBacklog(address, key, count, quota);
+        var isHidden = SensitiveFields.HidesKeys(parts.Catalog.Current, address.App);
+        return KvRejection.KeyBacklog(address, isHidden ? SensitiveFields.Mask : key, count, quota);
     }
 
     private CommitResult? CheckPaused(FunctionAddress function)

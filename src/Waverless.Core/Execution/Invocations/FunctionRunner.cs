@@ -57,6 +57,8 @@ internal sealed class FunctionRunner
 
     public required Lazy<StepQueues> StepQueues { get; init; }
 
+    public required FlowRules Rules { get; init; }
+
     public TimeProvider Time { get; }
 
     /// <summary>Stores the progress of jobs.</summary>

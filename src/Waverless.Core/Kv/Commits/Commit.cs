@@ -61,6 +61,9 @@ public sealed class Commit
     /// </summary>
     internal bool IsRoot { get; set; }
 
+    /// <inheritdoc cref="Events.TraceRef.FollowsEvent"/>
+    internal bool FollowsEvent { get; set; }
+
     /// <summary>
     /// This node's ownership of the partition, used as a fence when the node processes events. The
     /// commit is rejected if the ownership has ended, for example after a partition move. Null if no
@@ -145,7 +148,7 @@ public sealed class Commit
         _buffer.Clear();
         (Ownership, Transaction, Early, GuestThreads) = (null, null, null, null);
         (Basis, OnApplied) = (null, null);
-        IsRoot = MayBlock = IsAwaited = false;
+        IsRoot = FollowsEvent = MayBlock = IsAwaited = false;
     }
 
     /// <summary>Sets the command id, store time and catalog version.</summary>

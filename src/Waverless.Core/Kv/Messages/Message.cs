@@ -68,6 +68,9 @@ internal sealed record Message(
     /// <summary>Whether <see cref="PartitionKey"/> is final.</summary>
     public bool IsBound { get; init; }
 
+    /// <summary>Whether the fairness key in the options applies even if it is null.</summary>
+    public bool HasFinalKey { get; init; }
+
     /// <summary>Phrase that completes "the partition key ...". Null unless the key is invalid.</summary>
     public string? KeyError { get; init; }
 
@@ -134,11 +137,15 @@ internal sealed record Message(
     /// <summary>Returns the fairness key of a bound message. Null if it has none.</summary>
     /// <param name="inherited">Fairness key of the sender. Null if it has none.</param>
     public string? FairnessKeyWith(string? inherited) =>
-        Options.FairnessKey ?? inherited ?? FairnessKeys.Of(PartitionKey ?? Options.PartitionKey);
+        HasFinalKey
+            ? Options.FairnessKey
+            : Options.FairnessKey
+                ?? inherited
+                ?? FairnessKeys.Of(PartitionKey ?? Options.PartitionKey);
 
     /// <summary>Returns the message with a fairness key, unless the message names one.</summary>
     public Message WithDefaultKey(string? fairnessKey) =>
-        fairnessKey is null || Options.FairnessKey is not null
+        fairnessKey is null || HasFinalKey || Options.FairnessKey is not null
             ? this
             : this with
             {

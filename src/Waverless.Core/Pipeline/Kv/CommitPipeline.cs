@@ -180,7 +180,7 @@ internal sealed class CommitPipeline(
         }
 
         commit.Stamp(default, Math.Max(nowMs, commit.StoreTimeMs), snapshot.Version);
-        commit.IsRoot = origin.IsRoot && !origin.Trace.FollowsEvent;
+        (commit.IsRoot, commit.FollowsEvent) = (origin.IsRoot, origin.Trace.FollowsEvent);
         var rides = HasRoomToSpare(commit, origin);
         origin.Guard?.AppendTo(commit, partition);
         var finished = rides ? completions.TakeInto(commit, partition) : null;

@@ -76,4 +76,7 @@ internal interface IWorkflowHost
 
     /// <summary>Replaces the fairness key and the priority that the turn passes on.</summary>
     void SetFlow(in TraceRef flow);
+
+    /// <summary>The pauses that operators have set.</summary>
+    FlowRules Rules { get; }
 }

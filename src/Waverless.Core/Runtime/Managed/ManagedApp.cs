@@ -136,6 +136,8 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             await EndAsync(context);
         }
 
+        // A loop that the function has started can serve other keys.
+        FairnessScope.Replace(default);
         return result;
     }
 

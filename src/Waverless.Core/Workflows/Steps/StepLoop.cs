@@ -21,10 +21,11 @@ internal sealed class StepLoop(
 
     /// <summary>
     /// Whether further steps must begin in another invocation, because this invocation has used half of its
-    /// timeout or the node is stopping.
+    /// timeout, the workflow is paused, or the node is stopping.
     /// </summary>
     private bool ShouldYield =>
         turn.StoppingToken.IsCancellationRequested
+        || turn.IsPaused
         || turn.Host.Time.GetElapsedTime(turn.Call.StartTimestamp)
             > turn.Call.Function.Limits.Timeout / 2;
 

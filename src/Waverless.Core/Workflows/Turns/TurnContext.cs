@@ -51,6 +51,14 @@ internal sealed class TurnContext
 
     public FunctionAddress Address => Call.Address;
 
+    /// <summary>Whether the workflow's app, function or fairness key is paused.</summary>
+    public bool IsPaused =>
+        Host.Rules.PauseCount > 0
+        && (
+            Host.Rules.IsPaused(Address)
+            || (Call.FairnessKey is { } key && Host.Rules.IsPaused(Address, key))
+        );
+
     public long NowMs => Now.ToUnixTimeMilliseconds();
 
     public DateTimeOffset Now => Host.Time.GetUtcNow();

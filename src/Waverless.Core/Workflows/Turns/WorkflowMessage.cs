@@ -131,6 +131,18 @@ internal static class WorkflowMessage
             : Create(function, id, new WorkflowInput(WorkflowInputKind.Event, Name: name), data);
     }
 
+    /// <summary>Gives a message the key and priority of its workflow, for pauses and limits.</summary>
+    public static Message InFlowOf(Workflow workflow, Message message) =>
+        message with
+        {
+            HasFinalKey = true,
+            Options = message.Options with
+            {
+                FairnessKey = workflow.Flow.FairnessKey ?? workflow.PartitionKey,
+                Priority = (MessagePriority)workflow.Flow.Priority,
+            },
+        };
+
     /// <summary>Returns the function of a deployed workflow.</summary>
     /// <exception cref="ArgumentException">The function is not a workflow.</exception>
     public static DeployedFunction EnsureDeployed(CatalogSnapshot catalog, FunctionAddress function)

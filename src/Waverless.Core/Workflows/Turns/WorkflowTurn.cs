@@ -260,6 +260,16 @@ internal sealed class WorkflowTurn(
     private bool Receive(out List<HistoryItem> inputs)
     {
         inputs = [.. journal.Records.Waiting];
+        if (
+            inputs.Count > 0
+            && journal is { Status.State: WorkflowState.Running, History.Count: > 0 }
+            && turn.Input.Kind != WorkflowInputKind.Rewind
+        )
+        {
+            // A pause has held the inputs. The timeouts that follow them count from its end.
+            inputs = inputs.ConvertAll(item => item with { TimeMs = turn.NowMs });
+        }
+
         if (journal.Records.HasRecorded(turn.Cause))
         {
             // The message is already recorded: an earlier attempt to process it was interrupted.
@@ -304,6 +314,19 @@ internal sealed class WorkflowTurn(
                 journal.Records.AppendWaiting(turn.Cause, received);
             }
 
+            return false;
+        }
+
+        if (
+            received is { Kind: HistoryKind.Raised or HistoryKind.Cancelled }
+            && turn.IsPaused
+            && turn.Event.FairnessKey != turn.Call.FairnessKey
+            && turn.Host.Source?.Event.Progress is null
+        )
+        {
+            // The message had its sender's key. A message with the workflow's key waits in its place.
+            journal.Records.AppendWaiting(turn.Cause, received);
+            turn.Outbox.SendSelf(new(WorkflowInputKind.Wake), TimeSpan.Zero);
             return false;
         }
 

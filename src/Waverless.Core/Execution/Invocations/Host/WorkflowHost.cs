@@ -34,11 +34,13 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
 
     public WorkflowReports Reports => run.Runner.Listeners.Workflows;
 
+    public FlowRules Rules => run.Runner.Rules;
+
     public void SetFlow(in TraceRef flow)
     {
         run.Call.SetFlow(flow);
         run.Trace = run.Trace.WithFlowOf(run.Call.Inherited);
-        FairnessScope.Enter(run.Call.Inherited);
+        FairnessScope.Replace(run.Call.Inherited);
     }
 
     public Lazy<StepQueues> StepQueues => run.Runner.StepQueues;
