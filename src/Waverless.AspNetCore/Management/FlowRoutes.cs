@@ -138,7 +138,7 @@ internal sealed class FlowRoutes(NodeAccess node)
     private static LimitRate? Rate(string text) =>
         text.Split('/') is [var first, var second]
         && Number<int>(first) is { } count
-        && DurationSyntax.Parse(second) is { } period
+        && (DurationSyntax.Parse(second) ?? DurationSyntax.Parse($"1{second}")) is { } period
             ? new(count, period)
             : null;
 

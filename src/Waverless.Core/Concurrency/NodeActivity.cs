@@ -28,6 +28,15 @@ internal sealed class NodeActivity
         }
     }
 
+    /// <summary>Records that running work has made progress.</summary>
+    public void Progress()
+    {
+        lock (_lock)
+        {
+            _changes++;
+        }
+    }
+
     /// <summary>Records the end of work.</summary>
     public void Exit()
     {

@@ -154,6 +154,11 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
     /// <summary>Sets or stops a timer. Returns false if the clock runs at normal speed.</summary>
     public bool TrySet(TestTimer timer, TimeSpan dueTime, TimeSpan period)
     {
+        if (timer.IsFunctionTimer)
+        {
+            activity.Progress();
+        }
+
         bool isDue;
         lock (_lock)
         {
@@ -191,6 +196,12 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
 
     public void Remove(TestTimer timer)
     {
+        if (timer.IsFunctionTimer)
+        {
+            // The function continues, also if a timer of the node has cancelled its wait.
+            activity.Progress();
+        }
+
         lock (_lock)
         {
             _waiting.Remove(timer);

@@ -266,10 +266,16 @@ public sealed class EventValueTests
             async owner =>
             {
                 await owner.SetAsync("shop", "order_1", "one");
-                await _sim.UntilAsync(() => _seen.Count == 1);
-                await owner.SetAsync("shop", "order_2", "two");
                 await DrainedAsync();
-                Assert.Equal(["one", "two"], _seen);
+
+                // A call takes the slot, because the owner holds back events behind its own events.
+                var call = owner.CallAsync("shop/count", "order_1");
+                await _sim.UntilAsync(() => _seen.Count == 2);
+                _sent.Clear();
+                await owner.SetAsync("shop", "order_2", "two");
+                await call;
+                await DrainedAsync();
+                Assert.Equal(["one", "one", "two"], _seen);
                 Assert.Equal(1, Count(ClusterMessages.Get));
             },
             f => f.Concurrency(1),

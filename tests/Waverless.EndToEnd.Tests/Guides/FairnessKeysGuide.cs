@@ -59,7 +59,12 @@ public sealed class FairnessKeysGuide
 
     private static async Task EnqueueAsync(IKvStore store, string url)
     {
-        await store.EnqueueTextAsync("send", url, new MessageOptions { FairnessKey = "acme" });
+        var options = new MessageOptions { FairnessKey = "acme" };
+        var result = await store.EnqueueTextAsync("send", url, options);
+        if (!result.IsCommitted)
+        {
+            throw new InvalidOperationException(result.Reason);
+        }
     }
 
     private Task SendAsync() => _open.Task;

@@ -180,6 +180,7 @@ internal sealed class FunctionQueue : ILimitWaiter
     public void End(in EventRun run, TimeSpan elapsed)
     {
         var lane = run.Lane;
+        _parts.Activity?.Progress();
         bool isEmpty;
         lock (Lock)
         {

@@ -180,6 +180,17 @@ internal sealed class LimitBucket(LimitState limit, string? key)
         }
     }
 
+    /// <summary>
+    /// Returns whether events or steps wait, and calls wait for less than half of the limit.
+    /// </summary>
+    public bool HasTurnForCall()
+    {
+        var ofCalls = Waiters
+            .Where(place => place.Ticket.Waiter is LimitCall)
+            .Sum(place => place.Cost);
+        return ofCalls < WaitingCost && 2 * ofCalls < Math.Max(RateMax, SlotsMax);
+    }
+
     public bool CanForget(long now)
     {
         Window.Trim(now);

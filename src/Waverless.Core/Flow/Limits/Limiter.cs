@@ -149,6 +149,24 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
         }
     }
 
+    /// <summary>Returns whether a refused call should wait, because a backlog takes every permit.</summary>
+    public bool IsTakenByBacklog(FlowWait wait, string? key)
+    {
+        lock (parts.Gate)
+        {
+            return !parts.IsClockFrozen
+                && wait
+                    is {
+                        Reason: WaitReason.LimitRate or WaitReason.LimitConcurrency,
+                        Limit: { } name
+                    }
+                && _limits
+                    .GetValueOrDefault(name)
+                    ?.Find(wait.IsForKey ? key ?? "" : null)
+                    ?.HasTurnForCall() == true;
+        }
+    }
+
     /// <summary>Reports the state of buckets to the ledger, which has asked for it.</summary>
     public void Recall(IEnumerable<BucketId> buckets)
     {

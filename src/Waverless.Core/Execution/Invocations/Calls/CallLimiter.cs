@@ -7,9 +7,12 @@ namespace Waverless.Invocations;
 /// <summary>Takes the named limits for calls, and for runs that are repeated after a conflict.</summary>
 internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
 {
+    /// <summary>Longest time that a call from outside waits for its turn between events.</summary>
+    private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(2);
+
     /// <summary>Returns the permit of a call, or null and the call's result.</summary>
     /// <remarks>
-    /// Only a nested call waits. A call under a limit of its caller shares the caller's slot, because
+    /// A call under a limit of its caller shares the caller's slot, because
     /// callers that hold all slots would otherwise wait forever.
     /// </remarks>
     public async ValueTask<(LimitPermit? Permit, InvocationResult Refusal)> AcquireAsync(
@@ -27,12 +30,13 @@ internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
 
         var isNested = call.CallDepth > 0 || uses != call.Function.LimitedBy;
         var (permit, wait) = await TakeAsync(uses, TimeSpan.Zero, ct);
-        if (
-            permit is null
-            && isNested
-            && WaitMax() is var waitMax
-            && !(wait.Until > runner.Time.GetUtcNow() + waitMax)
-        )
+        var waitMax =
+            permit is not null ? TimeSpan.Zero
+            : isNested ? WaitMax()
+            : runner.Limiter.IsTakenByBacklog(wait, call.FairnessKey)
+                ? TimeSpan.FromTicks(Math.Min(TurnTimeout.Ticks, WaitMax().Ticks))
+            : TimeSpan.Zero;
+        if (waitMax > TimeSpan.Zero && !(wait.Until > runner.Time.GetUtcNow() + waitMax))
         {
             (permit, wait) = await TakeAsync(uses, waitMax, ct);
         }

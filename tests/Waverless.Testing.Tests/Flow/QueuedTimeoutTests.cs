@@ -1,0 +1,36 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Kv;
+using Waverless.Runtime;
+using Waverless.Runtime.Managed;
+
+namespace Waverless.Testing.Flow;
+
+public sealed class QueuedTimeoutTests
+{
+    [Fact]
+    [ExpectsLog(LogId.EventFailed)]
+    public async Task The_next_event_starts_before_the_clock_passes_the_timeout_that_freed_its_slot()
+    {
+        var starts = new ConcurrentQueue<DateTimeOffset>();
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.AddFunction(
+                "app/work",
+                ([Inject] TimeProvider time, CancellationToken ct) =>
+                {
+                    starts.Enqueue(time.GetUtcNow());
+                    return starts.Count == 1
+                        ? Task.Delay(TimeSpan.FromHours(1), time, ct)
+                        : Task.CompletedTask;
+                },
+                f => f.OnMessage().Concurrency(1).Timeout(TimeSpan.FromSeconds(2))
+            )
+        );
+        await host.Store("app")
+            .CommitAsync(new KvBatch().Enqueue("work", "a"u8).Enqueue("work", "b"u8));
+
+        await host.AdvanceAsync(TimeSpan.FromSeconds(40));
+
+        Assert.Equal(TimeSpan.FromSeconds(2), starts.ElementAt(1) - starts.First());
+    }
+}
