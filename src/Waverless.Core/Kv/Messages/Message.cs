@@ -137,11 +137,7 @@ internal sealed record Message(
     /// <summary>Returns the fairness key of a bound message. Null if it has none.</summary>
     /// <param name="inherited">Fairness key of the sender. Null if it has none.</param>
     public string? FairnessKeyWith(string? inherited) =>
-        HasFinalKey
-            ? Options.FairnessKey
-            : Options.FairnessKey
-                ?? inherited
-                ?? FairnessKeys.Of(PartitionKey ?? Options.PartitionKey);
+        Options.FairnessKey ?? inherited ?? FairnessKeys.Of(PartitionKey ?? Options.PartitionKey);
 
     /// <summary>Returns the message with a fairness key, unless the message names one.</summary>
     public Message WithDefaultKey(string? fairnessKey) =>

@@ -90,8 +90,9 @@ internal readonly ref struct MessageAppender(
                     : null
             );
         var priority = (byte?)options.NamedPriority ?? origin.Trace.Priority;
-        var trace = origin
-            .Trace.Named(options.FairnessKey)
+        var sender = message.HasFinalKey ? origin.Trace with { FairnessKey = null } : origin.Trace;
+        var trace = sender
+            .Named(options.FairnessKey)
             .OrImplied(message.PartitionKey ?? options.PartitionKey) with
         {
             Priority = priority,
