@@ -10,8 +10,14 @@ using Waverless.Workflows;
 
 namespace Waverless.Hosting;
 
+public interface ILimited
+{
+    [Limit("d", Cost = 8), Limit("i", Cost = 6)]
+    string Run();
+}
+
 [Limit("a"), Limit("b", Cost = 2)]
-public abstract class LimitedBase
+public abstract class LimitedBase : ILimited
 {
     [Limit("c", Cost = 3), Limit("d")]
     public virtual string Run() => "base";
@@ -34,11 +40,12 @@ public sealed class NamedLimitTests
         await using var node = await TestNode.StartAsync(w =>
         {
             Array.ForEach(
-                ["a", "b", "c", "d", "e"],
+                ["a", "b", "c", "d", "e", "i"],
                 name => w.AddLimit(name, limit => limit.Concurrency(9))
             );
             w.UseMemory()
                 .AddLimitedFunctions()
+                .AddFunction("limited/contract", ((ILimited)new LimitedFunctions()).Run)
                 .AddFunction("limited/reflected", new LimitedFunctions().Run);
             w.ConfigureApp("limited", app => app.Defaults(f => f.Limit("a", 7).Limit("e")));
         });
@@ -47,7 +54,7 @@ public sealed class NamedLimitTests
             node.Node.Catalog.Current.Apps["limited"].Manifest.Functions,
             function =>
                 Assert.Equal(
-                    "d5 c3 b4 a1 e1",
+                    "d5 c3 i6 b4 a1 e1",
                     string.Join(' ', function.LimitedBy.Select(use => $"{use.Name}{use.Cost}"))
                 )
         );
@@ -159,8 +166,10 @@ public sealed class NamedLimitTests
         Assert.Contains(expected, failure.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_step_that_waits_for_a_limit_continues_after_a_restart()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_step_that_waits_for_a_limit_continues_after_a_restart(int hoursLater)
     {
         using var folder = new TempFolder();
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
@@ -177,7 +186,7 @@ public sealed class NamedLimitTests
             await node.Host.StopAsync();
         }
 
-        time.Advance(Hour);
+        time.Advance(hoursLater * Hour);
         await using var restarted = await StartAsync(rate: 9);
         await Eventually.HoldsAsync(async () =>
             (await restarted.Node.Workflows.FindAsync("app/flow", id))!.State

@@ -54,7 +54,7 @@ internal sealed class BacklogReports(
         }
 
         Interlocked.Exchange(ref _isArmed, false);
-        if (Update(null) || node.Backlog.All.Any(app => app.Count > 0))
+        if (Update(null) || node.Commits.Quotas.HasBacklog)
         {
             Arm();
         }

@@ -1,9 +1,10 @@
 namespace Waverless.Functions;
 
-/// <summary>Counts each run of the function against a limit that the host has declared.</summary>
+/// <summary>Counts each run of a function or step against a limit that the host has declared.</summary>
 /// <remarks>
-/// Events wait for the limit, and HTTP callers get the status 429. The limits of a method, its class and
-/// their bases all apply. If several of them name the same limit, the nearest one sets the cost.
+/// Events wait for the limit, and HTTP callers get the status 429. The limits of a method, the interface
+/// methods that it implements, its class and their bases all apply. If several of them name the same limit,
+/// the nearest one sets the cost. A direct call of the method is not limited.
 /// </remarks>
 /// <param name="name">Name of the limit, as passed to <c>AddLimit</c>.</param>
 [AttributeUsage(AttributeTargets.Method | AttributeTargets.Class, AllowMultiple = true)]

@@ -32,6 +32,7 @@ internal sealed class NodeEvents
             Backlog = node.Backlog,
             Rules = node.Rules,
             Limiter = node.Limiter,
+            HasHostLimits = !settings.Limits.IsEmpty,
             Cascades = node.Cascades,
             Time = parts.Time,
             Tasks = node.Tasks,

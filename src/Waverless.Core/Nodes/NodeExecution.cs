@@ -35,7 +35,9 @@ internal sealed class NodeExecution
             Jobs = writes.Jobs,
             Limiter = node.Limiter,
             Rules = node.Rules,
-            StepQueues = new(() => new(node.Limiter, node.Limits, node.Rules, node.Tasks)),
+            StepQueues = new(() =>
+                new(node.Limiter, node.Limits, node.Rules, node.Tasks, events.Parts.Functions.Steps)
+            ),
             Retries = events.Retries,
             Transactions = new TransactionMetrics(parts.Meters, parts.Labels),
             Listeners = CreateListeners(node),

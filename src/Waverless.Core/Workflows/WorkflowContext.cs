@@ -119,39 +119,19 @@ public sealed class WorkflowContext
     /// <param name="options">Settings for retries. Null to use the function's settings.</param>
     /// <exception cref="StepFailedException">The step failed and will not be retried.</exception>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
-    public async Task<T> Step<T>(
+    public Task<T> Step<T>(
         string name,
         Func<CancellationToken, Task<T>> run,
         JsonTypeInfo<T> type,
         StepOptions? options = null
-    )
-    {
-        ArgumentNullException.ThrowIfNull(run);
-        var json = Serializer;
-        var ended = await TurnScheduler.ContinueInline(
-            Turn.BeginStep(
-                name,
-                async ct => WorkflowOperations.SerializeResult(json, name, await run(ct), type),
-                options
-            )
-        );
-        return json.Read(ended!.Data.Span, type);
-    }
+    ) => RunStep(name, run, run, type, options);
 
     /// <inheritdoc
     /// cref="Step{T}(string, Func{CancellationToken, Task{T}}, JsonTypeInfo{T}, StepOptions?)"/>
     public Task Step(string name, Func<CancellationToken, Task> run, StepOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(run);
-        return Turn.BeginStep(
-            name,
-            async ct =>
-            {
-                await run(ct);
-                return [];
-            },
-            options
-        );
+        return RunStep(name, run, run, options);
     }
 
     /// <inheritdoc
@@ -159,7 +139,7 @@ public sealed class WorkflowContext
     public Task Step(string name, Func<Task> run, StepOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(run);
-        return Step(name, _ => run(), options);
+        return RunStep(name, run, _ => run(), options);
     }
 
     /// <inheritdoc
@@ -179,7 +159,7 @@ public sealed class WorkflowContext
     public Task<T> Step<T>(string name, Func<Task<T>> run, StepOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(run);
-        return Step(name, _ => run(), WebJson.TypeOf<T>(), options);
+        return RunStep(name, run, _ => run(), WebJson.TypeOf<T>(), options);
     }
 
     /// <summary>
@@ -472,4 +452,42 @@ public sealed class WorkflowContext
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public void ContinueAsNew<T>(T input) => ContinueAsNew(input, WebJson.TypeOf<T>());
+
+    private Task<HistoryItem?> RunStep(
+        string name,
+        Delegate declaration,
+        Func<CancellationToken, Task> run,
+        StepOptions? options
+    ) =>
+        Turn.BeginStep(
+            name,
+            declaration,
+            async ct =>
+            {
+                await run(ct);
+                return [];
+            },
+            options
+        );
+
+    private async Task<T> RunStep<T>(
+        string name,
+        Delegate declaration,
+        Func<CancellationToken, Task<T>> run,
+        JsonTypeInfo<T> type,
+        StepOptions? options
+    )
+    {
+        ArgumentNullException.ThrowIfNull(run);
+        var json = Serializer;
+        var ended = await TurnScheduler.ContinueInline(
+            Turn.BeginStep(
+                name,
+                declaration,
+                async ct => WorkflowOperations.SerializeResult(json, name, await run(ct), type),
+                options
+            )
+        );
+        return json.Read(ended!.Data.Span, type);
+    }
 }

@@ -32,8 +32,7 @@ internal static class SettingsReader
     private static IEnumerable<string> Limits(IMethodSymbol method)
     {
         var nearer = new HashSet<string>();
-        ISymbol? symbol = method;
-        while (symbol is not null)
+        foreach (var symbol in LimitSources(method))
         {
             var own = symbol
                 .GetAttributes()
@@ -45,11 +44,31 @@ internal static class SettingsReader
                 var cost = limit.NamedArguments.FirstOrDefault(one => one.Key == "Cost").Value;
                 yield return $".Limit({Text(limit)}, {Number(cost.Value ?? 1)})";
             }
-
-            symbol = symbol is IMethodSymbol overriding
-                ? (ISymbol?)overriding.OverriddenMethod ?? method.ContainingType
-                : ((ITypeSymbol)symbol).BaseType;
         }
+    }
+
+    /// <summary>Returns a method, its bases, its interface methods and its classes, nearest first.</summary>
+    private static List<ISymbol> LimitSources(IMethodSymbol method)
+    {
+        var sources = new List<ISymbol>();
+        for (var one = method; one is not null; one = one.OverriddenMethod)
+        {
+            sources.Add(one);
+        }
+
+        var implemented =
+            from contract in method.ContainingType.AllInterfaces
+            from member in contract.GetMembers(method.Name)
+            let target = method.ContainingType.FindImplementationForInterfaceMember(member)
+            where sources.Exists(one => SymbolEqualityComparer.Default.Equals(one, target))
+            select member;
+        sources.AddRange(implemented.ToList());
+        for (var type = method.ContainingType; type is not null; type = type.BaseType)
+        {
+            sources.Add(type);
+        }
+
+        return sources;
     }
 
     private static IEnumerable<string> Calls(AttributeData attribute) =>

@@ -183,7 +183,7 @@ public sealed class PauseTests
                 .EnqueueTextAsync(
                     "send",
                     "x",
-                    new() { FairnessKey = i < 10_000 ? "large" : "small" }
+                    new() { FairnessKey = i < 10_000 ? "large" : "small", Delay = Hour }
                 );
         }
 

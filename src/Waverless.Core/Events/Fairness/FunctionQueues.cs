@@ -14,6 +14,8 @@ internal sealed class FunctionQueues
     // The order of the dictionary differs between processes, and a simulation must be repeatable.
     private readonly List<FunctionQueue> _inOrder = [];
 
+    public StepBacklog Steps { get; } = new();
+
     /// <summary>Creates a lane in the queue of its function.</summary>
     public FunctionLane AddLane(PartitionInbox inbox, string function, EventParts parts)
     {
@@ -56,7 +58,9 @@ internal sealed class FunctionQueues
     public List<QueueState> Describe(string? app, int keysMax) =>
         [
             .. QueuesOf(app)
-                .Select(queue => QueueSurvey.Describe(queue, keysMax))
+                .Select(queue =>
+                    QueueSurvey.Describe(queue, Steps.Describe(queue.Address), keysMax)
+                )
                 .OfType<QueueState>(),
         ];
 
@@ -78,10 +82,16 @@ internal sealed class FunctionQueues
         }
     }
 
+    /// <inheritdoc cref="KeyPlaces.Of"/>
+    public KeyPlaces? Locate(PartitionId partition, string function, Func<string, bool> isWanted) =>
+        _queues.TryGetValue(new(partition.App, function), out var queue)
+            ? KeyPlaces.Of(queue, partition.Number, isWanted)
+            : null;
+
     /// <summary>Returns what a stored event of this node waits for. Null if the event is running.</summary>
     public FlowWait? Explain(PartitionId partition, string function, PendingEvent stored) =>
         _queues.TryGetValue(new(partition.App, function), out var queue)
-            ? QueueSurvey.Explain(queue, partition.Number, stored)
+            ? QueueSurvey.Explain(queue, Steps, partition.Number, stored)
             : new(WaitReason.Partition);
 
     /// <summary>Returns the queues of an app, or with null those of all apps.</summary>

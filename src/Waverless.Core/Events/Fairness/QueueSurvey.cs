@@ -7,17 +7,17 @@ namespace Waverless.Events;
 internal static class QueueSurvey
 {
     /// <summary>Returns the state of a queue. Null if it has no events.</summary>
-    public static QueueState? Describe(FunctionQueue queue, int keysMax)
+    public static QueueState? Describe(FunctionQueue queue, List<WaitingSteps> steps, int keysMax)
     {
         lock (queue.Lock)
         {
             var isComplete = !queue.Lanes.Exists(lane => lane.Spill.HasUnseen);
-            if (queue.Schedule.Count == 0 && isComplete)
+            if (queue.Schedule.Count == 0 && steps.Count == 0 && isComplete)
             {
                 return null;
             }
 
-            var keys = new Dictionary<KeyAccount, Sum>();
+            var keys = new Dictionary<string, Sum>(StringComparer.Ordinal);
             var total = default(Sum);
             foreach (var lane in queue.Lanes)
             {
@@ -37,24 +37,45 @@ internal static class QueueSurvey
                 }
             }
 
+            foreach (var waiting in steps)
+            {
+                var wait = queue.WaitOf(waiting.Key) ?? waiting.Wait;
+                CollectionsMarshal
+                    .GetValueRefOrAddDefault(keys, waiting.Key ?? "", out _)
+                    .Add(waiting, wait);
+                total.Add(waiting, wait);
+            }
+
             var largest = keys.OrderByDescending(key => key.Value.Count)
-                .ThenBy(key => key.Key.Key, StringComparer.Ordinal)
+                .ThenBy(key => key.Key, StringComparer.Ordinal)
                 .Take(keysMax)
-                .Select(key => key.Value.ToState(key.Key.Key, key.Key.Running));
+                .Select(key =>
+                    key.Value.ToState(
+                        key.Key is "" ? null : key.Key,
+                        queue.Schedule.Find(key.Key)?.Running ?? 0
+                    )
+                );
             return new(queue.Address, total.ToState(null, queue.Running), [.. largest], isComplete);
 
             void Add(LaneShare share, long count, long sinceMs, PendingEvent? pending)
             {
                 CollectionsMarshal
-                    .GetValueRefOrAddDefault(keys, share.Account, out _)
+                    .GetValueRefOrAddDefault(keys, share.Account.Key ?? "", out _)
                     .Add(share, count, sinceMs, pending);
                 total.Add(share, count, sinceMs, pending);
             }
         }
     }
 
-    public static FlowWait? Explain(FunctionQueue queue, int partition, PendingEvent stored)
+    public static FlowWait? Explain(
+        FunctionQueue queue,
+        StepBacklog steps,
+        int partition,
+        PendingEvent stored
+    )
     {
+        var check = StepChecks.Of(stored);
+        var limit = check is var (id, dueMs) ? steps.Explain(queue.Address, id, dueMs) : null;
         lock (queue.Lock)
         {
             if (queue.Lanes.Find(lane => lane.Inbox.Id.Number == partition) is not { } lane)
@@ -69,7 +90,9 @@ internal static class QueueSurvey
 
             if (stored.Position.DueMs > lane.NowMs)
             {
-                return DueWait(stored);
+                return check is null ? DueWait(stored)
+                    : limit is null ? null
+                    : queue.WaitOf(stored.Record.FairnessKey) ?? limit;
             }
 
             lane.Scope(stored);
@@ -109,6 +132,7 @@ internal static class QueueSurvey
         private LaneShare? _share;
         private PendingEvent? _next;
         private (EventStage, bool) _rank;
+        private FlowWait? _stepWait;
 
         public long Count { get; private set; }
 
@@ -132,7 +156,20 @@ internal static class QueueSurvey
             }
         }
 
+        public void Add(WaitingSteps steps, FlowWait wait)
+        {
+            _oldestMs = Count == 0 ? steps.OldestMs : Math.Min(_oldestMs, steps.OldestMs);
+            Count += steps.Count;
+            _stepWait = _stepWait is { IsForKey: false } ? _stepWait : wait;
+        }
+
         public readonly KeyState ToState(string? key, int running) =>
-            new(key, Count, running, _oldestMs, _share is null ? null : WaitOf(_share, _next));
+            new(
+                key,
+                Count,
+                running,
+                _oldestMs,
+                _stepWait ?? (_share is null ? null : WaitOf(_share, _next))
+            );
     }
 }

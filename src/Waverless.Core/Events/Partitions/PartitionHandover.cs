@@ -127,12 +127,16 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
     /// </summary>
     public void End() => parts.Switch.End();
 
-    private static async Task RunAsync(List<FunctionLane> lanes, CancellationToken ct)
+    private async Task RunAsync(List<FunctionLane> lanes, CancellationToken ct)
     {
         foreach (var lane in lanes)
         {
             await lane.RecoverAsync(ct);
             lane.Inbox.Debouncers?.Wake();
+            if (parts.HasHostLimits)
+            {
+                StepChecks.Recover(lane, parts);
+            }
         }
     }
 }

@@ -26,6 +26,11 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
 
     private volatile Dictionary<(FunctionAddress, string), long>? _elsewhere;
 
+    /// <summary>Whether events or workflows wait on this node.</summary>
+    public bool HasBacklog => WaitingWorkflows > 0 || parts.Backlog.All.Any(app => app.Count > 0);
+
+    private int WaitingWorkflows => parts.Functions.Steps.Count;
+
     /// <summary>Replaces the counts of the other nodes.</summary>
     public void SetElsewhere(IEnumerable<KeyBacklog> counts)
     {
@@ -44,17 +49,19 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
         var factor = ReportDivisor * nodes;
         var lowest = parts.Rules.All.Min(rule => rule.Value.BacklogMax) ?? long.MaxValue;
         bool MayReport(DeployedFunction function) =>
-            KeyedCountOf(function.Address) * factor >= Math.Min(DeclaredBy(function), lowest);
+            (KeyedCountOf(function.Address) + (function.Manifest.IsWorkflow ? WaitingWorkflows : 0))
+                * factor
+            >= Math.Min(DeclaredBy(function), lowest);
         var catalog = parts.Catalog.Current;
         var counts =
             from app in parts.Backlog.All
-            where app.Count > 0
+            where app.Count + WaitingWorkflows > 0
             let functions = catalog.Apps.GetValueOrDefault(app.App)?.Functions
             where functions is not null && functions.Values.Any(MayReport)
             from queue in parts.Functions.Describe(app.App, ReportedKeysMax)
             where functions.ContainsKey(queue.Function.Function)
             from key in queue.Keys.Select(state => state.Key).OfType<string>()
-            let count = parts.Functions.CountOf(queue.Function, key)
+            let count = CountOf(queue.Function, key)
             let fill = (double)count / QuotaOf(functions[queue.Function.Function], key)
             where fill * factor >= 1
             orderby fill descending
@@ -194,7 +201,8 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
         );
 
         // The app's total needs no lock, and is usually far below the quota.
-        var count = total + elsewhere < max ? 0 : parts.Functions.CountOf(address, key) + elsewhere;
+        var count =
+            total + WaitingWorkflows + elsewhere < max ? 0 : CountOf(address, key) + elsewhere;
         return count < max ? null : Refuse(address, key, count, quota);
     }
 
@@ -216,6 +224,9 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
         parts.Metrics.OverQuota(function);
         return KvRejection.PausedBacklog(function, count, parts.Backlog.SoftMax);
     }
+
+    private long CountOf(FunctionAddress function, string key) =>
+        parts.Functions.CountOf(function, key) + parts.Functions.Steps.CountOf(function, key);
 
     private long KeyedCountOf(FunctionAddress function) =>
         parts.Functions.CountOf(function) - parts.Functions.CountOf(function, null);

@@ -27,6 +27,9 @@ internal sealed record EventParts
 
     public required Limiter Limiter { get; init; }
 
+    /// <summary>Whether the host declares named limits. Workflow steps can use no others.</summary>
+    public bool HasHostLimits { get; init; }
+
     public FunctionQueues Functions { get; } = new();
 
     public required CascadeRegistry Cascades { get; init; }

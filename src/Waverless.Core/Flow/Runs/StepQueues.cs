@@ -14,24 +14,25 @@ internal sealed class StepQueues(
     Limiter limiter,
     LimitCatalog declared,
     FlowRules rules,
-    BackgroundTasks tasks
+    BackgroundTasks tasks,
+    StepBacklog backlog
 )
 {
     /// <summary>Maximum number of workflows with tickets. Others continue at their next check.</summary>
     public const int WorkflowsMax = 100_000;
 
-    /// <summary>Maximum number of permits per queue that are not claimed yet.</summary>
-    private const int UnclaimedMax = 8;
+    /// <summary>Longest delay of the message that makes a waiting workflow check again.</summary>
+    public const long CheckDelayMsMax = 600_000;
 
     private const long CheckDelayMsMin = 10_000;
-    private const long CheckDelayMsMax = 600_000;
     private const long CheckDelayMsPerWorkflow = 200;
 
     private static readonly TimeSpan ClaimTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly Lock _lock = new();
-    private readonly Dictionary<(FunctionAddress, string), WaitingWorkflow> _workflows = [];
-    private readonly Dictionary<(string Group, string? Key), TicketQueue> _queues = [];
+    private readonly Lock _lock = backlog.Lock;
+    private readonly Dictionary<(FunctionAddress, string), WaitingWorkflow> _workflows =
+        backlog.Workflows;
+    private readonly Dictionary<(FunctionAddress, string), StepGroup> _groups = [];
 
     public LimitCatalog Declared => declared;
 
@@ -57,6 +58,8 @@ internal sealed class StepQueues(
             }
 
             (workflow.Signal, workflow.Resume, workflow.Moved) = (signal, resume, moved);
+            workflow.OnMoved.Unregister();
+            Update(workflow);
             return workflow;
         }
     }
@@ -89,16 +92,21 @@ internal sealed class StepQueues(
                 return ticket.Permit is null ? null : Claim(ticket);
             }
 
-            var queue = _queues.GetValueOrDefault((group, key)) ?? new(this, group, uses, key);
+            var steps =
+                _groups.GetValueOrDefault((workflow.Function, group))
+                ?? new(this, rules, workflow.Function, group, uses);
+            var queue = steps.Queues.GetValueOrDefault(key ?? "") ?? new(steps, key);
             if (queue.Waiting.Count == 0 && TryAcquire(queue) is { } permit)
             {
                 return permit;
             }
 
-            _queues[(group, key)] = queue;
-            ticket = new(workflow, queue);
+            _groups[(workflow.Function, group)] = steps;
+            steps.Queues[key ?? ""] = queue;
+            ticket = new(workflow, queue, tasks.NowMs);
             ticket.Place = queue.Waiting.AddLast(ticket);
             workflow.Tickets.Add(ticket);
+            steps.Place(queue);
             return null;
         }
     }
@@ -133,7 +141,7 @@ internal sealed class StepQueues(
             foreach (var ticket in workflow.Tickets.ToArray())
             {
                 if (
-                    groups?.Contains(ticket.Queue.Group) == false
+                    groups?.Contains(ticket.Queue.Group.Name) == false
                     || _workflows.Count > WorkflowsMax
                 )
                 {
@@ -145,11 +153,49 @@ internal sealed class StepQueues(
                 }
             }
 
-            RemoveIfIdle(workflow);
+            Update(workflow);
+            if (workflow.Tickets.Count > 0)
+            {
+                workflow.OnMoved.Unregister();
+                workflow.OnMoved = workflow.Moved.UnsafeRegister(
+                    _ => tasks.Start(() => DropIfMoved(workflow)),
+                    null
+                );
+            }
         }
     }
 
-    private LimitPermit? Claim(Ticket ticket)
+    /// <summary>Takes the permits that a limit offers to a key, or with null to the whole group.</summary>
+    public void Wake(StepGroup group, TicketQueue? queue)
+    {
+        lock (_lock)
+        {
+            group.SetWait(queue, null);
+            Grant(group);
+        }
+    }
+
+    private Task DropIfMoved(WaitingWorkflow workflow)
+    {
+        lock (_lock)
+        {
+            while (
+                workflow
+                    is {
+                        Signal: null,
+                        Moved.IsCancellationRequested: true,
+                        Tickets: [var ticket, ..]
+                    }
+            )
+            {
+                Discard(ticket);
+            }
+        }
+
+        return Task.CompletedTask;
+    }
+
+    private LimitPermit? Claim(StepTicket ticket)
     {
         var queue = ticket.Queue;
         if (ticket.Permit!.CanStart())
@@ -157,39 +203,33 @@ internal sealed class StepQueues(
             return Remove(ticket);
         }
 
-        var next = new Ticket(ticket.Workflow, queue);
+        var next = new StepTicket(ticket.Workflow, queue, ticket.SinceMs);
         next.Place = queue.Waiting.AddFirst(next);
         ticket.Workflow.Tickets.Add(next);
         Discard(ticket);
         return null;
     }
 
-    private void Wake(TicketQueue queue)
-    {
-        lock (_lock)
-        {
-            queue.IsRefused = false;
-            Grant(queue);
-        }
-    }
-
     private LimitPermit? TryAcquire(TicketQueue queue)
     {
+        var group = queue.Group;
         LimitPermit? permit = null;
-        queue.IsRefused =
-            queue.IsRefused
-            || !limiter.TryAcquire(queue.Uses, queue.Key, queue, queue, out permit, out _);
+        if (
+            (group.Wait ?? queue.Wait) is null
+            && !limiter.TryAcquire(group.Uses, queue.Key, group, queue, out permit, out var wait)
+        )
+        {
+            group.SetWait(wait.IsForKey ? queue : null, wait);
+        }
+
         return permit;
     }
 
-    private void Grant(TicketQueue queue)
+    private void Grant(StepGroup group)
     {
-        while (
-            queue.Waiting.First?.Value is { } ticket
-            && queue.Unclaimed < UnclaimedMax
-            && !tasks.IsStopping
-        )
+        while (group is { Wait: null, First: { } queue } && !tasks.IsStopping)
         {
+            var ticket = queue.Waiting.First!.Value;
             var workflow = ticket.Workflow;
             if (workflow.Signal is null && !CanResume(workflow, queue.Key))
             {
@@ -201,12 +241,14 @@ internal sealed class StepQueues(
                 queue.Waiting.RemoveFirst();
                 queue.Unclaimed++;
                 ticket.Permit = permit;
+                group.OnGranted(queue);
+                Update(workflow);
                 ticket.Expiry = tasks.CreateTimer(() => Expire(ticket));
                 ticket.Expiry.Change(ClaimTimeout, Timeout.InfiniteTimeSpan);
             }
             else
             {
-                return;
+                continue;
             }
 
             Notify(ticket);
@@ -218,13 +260,13 @@ internal sealed class StepQueues(
         && !rules.IsPaused(workflow.Function)
         && (key is null || !rules.IsPaused(workflow.Function, key));
 
-    private void Notify(Ticket ticket)
+    private void Notify(StepTicket ticket)
     {
         ticket.IsResumed = ticket.Workflow.Signal is null;
         tasks.Start(ticket.Workflow.Signal ?? ticket.Workflow.Resume!);
     }
 
-    private void Expire(Ticket ticket)
+    private void Expire(StepTicket ticket)
     {
         lock (_lock)
         {
@@ -235,7 +277,7 @@ internal sealed class StepQueues(
         }
     }
 
-    private void Discard(Ticket ticket)
+    private void Discard(StepTicket ticket)
     {
         // A release wakes other waiters, which must not run under this lock.
         if (Remove(ticket) is { } unused)
@@ -248,14 +290,14 @@ internal sealed class StepQueues(
         }
     }
 
-    private LimitPermit? Remove(Ticket ticket)
+    private LimitPermit? Remove(StepTicket ticket)
     {
         Unlink(ticket);
-        Grant(ticket.Queue);
+        Grant(ticket.Queue.Group);
         return ticket.Permit;
     }
 
-    private void Unlink(Ticket ticket)
+    private void Unlink(StepTicket ticket)
     {
         var queue = ticket.Queue;
         if (ticket.Permit is null)
@@ -268,85 +310,29 @@ internal sealed class StepQueues(
             ticket.Expiry!.Dispose();
         }
 
+        var group = queue.Group;
+        group.Place(queue);
         if (queue is { Waiting.Count: 0, Unclaimed: 0 })
         {
-            _queues.Remove((queue.Group, queue.Key));
+            group.Queues.Remove(queue.Key ?? "");
+        }
+
+        if (group.Queues.Count == 0)
+        {
+            _groups.Remove((ticket.Workflow.Function, group.Name));
         }
 
         ticket.Workflow.Tickets.Remove(ticket);
-        RemoveIfIdle(ticket.Workflow);
+        Update(ticket.Workflow);
     }
 
-    private void RemoveIfIdle(WaitingWorkflow workflow)
+    private void Update(WaitingWorkflow workflow)
     {
+        backlog.Update(workflow);
         if (workflow is { Tickets: [], Signal: null })
         {
+            workflow.OnMoved.Unregister();
             _workflows.Remove((workflow.Function, workflow.Id));
         }
-    }
-
-    /// <summary>A workflow that has tickets or a running turn.</summary>
-    internal sealed class WaitingWorkflow(FunctionAddress function, string id, long sinceMs)
-    {
-        public FunctionAddress Function => function;
-
-        public string Id => id;
-
-        public long SinceMs => sinceMs;
-
-        public List<Ticket> Tickets { get; } = new(1);
-
-        /// <summary>Null if no turn is running.</summary>
-        public Func<Task>? Signal { get; set; }
-
-        public Func<Task>? Resume { get; set; }
-
-        public CancellationToken Moved { get; set; }
-
-        /// <summary>Due time of the stored check in Unix milliseconds. 0 if there is none.</summary>
-        public long CheckMs { get; set; }
-
-        public Ticket? Find(string group) => Tickets.Find(ticket => ticket.Queue.Group == group);
-    }
-
-    /// <summary>The place of a workflow in a queue, for all its steps with the same limits.</summary>
-    internal sealed class Ticket(WaitingWorkflow workflow, TicketQueue queue)
-    {
-        public WaitingWorkflow Workflow => workflow;
-
-        public TicketQueue Queue => queue;
-
-        public LinkedListNode<Ticket>? Place { get; set; }
-
-        public LimitPermit? Permit { get; set; }
-
-        public ITimer? Expiry { get; set; }
-
-        /// <summary>Whether a message for the permit was sent.</summary>
-        public bool IsResumed { get; set; }
-    }
-
-    /// <summary>The tickets with the same limits, costs and fairness key.</summary>
-    internal sealed class TicketQueue(
-        StepQueues owner,
-        string group,
-        ImmutableArray<LimitUse> uses,
-        string? key
-    ) : ILimitWaiter
-    {
-        public string Group => group;
-
-        public ImmutableArray<LimitUse> Uses => uses;
-
-        public string? Key => key;
-
-        public LinkedList<Ticket> Waiting { get; } = [];
-
-        public int Unclaimed { get; set; }
-
-        /// <summary>Whether the limiter will call <see cref="Wake"/>.</summary>
-        public bool IsRefused { get; set; }
-
-        public void Wake() => owner.Wake(this);
     }
 }

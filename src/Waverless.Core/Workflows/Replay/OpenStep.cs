@@ -39,7 +39,13 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Maximum duration of an attempt. Null for the timeout of the function.</summary>
     public TimeSpan? Timeout { get; init; }
 
-    public ImmutableArray<LimitUse> Limits { get; init; } = [];
+    public ImmutableArray<LimitUse> Limits { get; set; } = [];
+
+    /// <summary>The user's delegate. Null after its attributes were read, which a replay omits.</summary>
+    public Delegate? Declaration { get; set; }
+
+    /// <summary>Why an attribute's limit is invalid. Null if all are valid.</summary>
+    public string? AttributeError { get; private set; }
 
     /// <summary>Names the limits and costs. Steps with the same text wait in one queue.</summary>
     public string LimitGroup =>
@@ -93,6 +99,20 @@ internal sealed class OpenStep(HistoryItem item)
         var reason = Validator?.Invoke(raised.Data);
         IgnoredReason = reason ?? IgnoredReason;
         return reason is null;
+    }
+
+    /// <summary>Adds the limits of attributes. A cost in the step's options takes precedence.</summary>
+    public void AddLimits(List<LimitUse> declared)
+    {
+        var given = Limits;
+        foreach (var use in declared)
+        {
+            if (!given.Any(one => one.Name == use.Name))
+            {
+                AttributeError ??= use.FindError(Limits);
+                Limits = Limits.Add(use);
+            }
+        }
     }
 
     /// <summary>Continues the code that waits for the step.</summary>

@@ -9,7 +9,7 @@ internal sealed class StepLimits
     private readonly TurnContext _turn;
     private readonly OpenSteps _open;
     private readonly StepQueues _queues;
-    private readonly StepQueues.WaitingWorkflow _workflow;
+    private readonly WaitingWorkflow _workflow;
 
     public StepLimits(TurnContext turn, OpenSteps open, RunningSteps running)
     {
@@ -27,6 +27,11 @@ internal sealed class StepLimits
     /// <summary>Returns why a step can never start. Null if its limits are valid.</summary>
     public string? FindError(OpenStep step)
     {
+        if (step.AttributeError is { } invalid)
+        {
+            return $"The step '{step.Item.Name}' has an invalid [Limit] attribute. {invalid}";
+        }
+
         foreach (var use in step.Limits)
         {
             if (_queues.Declared.FindError(use) is { } error)

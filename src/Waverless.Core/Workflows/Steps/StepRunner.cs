@@ -27,6 +27,12 @@ internal sealed class StepRunner(
         _lastStart = Task.CompletedTask;
         while (run.Open.TakeReadyStep() is { } step)
         {
+            if (step.Declaration is { } declaration)
+            {
+                step.Declaration = null;
+                step.AddLimits(definition.LimitsOf(declaration));
+            }
+
             LimitPermit? permit = null;
             if (
                 !step.Limits.IsEmpty

@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
+using System.Reflection;
+using Waverless.Flow;
 using Waverless.Invocations;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Workflows;
 
@@ -22,9 +25,22 @@ internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
 
     private readonly ConcurrentDictionary<string, bool> _sqlSteps = new(StringComparer.Ordinal);
 
+    // Has at most one entry for each method and class of the program.
+    private readonly ConcurrentDictionary<(MethodInfo, Type?), List<LimitUse>> _limits = new();
+
     public WorkflowCode Code => code;
 
     public WorkflowCache Cache => cache;
+
+    /// <summary>Returns the limits that attributes declare for the code of a step.</summary>
+    public List<LimitUse> LimitsOf(Delegate step) =>
+        step.Method is { DeclaringType: not null } method
+            ? _limits.GetOrAdd(
+                (method, step.Target?.GetType()),
+                static (_, one) => LimitAttributes.Of(one),
+                step
+            )
+            : [];
 
     /// <summary>Returns whether a step with this name has used a database transaction before.</summary>
     public bool UsesSql(string step) => _sqlSteps.ContainsKey(step);

@@ -34,7 +34,12 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         return SHA256.HashData(Encoding.UTF8.GetBytes(seed));
     }
 
-    public Task<HistoryItem?> BeginStep(string name, StepCode code, StepOptions? options)
+    public Task<HistoryItem?> BeginStep(
+        string name,
+        Delegate declaration,
+        StepCode code,
+        StepOptions? options
+    )
     {
         EnsureValidName(name, nameof(name));
         return run.Begin(
@@ -43,6 +48,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
             open: item => new OpenStep(item)
             {
                 Code = code,
+                Declaration = declaration,
                 AttemptsMax = options?.Attempts,
                 Timeout = options?.Timeout,
                 Limits = options?.Limits ?? [],

@@ -23,6 +23,9 @@ internal sealed class WaitingView(Node node)
     private const int ReadBytesMax = 32 * 1024 * 1024;
     private const int BatchSize = 250;
 
+    // The events of a key can be far apart, or adjacent.
+    private const int KeyBatchSize = 10;
+
     private static readonly EventState[] States =
     [
         EventState.Ready,
@@ -71,12 +74,15 @@ internal sealed class WaitingView(Node node)
         var keys = query["key"] is { } text
             ? names.SpellingsOf(function.App, declared, text)
             : null;
+        Func<string, bool>? isWanted = keys is null
+            ? null
+            : key => keys.Contains(RuleScope.Encode(key));
         var (found, reads, bytes) = (new List<WaitingInfo>(), 0, 0L);
-        await foreach (var (at, name, stored) in ReadAsync(function, after, ct))
+        await foreach (var (at, name, stored) in ReadAsync(function, isWanted, after, ct))
         {
             if (
                 EventRecord.Decode(stored.Record.Span) is { } record
-                && (keys is null || (KeyOf(record) is { } key && keys.Contains(key)))
+                && (isWanted is null || (record.FairnessKey is { } own && isWanted(own)))
                 && (job is null || job == JobTag.Of(record)?.Key)
                 && Describe(new(function.App, at.Partition), name, at, record) is { } waiting
             )
@@ -117,11 +123,9 @@ internal sealed class WaitingView(Node node)
             $"'{name}' is '{query[name]}'; expected {expected}."
         );
 
-    private static string? KeyOf(EventRecord record) =>
-        record.FairnessKey is { } key ? RuleScope.Encode(key) : null;
-
     private async IAsyncEnumerable<(Cursor At, string Name, StoredEvent Stored)> ReadAsync(
         FunctionAddress function,
+        Func<string, bool>? isWanted,
         Cursor after,
         [EnumeratorCancellation] CancellationToken ct
     )
@@ -146,23 +150,41 @@ internal sealed class WaitingView(Node node)
 
             var at =
                 partition.Number == after.Partition ? after : new(partition.Number, 0, default);
-            while (at.List < names.Length * States.Length)
+            for (
+                ;
+                at.List < names.Length * States.Length;
+                at = new(at.Partition, at.List + 1, default)
+            )
             {
                 var query = new EventQuery(names[at.List / States.Length], at.State);
-                var batch = await node.Engine.ReadEventsAsync(
-                    partition,
-                    query,
-                    at.Position,
-                    BatchSize,
-                    ct
-                );
-                foreach (var stored in batch)
+                var places =
+                    isWanted is not null && at.State == EventState.Ready
+                        ? node.FunctionQueues.Locate(partition, query.Function, isWanted)
+                        : null;
+                while (
+                    (places is null ? (at.Position, false) : places.Seek(at.Position))
+                        is var (start, isSingle)
+                )
                 {
-                    at = at with { Position = stored.Position };
-                    yield return (at, query.Function, stored);
-                }
+                    var size = isSingle ? KeyBatchSize : BatchSize;
+                    var batch = await node.Engine.ReadEventsAsync(
+                        partition,
+                        query,
+                        start,
+                        size,
+                        ct
+                    );
+                    foreach (var stored in batch)
+                    {
+                        at = at with { Position = stored.Position };
+                        yield return (at, query.Function, stored);
+                    }
 
-                at = query.IsLast(batch, BatchSize) ? new(at.Partition, at.List + 1, default) : at;
+                    if (query.IsLast(batch, size))
+                    {
+                        break;
+                    }
+                }
             }
         }
     }

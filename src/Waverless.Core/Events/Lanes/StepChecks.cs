@@ -1,0 +1,99 @@
+using System.Text;
+using Waverless.Flow;
+using Waverless.Jobs;
+using Waverless.Kv;
+
+namespace Waverless.Events;
+
+/// <summary>Finds the workflows that wait for limits by their checks, which are delayed messages.</summary>
+internal static class StepChecks
+{
+    private const int PageMax = 128;
+    private const int PageBytesMax = 1024 * 1024;
+
+    /// <summary>Returns the workflow and the due time of a check. Null for any other event.</summary>
+    public static (string Id, long DueMs)? Of(PendingEvent pending) =>
+        pending.State == EventState.Delayed
+        && WorkflowInput.Of(pending.Record) is { Kind: WorkflowInputKind.Wake, Step: > 0 } check
+            ? (Encoding.UTF8.GetString(pending.Record.OrderingKey.Span), check.Step)
+            : null;
+
+    /// <summary>Resumes the workflows whose tickets were lost in a restart or a move.</summary>
+    /// <remarks>The checks stay stored, so they still resume the workflows if this fails.</remarks>
+    public static void Recover(FunctionLane lane, EventParts parts)
+    {
+        if (
+            !parts.Catalog.Current.TryFind(lane.Address.App, lane.Function, out var function)
+            || function.Manifest.IsWorkflow
+        )
+        {
+            parts.Tasks.Start(() => ResumeAsync(lane, parts));
+        }
+    }
+
+    private static async Task ResumeAsync(FunctionLane lane, EventParts parts)
+    {
+        var (inbox, nowMs) = (lane.Inbox, parts.NowMs);
+        var after = new EventPosition(nowMs, 0, 0, 0);
+        while (
+            after.DueMs <= nowMs + StepQueues.CheckDelayMsMax
+            && !parts.Tasks.IsStopping
+            && !inbox.Ownership.HasEnded
+        )
+        {
+            EventPage page;
+            try
+            {
+                page = await parts.Records.ReadAsync(
+                    inbox.Id,
+                    lane.Function,
+                    EventState.Delayed,
+                    after,
+                    new(PageMax, PageBytesMax),
+                    CancellationToken.None
+                );
+            }
+            catch (StorageException failure)
+            {
+                Log.ReadFailed(parts.Logger, failure, inbox.Id);
+                return;
+            }
+
+            var commit = new Commit { Ownership = inbox.Ownership };
+            foreach (var pending in page.Events)
+            {
+                // A resumed workflow stores another check, which must not resume it again.
+                if (
+                    Of(pending) is { } check
+                    && pending.Record.CreatedMs <= nowMs
+                    && !parts.Functions.Steps.Contains(lane.Address, check.Id)
+                )
+                {
+                    commit.AddEvent(
+                        EventCondition.Always,
+                        default,
+                        target: null,
+                        lane.Utf8Function,
+                        EventState.Ready,
+                        0,
+                        pending.Position.Priority,
+                        pending.Record with
+                        {
+                            Source = null,
+                        }
+                    );
+                }
+            }
+
+            if (
+                (commit.OperationCount > 0 && !await parts.Records.CommitAsync(inbox.Id, commit))
+                || page.IsLast
+            )
+            {
+                return;
+            }
+
+            after = page.Last;
+        }
+    }
+}
