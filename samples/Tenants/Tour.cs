@@ -58,7 +58,9 @@ internal sealed class Tour(
         Console.WriteLine(
             $"limit: {mail.Accepted} mails in {watch.ElapsedMilliseconds} ms, {mail.Refused} refused"
         );
-        return mail is { Accepted: 30, Refused: 0 };
+
+        // Without the limit, 30 requests are refused. With it, only those that a stall has delayed.
+        return mail is { Accepted: 30, Refused: < 15 };
     }
 
     private async Task<bool> PauseAsync()

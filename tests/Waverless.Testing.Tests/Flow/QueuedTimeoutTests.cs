@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Kv;
-using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.Testing.Flow;

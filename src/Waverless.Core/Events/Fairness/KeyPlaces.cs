@@ -1,5 +1,3 @@
-using Waverless.Kv;
-
 namespace Waverless.Events;
 
 /// <summary>The parts of a lane's stored ready events that can contain some fairness keys.</summary>

@@ -147,7 +147,7 @@ public sealed class FairnessTests
             await SendAsync("small", 1, _ => new() { Delay = TimeSpan.FromSeconds(2) });
             await _sim.DelayAsync(2_100);
             Assert.Equal(["small"], _started);
-            var key = Assert.Single(QueueSurvey.Describe(Lane.Queue, 10)!.Keys);
+            var key = Assert.Single(QueueSurvey.Describe(Lane.Queue, [], 10)!.Keys);
             Assert.Equal(
                 ("paused", 500L, WaitReason.Paused),
                 (key.Key, key.Waiting, key.Wait?.Reason)
