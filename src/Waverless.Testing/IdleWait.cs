@@ -47,7 +47,18 @@ internal sealed class IdleWait(TestSession session, Node node)
                 return;
             }
 
-            if (TimeProvider.System.GetElapsedTime(since) > Limit)
+            // The node retries its writes until the disk has room, so it does not become idle.
+            var elapsed = TimeProvider.System.GetElapsedTime(since);
+            if (
+                session.Recorder.Faults.IsDiskFull
+                && (isStalled || elapsed > 10 * StallTimeout)
+                && !session.Recorder.Running.Any()
+            )
+            {
+                return;
+            }
+
+            if (elapsed > Limit)
             {
                 throw StillBusyError();
             }

@@ -5,7 +5,7 @@ using Waverless.Runtime.Managed;
 
 namespace Waverless.Testing.Flow;
 
-public sealed class QueuedTimeoutTests
+public sealed class WaitingClockTests
 {
     [Fact]
     [ExpectsLog(LogId.EventFailed)]
@@ -31,5 +31,25 @@ public sealed class QueuedTimeoutTests
         await host.AdvanceAsync(TimeSpan.FromSeconds(40));
 
         Assert.Equal(TimeSpan.FromSeconds(2), starts.ElementAt(1) - starts.First());
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.BookkeepingRefused)]
+    public async Task The_clock_advances_past_a_due_message_while_the_disk_is_full()
+    {
+        var runs = 0;
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.AddFunction("app/work", () => ++runs, f => f.OnMessage())
+        );
+        await host.Store("app")
+            .CommitAsync(new KvBatch().Enqueue("work", "a"u8, TimeSpan.FromSeconds(1)));
+
+        host.Faults.IsDiskFull = true;
+        await host.AdvanceAsync(TimeSpan.FromSeconds(2));
+        host.Faults.IsDiskFull = false;
+        await host.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(1, runs);
+        Assert.Equal(0, (await host.Flow.ListQueuesAsync()).Sum(queue => queue.Total.Waiting));
     }
 }
