@@ -181,20 +181,20 @@ public sealed class AllKeysTriggerTests
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .Configure(options => (options.BacklogMax, options.BacklogPerKeyMax) = (1, 1))
+                .Configure(options => (options.BacklogMax, options.BacklogPerKeyMax) = (2, 2))
                 .AddFunction("app/f", () => { }, f => f.OnAllKeys("a_{}", "b_{}"))
         );
         await host.Services.GetRequiredService<ITriggerSwitch>().PauseAsync();
 
         var accepted = new List<bool>();
-        foreach (var tenant in (string[])["acme", "acme", "globex"])
+        foreach (var tenant in (string[])["acme", "acme", "acme", "globex"])
         {
             var batch = new KvBatch { FairnessKey = tenant }.Set("a_1", ""u8);
             accepted.Add((await host.Store("app").CommitAsync(batch)).IsCommitted);
         }
 
-        Assert.Equal([true, false, true], accepted);
-        Assert.Equal(2, (await host.Flow.ListWaitingAsync(new("app/(key-sets)"))).Events.Count);
+        Assert.Equal([true, true, false, true], accepted);
+        Assert.Equal(3, (await host.Flow.ListWaitingAsync(new("app/(key-sets)"))).Events.Count);
     }
 
     [Theory]
