@@ -52,7 +52,7 @@ internal sealed class IdleWait(TestSession session, Node node)
             if (
                 session.Recorder.Faults.IsDiskFull
                 && (isStalled || elapsed > 10 * StallTimeout)
-                && !session.Recorder.Running.Any()
+                && session.Recorder.Running.Count == 0
             )
             {
                 return;

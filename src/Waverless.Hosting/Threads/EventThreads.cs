@@ -227,7 +227,7 @@ internal sealed partial class EventThreads(int threadsMax, int processors, ILogg
 
             if (isLong)
             {
-                run.Function.OnLongStretch();
+                run.Function.OnLongStretch(thread.IsInManagedWait || age > 2 * RuntimeDelay);
             }
 
             var before = thread.Use;

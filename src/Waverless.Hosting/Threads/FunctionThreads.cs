@@ -23,7 +23,10 @@ internal sealed class FunctionThreads(EventThreads node, TimeSpan timeout) : IFu
 
     // A long stretch raises the score, and a short one lowers it by 1. A single pause of the
     // process therefore does not slow down a quick function.
-    private const int LongScore = 8;
+    private const int CertainScore = 8;
+
+    // On a busy machine, a short stretch often seems long because its thread was preempted.
+    private const int LongScore = 1;
     private const int ScoreThreshold = 32;
     private const int ScoreMax = 64;
 
@@ -145,7 +148,8 @@ internal sealed class FunctionThreads(EventThreads node, TimeSpan timeout) : IFu
     }
 
     /// <summary>Records a long stretch. A few lost updates of the score do not matter.</summary>
-    public void OnLongStretch() => _score = Math.Min(ScoreMax, _score + LongScore);
+    public void OnLongStretch(bool isCertain) =>
+        _score = Math.Min(ScoreMax, _score + (isCertain ? CertainScore : LongScore));
 
     /// <summary>Adapts the limit to the samples of all threads, and continues waiting work.</summary>
     /// <returns>Whether the number of invocations is growing.</returns>
