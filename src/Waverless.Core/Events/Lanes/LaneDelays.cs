@@ -15,7 +15,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     private readonly Lock _lock = new();
 
     // Sizes of the messages that were passed to the lane and whose records are not deleted yet.
-    private readonly Dictionary<(ulong Revision, int Ordinal), int> _delivered = [];
+    private readonly Dictionary<CommitOrder, int> _delivered = [];
 
     // Due messages that were committed while a page was being read from disk. That page may not
     // contain them.
@@ -59,7 +59,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     {
         lock (_lock)
         {
-            return _delivered.ContainsKey((position.Revision, position.Ordinal));
+            return _delivered.ContainsKey(CommitOrder.Of(position));
         }
     }
 
@@ -131,7 +131,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
 
         lock (_lock)
         {
-            if (!_delivered.Remove(Key(pending), out var bytes))
+            if (!_delivered.Remove(pending.Order, out var bytes))
             {
                 return;
             }
@@ -155,9 +155,6 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     }
 
     private bool IsStopped => parts.Tasks.IsStopping || inbox.Ownership.HasEnded;
-
-    private static (ulong Revision, int Ordinal) Key(PendingEvent pending) =>
-        (pending.Position.Revision, pending.Position.Ordinal);
 
     private static (long, byte, ulong, int) Order(EventPosition position) =>
         (position.DueMs, position.Priority, position.Revision, position.Ordinal);
@@ -268,7 +265,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
 
     private bool TryTrack(PendingEvent pending)
     {
-        if (!_delivered.TryAdd(Key(pending), pending.Bytes))
+        if (!_delivered.TryAdd(pending.Order, pending.Bytes))
         {
             return false;
         }

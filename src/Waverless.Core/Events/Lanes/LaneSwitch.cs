@@ -5,7 +5,7 @@ namespace Waverless.Events;
 /// <summary>Runs the events of lanes.</summary>
 internal interface ILaneDispatcher
 {
-    /// <summary>Starts to run the waiting events of a lane.</summary>
+    /// <summary>Starts to run the waiting events of a function.</summary>
     void Start(FunctionQueue queue);
 }
 
@@ -39,6 +39,6 @@ internal sealed class LaneSwitch(BackgroundTasks tasks)
     /// <summary>Prevents further events from starting in this process.</summary>
     public void End() => _hasEnded = true;
 
-    /// <summary>Starts a lane. Call this only if <see cref="IsHeld"/> was false.</summary>
+    /// <summary>Starts a drain. Call this only if <see cref="IsHeld"/> was false.</summary>
     public void Start(FunctionQueue queue) => _dispatcher!.Start(queue);
 }

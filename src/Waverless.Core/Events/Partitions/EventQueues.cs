@@ -221,18 +221,16 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
             return;
         }
 
-        if (HeldEvent.IsHeld(operation.State, position))
-        {
-            var function = Encoding.UTF8.GetString(operation.Function);
-            parts.Committed?.Invoke(new FunctionAddress(inbox.Id.App, function), pending);
-            DebouncerOf(inbox.Id, function).Committed(position);
-            return;
-        }
-
         parts.Committed?.Invoke(
             new FunctionAddress(inbox.Id.App, Encoding.UTF8.GetString(operation.Function)),
             pending
         );
+        if (HeldEvent.IsHeld(operation.State, position))
+        {
+            DebouncerOf(inbox.Id, Encoding.UTF8.GetString(operation.Function)).Committed(position);
+            return;
+        }
+
         if (operation.State == EventState.Dead)
         {
             // The event never ran, so no other code logs the error.
