@@ -296,7 +296,10 @@ public static class WaverlessServiceCollectionExtensions
             },
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<ILogger<WasmFunctionRuntime>>()
-        ));
+        )
+        {
+            Services = provider,
+        });
         services.AddSingleton<IFunctionRuntime>(provider => new ProcessFunctionRuntime(
             Options(provider).Processes,
             provider.GetRequiredService<NodeFolders>().Processes,

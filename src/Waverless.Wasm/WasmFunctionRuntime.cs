@@ -48,6 +48,9 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         !AppContext.TryGetSwitch("Waverless.WebAssembly.IsIncluded", out var isIncluded)
         || isIncluded;
 
+    /// <summary>Services of the host. Null if the runtime has no host.</summary>
+    public IServiceProvider? Services { get; init; }
+
     public string Name => "wasm";
 
     public IReadOnlyCollection<string> ArtifactFiles => [Artifact];
@@ -110,7 +113,10 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
                 package.IsRestored
             );
             WarnOfReuse(package.Manifest, binding);
-            return new LoadedWasmApp(engine, module, binding, version, _options, _time);
+            return new LoadedWasmApp(engine, module, binding, version, _options, _time)
+            {
+                Services = Services,
+            };
         }
         catch (Exception e)
         {

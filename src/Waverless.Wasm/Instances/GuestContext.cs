@@ -52,6 +52,8 @@ internal sealed unsafe class GuestContext : IDisposable
 
     internal CancellationToken Cancellation { get; private set; }
 
+    internal GuestStates States { get; } = new();
+
     internal BatchCalls Batches { get; }
 
     internal FileTable Files { get; }
@@ -126,6 +128,7 @@ internal sealed unsafe class GuestContext : IDisposable
             Output.FlushLog(host);
         }
 
+        States.Clear();
         Output.Clear();
         Files.Clear();
         Descriptors.Clear();

@@ -25,6 +25,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
     )
     {
         IsContained = true,
+        IsSandboxed = true,
         EnforcesDeadlines = true,
         SupportedSettings = RuntimeSettings.None,
     };
@@ -91,6 +92,9 @@ internal sealed class LoadedWasmApp : ILoadedApp
     internal FilesFolder? Files { get; }
 
     internal int StackBytesMax { get; }
+
+    /// <inheritdoc cref="WasmFunctionRuntime.Services"/>
+    internal IServiceProvider? Services { get; init; }
 
     internal TimeProvider Time { get; }
 

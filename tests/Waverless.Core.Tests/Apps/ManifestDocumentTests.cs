@@ -25,6 +25,7 @@ public sealed class ManifestDocumentTests
             .. ManifestKeys.App,
             .. ManifestKeys.Function.Except(ManifestKeys.Http),
             .. ManifestKeys.Limits,
+            .. ManifestKeys.Wasi,
             "kv_all",
             "count",
             "count_key",

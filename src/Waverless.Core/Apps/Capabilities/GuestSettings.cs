@@ -34,6 +34,18 @@ internal static class GuestSettings
             reasons.Clear();
         }
 
+        if (!traits.IsSandboxed)
+        {
+            reasons.AddRange(
+                functions
+                    .Where(function => function.Wasi is not null || !function.Secrets.IsEmpty)
+                    .Select(function =>
+                        $"{FormatLocation(function)} has '{(function.Wasi is null ? "secrets" : "wasi")}', "
+                        + "which applies only to WebAssembly. Remove the setting."
+                    )
+            );
+        }
+
         var ineffective = functions
             .SelectMany(function => FindIneffective(function, lacking))
             .ToList();

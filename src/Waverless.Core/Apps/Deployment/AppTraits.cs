@@ -85,6 +85,9 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// </summary>
     public bool IsContained { get; init; }
 
+    /// <summary>Whether the runtime applies <c>http_out</c>, <c>secrets</c> and <c>wasi</c>.</summary>
+    internal bool IsSandboxed { get; init; }
+
     /// <summary>
     /// Whether functions receive the query string and headers of HTTP requests, in
     /// <c>Invocation.HttpRequest</c>.

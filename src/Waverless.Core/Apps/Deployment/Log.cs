@@ -46,8 +46,8 @@ internal static partial class Log
     [LoggerMessage(
         1005,
         LogLevel.Warning,
-        "App '{App}' sets 'http_out' for {Functions}. The setting has no effect: WebAssembly guests "
-            + "have no network, and the connections of other apps are not restricted."
+        "App '{App}' sets 'http_out' for {Functions}. The setting has no effect: only WebAssembly "
+            + "functions are restricted to these hosts."
     )]
     public static partial void HttpOutIgnored(ILogger logger, string app, string functions);
 

@@ -145,9 +145,15 @@ public sealed record FunctionManifest
     /// </summary>
     public ImmutableSortedDictionary<string, string> Config { get; init; } = EmptyMap;
 
+    /// <summary>Names of the secrets that the function reads from the host's configuration.</summary>
+    internal ImmutableArray<string> Secrets { get; init; } = [];
+
+    /// <summary>Arguments, environment and temporary folder. Null if the manifest sets none.</summary>
+    internal WasiSettings? Wasi { get; init; }
+
     /// <summary>
-    /// Hosts that the function calls, as <c>name</c> or <c>*.name</c> with an optional port. This
-    /// setting has no effect.
+    /// Hosts to which a WebAssembly function may send HTTP requests, as <c>name</c> or <c>*.name</c> with an
+    /// optional port.
     /// </summary>
     public ImmutableArray<string> HttpOut { get; init; } = [];
 

@@ -165,6 +165,19 @@ internal static class ManifestText
             Line(text, $"config {name.Length}:{name}={value.Length}:{value}");
         }
 
+        foreach (var name in function.Secrets)
+        {
+            Line(text, $"secret {name}");
+        }
+
+        if (function.Wasi is { } wasi)
+        {
+            Line(
+                text,
+                $"wasi {wasi.HasCleanEnvironment} {wasi.TempBytes} {string.Join('\0', wasi.Arguments)}"
+            );
+        }
+
         foreach (var name in function.Sensitive)
         {
             Line(text, $"sensitive {name}");

@@ -27,7 +27,9 @@ internal static class ManifestKeys
         "sensitive",
         "env",
         "config",
+        "secrets",
         "http_out",
+        "wasi",
     ];
 
     public static ImmutableArray<string> App { get; } =
@@ -89,6 +91,8 @@ internal static class ManifestKeys
     [.. LimitValues, "per_key", "circuit_breaker"];
 
     public static ImmutableArray<string> CircuitBreaker { get; } = ["failures", "pause", "per_key"];
+
+    public static ImmutableArray<string> Wasi { get; } = ["args", "clean_env", "temp"];
 
     public static ImmutableArray<string> Quota { get; } = ["bytes", "keys"];
 

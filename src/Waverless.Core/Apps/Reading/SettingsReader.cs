@@ -64,6 +64,10 @@ internal static class SettingsReader
             Batch = BatchReader.Read(context, fields["batch"], defaults.Batch),
             Env = Lists.Pairs(context, fields["env"], defaults.Env, ValidateVariable),
             Config = Lists.Pairs(context, fields["config"], defaults.Config, ValidateSetting),
+            Secrets = fields["secrets"] is { } secrets
+                ? Lists.Words(context, secrets, Lists.PairsMax, ValidateVariable)
+                : defaults.Secrets,
+            Wasi = WasiReader.Read(context, fields["wasi"], defaults.Wasi),
             HttpOut = fields["http_out"] is { } hosts
                 ? Lists.Words(context, hosts, HostsMax, HostSyntax.Validate)
                 : defaults.HttpOut,

@@ -78,13 +78,15 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
             Warn(warning);
         }
 
-        var unrestricted = version.Package.Manifest.Functions.Where(f => !f.HttpOut.IsEmpty);
+        var loaded = await runtime.LoadAsync(version, ct);
+        var unrestricted = version.Package.Manifest.Functions.Where(f =>
+            !f.HttpOut.IsEmpty && !loaded.Traits.IsSandboxed
+        );
         if (unrestricted.Select(function => function.Name).ToList() is { Count: > 0 } names)
         {
             Log.HttpOutIgnored(Logger, version.App, string.Join(", ", names));
         }
 
-        var loaded = await runtime.LoadAsync(version, ct);
         try
         {
             GuestSettings.Check(version.Package, loaded.Traits, Warn);
