@@ -80,6 +80,7 @@ public sealed class ManifestKeyTests
         ["Settings.wasi"] = "fns: {f: {«wasi: {temp: 0B}»}}",
         ["Wasi.args"] = "fns: {f: {wasi: {args: [a«, a»]}}}",
         ["Wasi.clean_env"] = "fns: {f: {wasi: {«clean_env: true»}}}",
+        ["Wasi.writable_files"] = "fns: {f: {wasi: {«writable_files: true»}}}",
         ["Wasi.temp"] = "fns: {f: {wasi: {«temp: 1MiB»}}}",
         ["Settings.http_out"] = "fns: {f: {«http_out: [a.b]»}}",
         ["HttpCall.call"] = "fns: {f: {«http.get: {call: direct}»}}",

@@ -17,6 +17,9 @@ internal sealed record WasiSettings
     /// <summary>Whether the environment contains only the variables under <c>env</c>.</summary>
     public bool HasCleanEnvironment { get; init; }
 
+    /// <summary>Whether each invocation can change its own copy of the package's files.</summary>
+    public bool HasWritableFiles { get; init; }
+
     /// <summary>Quota of the temporary folder in bytes. Null for the default.</summary>
     public long? TempBytes { get; init; }
 }

@@ -172,10 +172,11 @@ internal static class ManifestText
 
         if (function.Wasi is { } wasi)
         {
-            Line(
-                text,
-                $"wasi {wasi.HasCleanEnvironment} {wasi.TempBytes} {string.Join('\0', wasi.Arguments)}"
-            );
+            Line(text, $"wasi {wasi.HasCleanEnvironment} {wasi.HasWritableFiles} {wasi.TempBytes}");
+            foreach (var argument in wasi.Arguments)
+            {
+                Line(text, $"argument {argument.Length}:{argument}");
+            }
         }
 
         foreach (var name in function.Sensitive)

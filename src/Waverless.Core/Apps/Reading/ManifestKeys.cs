@@ -92,7 +92,8 @@ internal static class ManifestKeys
 
     public static ImmutableArray<string> CircuitBreaker { get; } = ["failures", "pause", "per_key"];
 
-    public static ImmutableArray<string> Wasi { get; } = ["args", "clean_env", "temp"];
+    public static ImmutableArray<string> Wasi { get; } =
+    ["args", "clean_env", "temp", "writable_files"];
 
     public static ImmutableArray<string> Quota { get; } = ["bytes", "keys"];
 

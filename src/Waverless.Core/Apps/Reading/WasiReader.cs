@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Waverless.Apps.Reading;
 
-/// <summary>Reads <c>wasi: {args, clean_env, temp}</c>.</summary>
+/// <summary>Reads <c>wasi: {args, clean_env, temp, writable_files}</c>.</summary>
 internal static class WasiReader
 {
     public static WasiSettings? Read(
@@ -23,15 +23,18 @@ internal static class WasiReader
             Arguments = fields["args"] is { } list
                 ? ReadArguments(context, list)
                 : defaults.Arguments,
-            HasCleanEnvironment = context.Scalars.Word(fields["clean_env"], "false", "true")
-                is { } word
-                ? word == 1
-                : defaults.HasCleanEnvironment,
+            HasCleanEnvironment =
+                ReadFlag(context, fields["clean_env"]) ?? defaults.HasCleanEnvironment,
+            HasWritableFiles =
+                ReadFlag(context, fields["writable_files"]) ?? defaults.HasWritableFiles,
             TempBytes =
                 context.Scalars.Size(fields["temp"], 0, WasiSettings.TempBytesMax)
                 ?? defaults.TempBytes,
         };
     }
+
+    private static bool? ReadFlag(ManifestContext context, YamlEntry? entry) =>
+        context.Scalars.Word(entry, "false", "true") is { } word ? word == 1 : null;
 
     private static ImmutableArray<string> ReadArguments(ManifestContext context, YamlEntry entry)
     {
