@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Invocations;
+using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Native;
 
@@ -27,7 +28,7 @@ internal static class InvocationOutcome
     {
         if (guest.ExitCode == 0)
         {
-            return InvocationResult.Completed(guest.Output.TakeResult());
+            return GuestResponse.Complete(guest);
         }
 
         if (

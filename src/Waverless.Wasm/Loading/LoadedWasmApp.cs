@@ -5,6 +5,7 @@ using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Wasm.Engine;
+using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Modules;
 using Waverless.Wasm.Native;
@@ -263,7 +264,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
                 && instance.Run(function, guest.Call.Payload, out failure)
             )
             {
-                return InvocationResult.Completed(guest.Output.TakeResult());
+                return GuestResponse.Complete(guest);
             }
         }
         catch (GuestFaultException e)
