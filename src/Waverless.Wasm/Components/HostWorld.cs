@@ -1,4 +1,5 @@
 using Waverless.Wasm.Components.Interfaces;
+using Waverless.Wasm.Components.Interfaces.Io;
 using Waverless.Wasm.Components.Model;
 
 namespace Waverless.Wasm.Components;
@@ -11,6 +12,10 @@ internal static class HostWorld
     private static WitWorld Create()
     {
         var world = new WitWorld();
+        world.Add("wasi:io/error@0.2", IoError.Declare);
+        world.Add("wasi:io/poll@0.2", Pollable.Declare);
+        world.Add("wasi:io/streams@0.2", StreamsInterface.Declare);
+        world.Add("wasi:clocks/monotonic-clock@0.2", MonotonicClockInterface.Declare);
         world.Add("wasi:clocks/wall-clock@0.2", WallClockInterface.Declare);
         return world;
     }

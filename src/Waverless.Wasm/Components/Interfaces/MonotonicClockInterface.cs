@@ -1,0 +1,32 @@
+using Waverless.Wasm.Components.Interfaces.Io;
+using Waverless.Wasm.Components.Model;
+using Waverless.Wasm.Instances;
+using Waverless.Wasm.Wasi;
+
+namespace Waverless.Wasm.Components.Interfaces;
+
+/// <summary>Implements <c>wasi:clocks/monotonic-clock</c> with the node's clock.</summary>
+internal static class MonotonicClockInterface
+{
+    internal static void Declare(WitInterface wit)
+    {
+        wit.Use("wasi:io/poll", "pollable");
+        wit.Function("now", "() -> u64", (guest, _) => Now(guest));
+        wit.Function("resolution", "() -> u64", (_, _) => TimeSpan.NanosecondsPerTick);
+        wit.Function(
+            "subscribe-instant",
+            "(u64) -> pollable",
+            (_, arguments) => Pollable.At(arguments[0].U64)
+        );
+        wit.Function(
+            "subscribe-duration",
+            "(u64) -> pollable",
+            (guest, arguments) =>
+                Pollable.At(ulong.CreateSaturating((UInt128)Now(guest) + arguments[0].U64))
+        );
+    }
+
+    /// <summary>Returns the time in nanoseconds.</summary>
+    internal static ulong Now(GuestContext guest) =>
+        WasiClock.Now(guest, WasiClock.Monotonic)!.Value;
+}
