@@ -28,6 +28,7 @@ internal static class WebServices
             );
         services.AddSingleton<MatcherPolicy>(new HostRoutesPolicy());
         services.AddSingleton<MatcherPolicy>(new PlainPathPolicy());
+        services.AddSingleton<MatcherPolicy>(new UnmatchedPathPolicy());
         services.AddSingleton(provider => new UploadedAppDescriptions(provider));
         services.AddSingleton<IApiDescriptionProvider>(provider =>
             provider.GetRequiredService<UploadedAppDescriptions>()

@@ -29,7 +29,7 @@ internal static class RequestTarget
     /// <summary>
     /// Returns whether the target contains only characters that are allowed in a request line.
     /// </summary>
-    private static bool IsValid(string target) =>
+    public static bool IsValid(string target) =>
         !target.AsSpan().ContainsAnyExceptInRange('!', '~')
         && !target.Contains('#', StringComparison.Ordinal);
 
@@ -38,7 +38,7 @@ internal static class RequestTarget
     /// paths differ if the URL was rewritten or dot segments were removed. The routed path may need
     /// decoding too, because servers do not decode <c>%2F</c>.
     /// </summary>
-    private static bool MatchesPath(string written, string path)
+    public static bool MatchesPath(string written, string path)
     {
         if (written == path)
         {

@@ -1,5 +1,7 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
+using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 
 namespace Waverless.AspNetCore.Endpoints;
@@ -22,6 +24,14 @@ internal sealed class SharedRoute(NodeAccess node, int segments)
         var function = rest.IsEmpty ? null : Take(ref rest).ToString();
         return FunctionEndpoint.Find(node.Catalog, app, function) is not null;
     }
+
+    public int CountPrefixSegments(RoutePattern route) => route.PathSegments.Count - segments;
+
+    /// <summary>Returns the claim to a matched path. None if the path is not below a function.</summary>
+    public PathClaim ClaimOf(RouteValueDictionary? values) =>
+        values?[FunctionRoutes.Rest] is null
+            ? PathClaim.None
+            : FunctionPaths.ClaimOf(node.Catalog, values);
 
     private static ReadOnlySpan<char> Take(ref ReadOnlySpan<char> path)
     {

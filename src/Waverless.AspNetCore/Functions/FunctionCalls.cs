@@ -57,7 +57,11 @@ internal sealed class FunctionCalls(
                 trigger.Verb == HttpVerb.Get
                     ? null
                     : RequestBody.RejectTooLarge(context, function)
-                        ?? CompressedBody.RejectUnknown(context)
+                        ?? (
+                            function.Uses(GuestHttp.Handler)
+                                ? null
+                                : CompressedBody.RejectUnknown(context)
+                        )
             )
             ?? (route is null ? null : RequestChecks.Reject(context, route));
         if (refusal is not null)
@@ -97,8 +101,12 @@ internal sealed class FunctionCalls(
             return ReadFormAndRunAsync(call);
         }
 
-        var body = RequestBody.Open(context, call.Function.App.Loaded.Traits.Kind);
-        if (body.IsShortStream(context.Request) && node.Cluster is not null)
+        var body = RequestBody.Open(context, call.Function.App.Loaded.Traits.Kind, call.IsHandler);
+        if (
+            body.IsShortStream(context.Request)
+            && node.Cluster is not null
+            && call.Trigger.Stream != StreamMode.Duplex
+        )
         {
             return ReceiveAndRunAsync(call, body.Payload);
         }
@@ -209,10 +217,7 @@ internal sealed class FunctionCalls(
             QuickCaller = isQuick ? caller : null,
             HttpHead = HeadOf(call, payload),
             Values = RequestParts.Read(context, function, call.Trigger),
-            Sink =
-                isPlain && call.Route is { MayStream: true }
-                    ? new ResponseSink(context, call.Route)
-                    : null,
+            Sink = isPlain ? SinkOf(call, payload) : null,
         };
         if (wishes.RespondAsync)
         {
@@ -245,7 +250,7 @@ internal sealed class FunctionCalls(
         var traits = call.Function.App.Loaded.Traits;
         if (traits.ReadsRequests)
         {
-            return RequestParts.HeadOf(call.Context.Request);
+            return RequestParts.HeadOf(call.Context, call.Function, call.Trigger);
         }
 
         var isRead =
@@ -254,6 +259,12 @@ internal sealed class FunctionCalls(
             && (payload is { Reader: null, Bytes.IsEmpty: true } || call.ReadsQuery);
         return isRead ? HttpHead.OfQuery(call.Query.Rest.ToString()) : null;
     }
+
+    private static IResponseSink? SinkOf(in Call call, in Payload payload) =>
+        call.Route is { MayStream: true } ? new ResponseSink(call.Context, call.Route)
+        : call.Function.IsStreamed(call.Trigger)
+            ? new GuestSink(call.Context, call.Function, call.Trigger, payload.Reader is not null)
+        : null;
 
     private async Task EnqueueAsync(HttpContext context, InvocationRequest request)
     {
@@ -283,6 +294,11 @@ internal sealed class FunctionCalls(
         in InvocationResult result
     )
     {
+        if (request.Sink is GuestSink { HasStarted: true } guest)
+        {
+            return guest.EndAsync(result);
+        }
+
         if (request.Sink is ResponseSink { HasStarted: true })
         {
             // The status has been sent. Only a broken connection shows that the function did not commit.
@@ -302,7 +318,11 @@ internal sealed class FunctionCalls(
                 ?.RequestTimeoutToken.ThrowIfCancellationRequested();
         }
 
-        return FunctionResponder.WriteAsync(context, result);
+        return FunctionResponder.WriteAsync(
+            context,
+            result,
+            request.Target!.Uses(GuestHttp.Handler)
+        );
     }
 
     private static async Task ReleaseLaterAsync(Task running, RequestBody body)
@@ -321,6 +341,8 @@ internal sealed class FunctionCalls(
         string? Partition
     )
     {
+        public bool IsHandler => Function.Uses(GuestHttp.Handler);
+
         /// <summary>Whether the query string contains parameters, and is never the payload.</summary>
         public bool ReadsQuery =>
             Route is { IsStrict: true } or { ReadsForm: true }

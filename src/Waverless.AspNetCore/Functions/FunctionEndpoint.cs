@@ -66,22 +66,24 @@ internal sealed class FunctionEndpoint(
             return FunctionMethods.RejectAsync(context, route);
         }
 
-        if (function.IsDirect)
+        if (name is not null && name != function.Address.Function)
         {
-            if (trigger.Call == CallKind.Direct)
-            {
-                return ForwardAsync(context, function);
-            }
+            FunctionPaths.AssignToDefault(values);
+        }
 
-            if (HasOtherPath(function, values))
-            {
-                return FunctionResponder.RejectAsync(
-                    context,
-                    StatusTable.NotFound,
-                    $"'{function.Address}' has no subpaths for {request.Method}; expected "
-                        + $"/{function.Address}."
-                );
-            }
+        if (function.IsDirect && trigger.Call == CallKind.Direct)
+        {
+            return ForwardAsync(context, function);
+        }
+
+        if (HasOtherPath(function, values) && function.ClaimOf(trigger) == PathClaim.None)
+        {
+            return FunctionResponder.RejectAsync(
+                context,
+                StatusTable.NotFound,
+                $"'{function.Address}' has no subpaths for {request.Method}; expected "
+                    + $"/{function.Address}."
+            );
         }
 
         return calls.RunAsync(context, function, trigger, route: null);
@@ -117,7 +119,10 @@ internal sealed class FunctionEndpoint(
         values[FunctionRoutes.Rest] is string { Length: > 0 }
         && function.Manifest.Home?.RouteSegment is null;
 
-    /// <summary>Returns a function. If the name is null, returns the default function of the app.</summary>
+    /// <summary>
+    /// Returns a function. Returns the app's default function if the name is null, or if the name is unknown
+    /// and the default function owns the paths below it.
+    /// </summary>
     public static DeployedFunction? Find(CatalogSnapshot catalog, string app, string? name)
     {
         if (!catalog.Apps.TryGetValue(app, out var deployed))
@@ -125,8 +130,15 @@ internal sealed class FunctionEndpoint(
             return null;
         }
 
-        name ??= deployed.Manifest.DefaultFunction;
-        return name is null ? null : deployed.Functions.GetValueOrDefault(name);
+        if (name is not null && deployed.Functions.TryGetValue(name, out var named))
+        {
+            return named;
+        }
+
+        var byDefault = deployed.Functions.GetValueOrDefault(
+            deployed.Manifest.DefaultFunction ?? ""
+        );
+        return name is null || byDefault?.StrongestClaim() == PathClaim.Owned ? byDefault : null;
     }
 
     private static string? DescribeMissing(CatalogSnapshot catalog, string app, string? name)

@@ -17,7 +17,7 @@ internal static class FunctionMethods
     /// Returns the trigger for a method, or null if there is none. HEAD counts as GET.
     /// </summary>
     public static HttpTrigger? Find(FunctionManifest function, string method) =>
-        function.FindHttp(HttpMethods.IsHead(method) ? HttpMethods.Get : method);
+        function.MatchHttp(method);
 
     /// <summary>
     /// Returns the trigger for a WebSocket over HTTP/2, which uses CONNECT where HTTP/1.1 uses GET.

@@ -28,7 +28,14 @@ internal static class FunctionResponder
     }
 
     /// <summary>Writes the result of an invocation.</summary>
-    public static Task WriteAsync(HttpContext context, in InvocationResult result)
+    /// <param name="context">The request.</param>
+    /// <param name="result">The result.</param>
+    /// <param name="isExact">Whether the function sets all headers, so that none are guessed.</param>
+    public static Task WriteAsync(
+        HttpContext context,
+        in InvocationResult result,
+        bool isExact = false
+    )
     {
         if (!result.IsCompleted)
         {
@@ -57,14 +64,15 @@ internal static class FunctionResponder
         return result.Cascade is { } cascade && !isRefused
                 ? CascadeResponse.WriteAsync(context, body, contentType, cascade)
             : result.Head?.Blob is { } blob ? BlobResponse.WriteAsync(context, blob, contentType)
-            : WriteAsync(context, body, contentType);
+            : WriteAsync(context, body, contentType, isExact);
     }
 
     /// <summary>Writes a response with a complete body and sets its Content-Length.</summary>
     public static Task WriteAsync(
         HttpContext context,
         ReadOnlyMemory<byte> body,
-        string? contentType
+        string? contentType,
+        bool isExact = false
     )
     {
         AddHeaders(context);
@@ -79,8 +87,16 @@ internal static class FunctionResponder
             return Task.CompletedTask;
         }
 
-        response.ContentLength = body.Length;
-        if (!body.IsEmpty || contentType is not null)
+        body = HeaderRules.AllowsBody(response.StatusCode) ? body : default;
+
+        // A guest that omits the body for HEAD can announce the length that GET would have.
+        var isOmitted = body.IsEmpty && (isExact || response.ContentLength is not null);
+        if (!isOmitted || !HttpMethods.IsHead(context.Request.Method))
+        {
+            response.ContentLength = body.Length;
+        }
+
+        if (contentType is not null || !(body.IsEmpty || isExact))
         {
             response.ContentType = MediaType.Of(contentType, body.Span);
         }

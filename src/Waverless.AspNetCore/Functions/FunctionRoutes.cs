@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.AspNetCore.Direct;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Problems;
@@ -129,7 +130,7 @@ internal sealed class KnownAppConstraint(NodeAccess node) : IRouteConstraint
 
 /// <summary>
 /// Route constraint for URLs with extra segments after the function's name. Such a URL matches only
-/// if the app handles HTTP requests itself or the function declares <c>partition: {route: N}</c>.
+/// if the function receives the paths below it.
 /// </summary>
 internal sealed class RouteSegmentConstraint(NodeAccess node) : IRouteConstraint
 {
@@ -139,9 +140,5 @@ internal sealed class RouteSegmentConstraint(NodeAccess node) : IRouteConstraint
         string routeKey,
         RouteValueDictionary values,
         RouteDirection routeDirection
-    ) =>
-        values[FunctionRoutes.App] is string app
-        && values[FunctionRoutes.Function] is string name
-        && node.Catalog.TryFind(app, name, out var function)
-        && (function.Manifest.Home?.RouteSegment is not null || function.IsDirect);
+    ) => FunctionPaths.ClaimOf(node.Catalog, values) != PathClaim.None;
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using System.Text.Unicode;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
 namespace Waverless.AspNetCore.Functions;
@@ -66,6 +67,10 @@ internal static class MediaType
             ? IsJson(body)
             : named.StartsWith(Json, StringComparison.OrdinalIgnoreCase)
                 || named.Contains("+json", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Returns whether the client asks for server-sent events.</summary>
+    public static bool AcceptsEvents(HttpRequest request) =>
+        request.Headers.Accept.ToString().Contains(Events, StringComparison.OrdinalIgnoreCase);
 
     private static ReadOnlySpan<byte> PngStart =>
         [0x89, (byte)'P', (byte)'N', (byte)'G', (byte)'\r', (byte)'\n', 0x1A, (byte)'\n'];

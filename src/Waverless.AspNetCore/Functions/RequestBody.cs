@@ -53,7 +53,8 @@ internal readonly struct RequestBody
     /// directly from the server's buffer. Other kinds get a copy, because they can keep reading after
     /// the invocation has ended.
     /// </param>
-    public static RequestBody Open(HttpContext context, InstanceKind kind)
+    /// <param name="isRaw">Whether a compressed body stays compressed.</param>
+    public static RequestBody Open(HttpContext context, InstanceKind kind, bool isRaw = false)
     {
         var request = context.Request;
         var length = request.ContentLength;
@@ -64,7 +65,7 @@ internal readonly struct RequestBody
             );
         }
 
-        if (CompressedBody.Open(request) is { } unpacked)
+        if (!isRaw && CompressedBody.Open(request) is { } unpacked)
         {
             LiftDefaultLimit(context);
             return new RequestBody(Payload.From(unpacked, request.ContentType));

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Waverless.Apps;
+using Waverless.AspNetCore.Endpoints;
 using Waverless.Invocations;
 
 namespace Waverless.AspNetCore.Functions;
@@ -34,8 +35,23 @@ internal static class RequestParts
         };
     }
 
-    /// <summary>Returns the query string and all headers.</summary>
-    public static HttpHead HeadOf(HttpRequest request)
+    /// <summary>Returns the query string, all headers and the path below the function.</summary>
+    public static HttpHead HeadOf(
+        HttpContext context,
+        DeployedFunction function,
+        HttpTrigger trigger
+    )
+    {
+        var request = context.Request;
+        var query = request.QueryString.Value is { Length: > 0 } text ? text[1..] : "";
+        var target = FunctionPaths.TargetOf(context, function, trigger);
+        var headers = function.Uses(GuestHttp.Handler)
+            ? ForwardedHeaders(request, target!)
+            : JoinedHeaders(request);
+        return new HttpHead(query, headers) { Target = target };
+    }
+
+    private static ImmutableArray<KeyValuePair<string, string>> JoinedHeaders(HttpRequest request)
     {
         var headers = ImmutableArray.CreateBuilder<KeyValuePair<string, string>>(
             request.Headers.Count
@@ -45,8 +61,35 @@ internal static class RequestParts
             headers.Add(KeyValuePair.Create(name, values.ToString()));
         }
 
-        var query = request.QueryString.Value is { Length: > 0 } text ? text[1..] : "";
-        return new HttpHead(query, headers.DrainToImmutable());
+        return headers.DrainToImmutable();
+    }
+
+    /// <summary>Returns the headers that a server behind a reverse proxy would receive.</summary>
+    private static ImmutableArray<KeyValuePair<string, string>> ForwardedHeaders(
+        HttpRequest request,
+        HttpTarget target
+    )
+    {
+        const string Prefix = "x-forwarded-prefix";
+        var headers = ImmutableArray.CreateBuilder<KeyValuePair<string, string>>(
+            request.Headers.Count + 1
+        );
+        foreach (var (name, values) in request.Headers)
+        {
+            if (
+                !HeaderRules.IsHopByHop(name)
+                && !name.Equals(Prefix, StringComparison.OrdinalIgnoreCase)
+            )
+            {
+                foreach (var value in values)
+                {
+                    headers.Add(KeyValuePair.Create(name, value ?? ""));
+                }
+            }
+        }
+
+        headers.Add(KeyValuePair.Create(Prefix, target.BasePath));
+        return headers.DrainToImmutable();
     }
 
     private static ImmutableArray<KeyValuePair<string, string>> RouteOf(HttpRequest request) =>

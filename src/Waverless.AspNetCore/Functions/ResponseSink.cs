@@ -12,12 +12,7 @@ internal sealed class ResponseSink(HttpContext context, OwnRoute route) : IRespo
     private bool? _isNeeded;
 
     // The type of an IResult is known only after the function has run, but clients ask for events.
-    public bool IsNeeded =>
-        _isNeeded ??=
-            route.Streams
-            || context
-                .Request.Headers.Accept.ToString()
-                .Contains(MediaType.Events, StringComparison.OrdinalIgnoreCase);
+    public bool IsNeeded => _isNeeded ??= route.Streams || MediaType.AcceptsEvents(context.Request);
 
     public bool HasStarted { get; private set; }
 

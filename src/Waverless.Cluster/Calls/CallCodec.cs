@@ -76,6 +76,16 @@ internal static class CallCodec
             wire.HttpHeaders.AddRange(Encode(head.Headers));
         }
 
+        if (request.HttpHead?.Target is { } target)
+        {
+            (wire.HttpScheme, wire.HttpBasePath, wire.HttpPathBelow) = target;
+        }
+
+        if (request.StreamBytes is { } length)
+        {
+            wire.StreamBytes = length;
+        }
+
         if (request.Values is { } values)
         {
             wire.HttpValues = UnsafeByteOperations.UnsafeWrap(RequestValuesJson.Write(values));
@@ -124,8 +134,14 @@ internal static class CallCodec
             HttpMethod = wire.HasHttpMethod ? wire.HttpMethod : null,
             HttpPath = wire.HasHttpPath ? wire.HttpPath : null,
             PathBase = wire.PathBase,
+            StreamBytes = wire.HasStreamBytes ? wire.StreamBytes : null,
             HttpHead = wire.HasHttpQuery
                 ? new HttpHead(wire.HttpQuery, Decode(wire.HttpHeaders))
+                {
+                    Target = wire.HasHttpScheme
+                        ? new(wire.HttpScheme, wire.HttpBasePath, wire.HttpPathBelow)
+                        : null,
+                }
                 : null,
             Values = wire.HasHttpValues
                 ? RequestValuesJson.Read(new ReadOnlySequence<byte>(wire.HttpValues.Memory))

@@ -86,6 +86,16 @@ internal sealed class HistoryRecorder(
             call.Event?.Kind.IsKeyChange() == true ? null : sensitive,
             ref isMasked
         );
+        if (payload.Reader is not null && function.App.Loaded.Traits.IsSandboxed)
+        {
+            // A replay must not take the missing bytes of a stream for an empty body.
+            input = new(
+                default,
+                Math.Max(1, call.Request?.StreamBytes ?? input.Length),
+                input.ContentType
+            );
+        }
+
         var output = HistoryPayload.OfResponse(result, isFull ? function.Sensitive : null, secrets);
         var ended = failure ?? result;
         return new HistoryEntry

@@ -23,6 +23,22 @@ internal static class HeaderRules
     public static bool IsFraming(string name) =>
         _framing.Contains(name, StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>Returns whether a response with this status can have a body.</summary>
+    public static bool AllowsBody(int status) => status is not (204 or 205 or 304);
+
+    /// <summary>Returns whether a header describes only one connection.</summary>
+    public static bool IsHopByHop(string name)
+    {
+        return Is("Connection")
+            || Is("Keep-Alive")
+            || Is("Proxy-Connection")
+            || Is("TE")
+            || Is("Transfer-Encoding")
+            || Is("Upgrade");
+
+        bool Is(string other) => name.Equals(other, StringComparison.OrdinalIgnoreCase);
+    }
+
     /// <summary>Returns whether a string is a valid header name.</summary>
     public static bool IsName(string name) =>
         name.Length > 0

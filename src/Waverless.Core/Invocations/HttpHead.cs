@@ -5,7 +5,7 @@ namespace Waverless.Invocations;
 /// <summary>The query string and the headers of the HTTP request that called a function.</summary>
 /// <param name="Query">The query string, without the question mark.</param>
 /// <param name="Headers">
-/// Headers in their original order. Values with the same name are joined.
+/// Headers in their original order. Values with the same name are joined, except for a wasi:http handler.
 /// </param>
 internal sealed record HttpHead(string Query, ImmutableArray<KeyValuePair<string, string>> Headers)
 {
@@ -14,6 +14,9 @@ internal sealed record HttpHead(string Query, ImmutableArray<KeyValuePair<string
     /// headers from <see cref="RequestValues"/> instead.
     /// </summary>
     public bool IsQueryOnly => Headers.IsEmpty;
+
+    /// <summary>The divided URL. Null if the function sees only the whole path.</summary>
+    public HttpTarget? Target { get; init; }
 
     /// <summary>Creates an instance with a query string and no headers.</summary>
     public static HttpHead OfQuery(string query) => new(query, []);

@@ -37,6 +37,9 @@ public sealed record IncomingRequest(
     /// <summary>Media type of the body. Null if the request has none.</summary>
     public string? ContentType => RequestValues.Find(Headers, "Content-Type");
 
+    /// <inheritdoc cref="HttpHead.Target"/>
+    internal HttpTarget? Target { get; init; }
+
     /// <summary>Returns the value of a header. Null if the request has no such header.</summary>
     /// <param name="name">Name of the header, in any case.</param>
     public string? FindHeader(string name) => RequestValues.Find(Headers, name);
@@ -58,6 +61,9 @@ public sealed record IncomingRequest(
                 request.HttpHead?.Query ?? QueryOf(request),
                 request.HttpHead?.Headers ?? []
             )
+            {
+                Target = request.HttpHead?.Target,
+            }
         : call.Event is { } record ? Of(record)
         : null;
 
@@ -73,7 +79,12 @@ public sealed record IncomingRequest(
     /// </summary>
     internal static byte[] ToMessage(InvocationRequest request) =>
         request is { HttpMethod: { } method, HttpHead: { IsQueryOnly: false } head }
-            ? Write(new(method, request.HttpPath ?? "", head.Query, head.Headers))
+            ? Write(
+                new(method, request.HttpPath ?? "", head.Query, head.Headers)
+                {
+                    Target = head.Target,
+                }
+            )
             : [];
 
     /// <summary>
@@ -92,6 +103,13 @@ public sealed record IncomingRequest(
             json.WriteString("method", request.Method);
             json.WriteString("path", request.Path);
             json.WriteString("query", request.Query);
+            if (request.Target is { } target)
+            {
+                json.WriteString("scheme", target.Scheme);
+                json.WriteString("base", target.BasePath);
+                json.WriteString("below", target.Path);
+            }
+
             json.WriteStartObject("headers");
             foreach (var (name, value) in request.Headers)
             {
@@ -121,6 +139,15 @@ public sealed record IncomingRequest(
                     .EnumerateObject()
                     .Select(header => KeyValuePair.Create(header.Name, header.Value.GetString()!)),
             ]
-        );
+        )
+        {
+            Target = root.TryGetProperty("below", out var below)
+                ? new(
+                    root.GetProperty("scheme").GetString()!,
+                    root.GetProperty("base").GetString()!,
+                    below.GetString()!
+                )
+                : null,
+        };
     }
 }

@@ -266,6 +266,9 @@ public sealed class Invocation
     /// <summary>Replaces the fairness key and the priority.</summary>
     internal void SetFlow(in TraceRef flow) => _trace = _trace.WithFlowOf(flow);
 
+    /// <summary>Replaces a stream that a run has read from, for the next run and the history.</summary>
+    internal void KeepInput(in Payload input) => _payload = input;
+
     /// <summary>Returns a copy with another payload.</summary>
     internal Invocation WithInput(in Payload input)
     {

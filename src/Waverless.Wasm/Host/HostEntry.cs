@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
+using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Native;
 
@@ -49,6 +50,7 @@ internal static unsafe class HostEntry
             guest = GuestContext.From(state);
             *ticksUntilNext = 1;
             guest.Host.Yield();
+            GuestResponse.WhileBusy(guest);
             guest.ThrowIfInterrupted();
             return 0;
         }

@@ -19,18 +19,18 @@ internal sealed class GuestRequest : IGuestState
     internal string Method => _request?.Method ?? "POST";
 
     /// <summary><c>http</c> or <c>https</c>.</summary>
-    internal string Scheme => _request is null ? "http" : "http";
+    internal string Scheme => Target.Scheme;
 
     /// <summary>Host and port that the client addressed. <c>localhost</c> if they are unknown.</summary>
     internal string Authority => FindHeader("Host") is { Length: > 0 } host ? host : "localhost";
 
     /// <summary>Path of the function, such as <c>/api/shop/web</c>. Percent-encoded.</summary>
-    internal string BasePath => _request?.Path ?? $"/{_call!.Address}";
+    internal string BasePath => Target.BasePath;
 
     /// <summary>
     /// Path below the function as the client encoded it, such as <c>/orders/7</c>. Empty if there is none.
     /// </summary>
-    internal string Path => BasePath[..0];
+    internal string Path => Target.Path;
 
     /// <summary>Query string without the question mark.</summary>
     internal string Query => _request?.Query ?? "";
@@ -47,6 +47,10 @@ internal sealed class GuestRequest : IGuestState
 
     /// <summary>Whether the input is a body. False for GET and HEAD, whose input is the query.</summary>
     internal bool HasBody => !HttpHead.HasNoBody(Method);
+
+    private HttpTarget Target =>
+        _request?.Target
+        ?? HttpTarget.OfRecorded(_call!.Address, _request?.Path ?? $"/{_call.Address}");
 
     internal static GuestRequest Of(GuestContext guest)
     {

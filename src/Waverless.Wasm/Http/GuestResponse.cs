@@ -1,14 +1,54 @@
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Runtime;
 using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Http;
 
 /// <summary>The response of a guest, for every trigger. Only the guest's thread may use it.</summary>
+/// <remarks>
+/// A response is held until the commit, so that a failure has its own status and a conflict can run the
+/// guest again. If the caller can receive parts, the response starts earlier when it is large, when the
+/// guest flushes it, or when the guest waits in the middle of it.
+/// </remarks>
+[SuppressMessage("Design", "CA1001", Justification = "Clear disposes the stream.")]
 internal sealed class GuestResponse : IGuestState
 {
+    /// <summary>Maximum size of a held response, and of a part after the first one.</summary>
+    internal const int HeldBytesMax = 256 << 10;
+
+    /// <summary>Maximum size of a held response if the run has used its transaction.</summary>
+    internal const int HeldForCommitBytesMax = 4 << 20;
+
+    /// <summary>Time for which a response stays held while its guest is busy or its input is late.</summary>
+    private static readonly TimeSpan StartDelay = TimeSpan.FromMilliseconds(100);
+
     private readonly GuestResponseHead _head = new();
     private GuestContext? _guest;
+    private ResponseStream? _stream;
+    private long _sentBytes;
+    private long _delayedSince;
     private bool _isHeadFinal;
+    private bool _isBodyFinal;
+
+    private GuestContext Guest => _guest!;
+
+    private ByteBuffer Unsent => Guest.Output.Body;
+
+    private bool CanStream => Guest.Call.Request?.Sink is not null;
+
+    private HttpTrigger? Trigger => Guest.Call.Function.MatchHttp(Guest.Call.Request?.HttpMethod);
+
+    private bool HasUsedStore => Guest.Host is INodeHost { HasUsedStore: true };
+
+    /// <summary>Whether the guest is in the middle of a response whose beginning could be sent.</summary>
+    private bool IsHolding =>
+        _stream is null && CanStream && !_isBodyFinal && (_isHeadFinal || Unsent.Length > 0);
+
+    private long? DeclaredLength =>
+        HeaderRules.AllowsBody(_head.Status) ? _head.ContentLength : null;
 
     internal static GuestResponse Of(GuestContext guest)
     {
@@ -18,23 +58,71 @@ internal sealed class GuestResponse : IGuestState
     }
 
     /// <summary>Returns the result of a guest that has ended without a failure. Does not throw.</summary>
+    [SuppressMessage("Design", "CA1031", Justification = "The failure becomes the result.")]
     internal static InvocationResult Complete(GuestContext guest)
     {
-        var head = guest.States.Find<GuestResponse>()?._head;
-        return InvocationResult.Completed(guest.Output.TakeResult(), head?.ContentType) with
+        try
         {
-            Head = head?.Build(null),
-        };
+            guest.States.Find<TransferFailure>()?.Throw();
+            return guest.States.Find<GuestResponse>()?.Complete()
+                ?? InvocationResult.Completed(guest.Output.TakeResult());
+        }
+        catch (Exception e)
+        {
+            return InvocationResult.Fail(
+                (e as GuestFaultException)?.Status ?? InvocationStatus.Failed,
+                e.Message
+            );
+        }
     }
 
     /// <summary>Called before a guest sleeps or blocks in a poll. Sends what it has written.</summary>
-    internal static void BeforeWait(GuestContext guest) =>
-        guest.States.Find<GuestResponse>()?._guest!.ThrowIfInterrupted();
+    internal static void BeforeWait(GuestContext guest)
+    {
+        if (guest.States.Find<GuestResponse>() is not { } response)
+        {
+            return;
+        }
+
+        if (response._stream is not null || (response.IsHolding && !response.ReceivesInputSoon()))
+        {
+            response.Send();
+        }
+    }
+
+    /// <summary>
+    /// Called while a guest computes or waits for the node, which does not start an ordinary response. Does
+    /// not throw, because an operation of the guest may be in progress.
+    /// </summary>
+    [SuppressMessage(
+        "Design",
+        "CA1031",
+        Justification = "The next use of the response throws the failure."
+    )]
+    internal static void WhileBusy(GuestContext guest)
+    {
+        if (guest.States.Find<GuestResponse>() is not { } response)
+        {
+            return;
+        }
+
+        try
+        {
+            if (response._stream is not null || (response.IsHolding && response.IsLive()))
+            {
+                response.Send();
+            }
+        }
+        catch (Exception e)
+        {
+            TransferFailure.Record(guest, e);
+        }
+    }
 
     internal HeadChange SetStatus(int status) =>
         _isHeadFinal ? HeadChange.TooLate : _head.SetStatus(status);
 
-    /// <summary>Adds a header. <c>Content-Type</c> and <c>Content-Length</c> replace earlier values.</summary>
+    /// <summary>Adds a header. <c>Content-Type</c> and <c>Content-Length</c> have one value.</summary>
     internal HeadChange AddHeader(string name, string value) =>
         _isHeadFinal ? HeadChange.TooLate : _head.Add(name, value);
 
@@ -42,17 +130,135 @@ internal sealed class GuestResponse : IGuestState
     internal void EndHead() => _isHeadFinal = true;
 
     /// <summary>Appends to the body. Blocks while the client of a streamed response is behind.</summary>
-    internal void Write(ReadOnlySpan<byte> part) => _guest!.Output.AppendResult(part);
+    internal void Write(ReadOnlySpan<byte> part)
+    {
+        while (CanStream && Room() is var room && part.Length > room)
+        {
+            Unsent.Write(part[..room]);
+            part = part[room..];
+            Send();
+        }
+
+        Unsent.Write(part);
+    }
 
     /// <summary>Sends the head and the body so far, if the caller can receive parts.</summary>
-    internal void Flush() => EndHead();
+    internal void Flush()
+    {
+        EndHead();
+        if (CanStream)
+        {
+            Send();
+        }
+    }
 
     /// <summary>Marks the body as complete, so that later waits do not send a held response.</summary>
-    internal void EndBody() => EndHead();
+    internal void EndBody() => (_isHeadFinal, _isBodyFinal) = (true, true);
 
     public void Clear()
     {
         _head.Clear();
-        (_guest, _isHeadFinal) = (null, false);
+        _stream?.Dispose();
+        (_guest, _stream, _sentBytes, _delayedSince) = (null, null, 0, 0);
+        (_isHeadFinal, _isBodyFinal) = (false, false);
     }
+
+    private int Room() =>
+        Math.Max(
+            0,
+            (_stream is null && HasUsedStore ? HeldForCommitBytesMax : HeldBytesMax) - Unsent.Length
+        );
+
+    /// <summary>Returns whether the client expects output as it is produced.</summary>
+    private bool IsLive() =>
+        _head.ContentType?.StartsWith("text/event-stream", StringComparison.OrdinalIgnoreCase)
+            == true
+        || (Trigger?.Stream is not null && !HasUsedStore && DelayLeft() <= TimeSpan.Zero);
+
+    /// <summary>Waits briefly for input, because a gap between two packets is no wish to stream.</summary>
+    private bool ReceivesInputSoon() =>
+        Guest.States.Find<GuestInput>()?.Reading is { } reading
+        && DelayLeft() is { Ticks: > 0 } left
+        && Trigger?.Stream != StreamMode.Duplex
+        && ClientWait.Briefly(Guest, reading, left);
+
+    private TimeSpan DelayLeft()
+    {
+        _delayedSince = _delayedSince == 0 ? Stopwatch.GetTimestamp() : _delayedSince;
+        return StartDelay - Stopwatch.GetElapsedTime(_delayedSince);
+    }
+
+    /// <summary>Returns whether the output ends within CGI headers, which must be in one part.</summary>
+    private bool IsInCgiHead() =>
+        Trigger is { IsCgi: true }
+        && Unsent.Written is { Length: < HeldBytesMax } output
+        && !output.TrimStart((byte)'\r').StartsWith((byte)'\n')
+        && output.IndexOf("\n\n"u8) < 0
+        && output.IndexOf("\n\r\n"u8) < 0;
+
+    private void Send()
+    {
+        Guest.States.Find<TransferFailure>()?.Throw();
+        var isFirst = _stream is null;
+        if (isFirst ? IsInCgiHead() : Unsent.Length == 0)
+        {
+            return;
+        }
+
+        try
+        {
+            _sentBytes += Unsent.Length;
+            if (_sentBytes > DeclaredLength)
+            {
+                throw WrongLength($"at least {_sentBytes}");
+            }
+
+            EndHead();
+            _stream ??= new ResponseStream(Guest);
+            _stream.Send(
+                _head.ContentType,
+                isFirst ? _head.Build(DeclaredLength) : null,
+                Unsent.Memory
+            );
+            Unsent.Truncate(0);
+        }
+        catch (Exception e)
+        {
+            TransferFailure.Record(Guest, e);
+            throw;
+        }
+    }
+
+    private InvocationResult Complete()
+    {
+        if (_stream is not null)
+        {
+            Send();
+
+            // A module can also have set a result with the original interface.
+            Write(Guest.Output.TakeResult().Span);
+            Send();
+        }
+
+        var body = _stream is null ? Guest.Output.TakeResult() : default;
+        var length = _sentBytes + body.Length;
+        var isOmitted =
+            length == 0 && DeclaredLength > 0 && GuestRequest.Of(Guest).Method == "HEAD";
+        if (DeclaredLength is { } declared && declared != length && !isOmitted)
+        {
+            throw WrongLength($"{length}");
+        }
+
+        return InvocationResult.Completed(body, _head.ContentType) with
+        {
+            Head = _head.Build(isOmitted ? DeclaredLength : null),
+        };
+    }
+
+    private GuestFaultException WrongLength(string written) =>
+        new(
+            InvocationStatus.Failed,
+            $"{Guest.Call.Address} set 'Content-Length: {DeclaredLength}', but wrote {written} bytes. "
+                + "Correct the header or omit it."
+        );
 }

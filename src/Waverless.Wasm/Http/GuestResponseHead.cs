@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using System.Globalization;
 using Waverless.Invocations;
 
@@ -30,18 +29,6 @@ internal sealed class GuestResponseHead
 
     private const int StatusDefault = 200;
     private const string LengthHeader = "Content-Length";
-
-    private static readonly FrozenSet<string> Forbidden = FrozenSet.Create(
-        StringComparer.OrdinalIgnoreCase,
-        "Connection",
-        "Keep-Alive",
-        "Proxy-Connection",
-        "TE",
-        "Transfer-Encoding",
-        "Upgrade",
-        BlobBody.Header,
-        ResponseHead.SensitiveHeader
-    );
 
     private readonly List<KeyValuePair<string, string>> _headers = [];
     private int _bytes;
@@ -78,7 +65,11 @@ internal sealed class GuestResponseHead
             return HeadChange.Invalid;
         }
 
-        if (Forbidden.Contains(name))
+        if (
+            HeaderRules.IsHopByHop(name)
+            || name.Equals(BlobBody.Header, StringComparison.OrdinalIgnoreCase)
+            || name.Equals(ResponseHead.SensitiveHeader, StringComparison.OrdinalIgnoreCase)
+        )
         {
             return HeadChange.Forbidden;
         }

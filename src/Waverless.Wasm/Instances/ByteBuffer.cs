@@ -21,6 +21,8 @@ internal sealed class ByteBuffer(int bytesMax, Func<Exception> refuse) : IBuffer
 
     internal ReadOnlySpan<byte> Written => _bytes.AsSpan(0, Length);
 
+    internal ReadOnlyMemory<byte> Memory => _bytes.AsMemory(0, Length);
+
     internal void Write(ReadOnlySpan<byte> bytes)
     {
         bytes.CopyTo(GetSpan(bytes.Length));

@@ -84,6 +84,9 @@ internal sealed class GuestOutput
 
     private int Length => _result?.Length ?? _streamed.Length;
 
+    /// <summary>The appended data that has not been sent.</summary>
+    internal ByteBuffer Body => _streamed;
+
     /// <summary>Appends data to the result.</summary>
     internal void AppendResult(ReadOnlySpan<byte> part) => _streamed.Write(part);
 

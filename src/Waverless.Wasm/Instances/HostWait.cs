@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Waverless.Wasm.Http;
 
 namespace Waverless.Wasm.Instances;
 
@@ -8,6 +9,14 @@ namespace Waverless.Wasm.Instances;
 internal static class HostWait
 {
     [SuppressMessage("Usage", "VSTHRD002", Justification = "Reads only a completed call's result.")]
-    internal static T For<T>(GuestContext guest, ValueTask<T> call) =>
-        call.IsCompletedSuccessfully ? call.Result : guest.Host.Wait(call);
+    internal static T For<T>(GuestContext guest, ValueTask<T> call)
+    {
+        if (call.IsCompletedSuccessfully)
+        {
+            return call.Result;
+        }
+
+        GuestResponse.WhileBusy(guest);
+        return guest.Host.Wait(call);
+    }
 }

@@ -82,6 +82,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
                 || (binding.Abi == GuestAbi.Command && import.Name == "environ_get")
             ),
         };
+        Traits = Traits.WithHttp(version.Package.Manifest, module.Shape, binding);
         _initializer = binding.Initializer is { } name ? Encoding.UTF8.GetBytes(name) : null;
         Time = time;
     }

@@ -1,9 +1,11 @@
 using System.Globalization;
 using System.Text;
+using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Timers;
+using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Loading;
 
@@ -22,14 +24,17 @@ internal static class GuestVariables
         // modules read it through a host function, because their instances can be reused and C
         // libraries read the environment only once.
         var variables =
-            guest.App.Abi == GuestAbi.Command ? All(guest.Call) : OfManifest(guest.Call);
+            guest.App.Abi == GuestAbi.Command
+            && guest.Call.Function.Wasi?.HasCleanEnvironment != true
+                ? All(guest)
+                : OfManifest(guest.Call);
         return [.. variables.Select(variable => $"{variable.Name}={variable.Value}")];
     }
 
     /// <summary>Returns the value of a variable. Null if there is none.</summary>
     internal static string? Find(GuestContext guest, string name)
     {
-        foreach (var variable in All(guest.Call))
+        foreach (var variable in All(guest))
         {
             if (variable.Name == name)
             {
@@ -43,14 +48,15 @@ internal static class GuestVariables
     private static IEnumerable<(string Name, string Value)> OfManifest(Invocation call) =>
         call.Function.Env.Select(variable => (variable.Key, variable.Value));
 
-    private static IEnumerable<(string Name, string Value)> All(Invocation call)
+    private static IEnumerable<(string Name, string Value)> All(GuestContext guest)
     {
+        var call = guest.Call;
         var request = call.HttpRequest;
         var type = call.Payload.ContentType ?? request?.ContentType;
         return OfManifest(call)
             .Concat(OfCall(call, type))
             .Concat(call.Event is { } cause ? OfEvent(call, cause) : [])
-            .Concat(request is null ? [] : OfRequest(call, request, type));
+            .Concat(request is null ? [] : OfRequest(guest, request, type));
     }
 
     private static IEnumerable<(string Name, string Value)> OfCall(Invocation call, string? type)
@@ -90,7 +96,7 @@ internal static class GuestVariables
     /// Returns the variables that CGI programs expect for an HTTP request (RFC 3875).
     /// </summary>
     private static IEnumerable<(string Name, string Value)> OfRequest(
-        Invocation call,
+        GuestContext guest,
         IncomingRequest request,
         string? type
     )
@@ -98,12 +104,27 @@ internal static class GuestVariables
         yield return ("GATEWAY_INTERFACE", "CGI/1.1");
         yield return ("SERVER_PROTOCOL", "HTTP/1.1");
         yield return ("REQUEST_METHOD", request.Method);
-        yield return ("SCRIPT_NAME", "");
-        yield return ("PATH_INFO", ReplaceNuls(request.Path));
+        var target = request.Target;
+        yield return ("SCRIPT_NAME", ReplaceNuls(HttpTarget.Decode(target?.BasePath ?? "")));
+        yield return (
+            "PATH_INFO",
+            ReplaceNuls(target is null ? request.Path : HttpTarget.Decode(target.Path))
+        );
         yield return ("QUERY_STRING", ReplaceNuls(request.Query));
-        if (request.Method != "GET")
+        if (target is not null)
         {
-            yield return ("CONTENT_LENGTH", Text(call.Payload.Bytes.Length));
+            var query = request.Query.Length == 0 ? "" : $"?{request.Query}";
+            yield return ("REQUEST_URI", ReplaceNuls(target.BasePath + target.Path + query));
+            yield return ("HTTPS", target.Scheme == "https" ? "on" : "off");
+        }
+
+        if (request.Method != "GET" && (target is null || request.Method != "HEAD"))
+        {
+            if (LengthOf(guest, request) is { } length)
+            {
+                yield return ("CONTENT_LENGTH", Text(length));
+            }
+
             yield return ("CONTENT_TYPE", ReplaceNuls(type ?? ""));
         }
 
@@ -118,6 +139,14 @@ internal static class GuestVariables
             }
         }
     }
+
+    /// <summary>Returns the length of the body. Null if it is unknown.</summary>
+    /// <remarks>CGI libraries take a missing length for an empty body, so their body is measured.</remarks>
+    private static long? LengthOf(GuestContext guest, IncomingRequest request) =>
+        guest.Call.Function.MatchHttp(request.Method)
+            is { IsCgi: true, Stream: not StreamMode.Duplex }
+            ? GuestInput.Of(guest).Measure()
+            : GuestInput.Of(guest).Length;
 
     /// <summary>Returns whether a request header is passed as a variable.</summary>
     /// <remarks>

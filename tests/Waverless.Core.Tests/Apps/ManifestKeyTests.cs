@@ -83,6 +83,9 @@ public sealed class ManifestKeyTests
         ["Wasi.writable_files"] = "fns: {f: {wasi: {«writable_files: true»}}}",
         ["Wasi.temp"] = "fns: {f: {wasi: {«temp: 1MiB»}}}",
         ["Settings.http_out"] = "fns: {f: {«http_out: [a.b]»}}",
+        ["Function.http.any"] = "fns: {f: {«http.any: {}»}}",
+        ["HttpCall.paths"] = "fns: {f: {http.get: {call: indirect«, paths: true»}}}",
+        ["HttpCall.stream"] = "fns: {f: {http.get: {call: indirect«, stream: true»}}}",
         ["HttpCall.call"] = "fns: {f: {«http.get: {call: direct}»}}",
         ["HttpCall.answer"] = "fns: {f: {http.get: {call: indirect«, answer: cgi»}}}",
         ["HttpCall.respond_async"] =

@@ -46,6 +46,13 @@ internal static class GuestSettings
             );
         }
 
+        reasons.AddRange(
+            functions.SelectMany(function =>
+                HttpRules
+                    .FindUnsupported(function, traits)
+                    .Select(reason => $"{FormatLocation(function)} {reason}")
+            )
+        );
         var ineffective = functions
             .SelectMany(function => FindIneffective(function, lacking))
             .ToList();

@@ -103,6 +103,9 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// </summary>
     internal ImmutableArray<string> QueryReaders { get; init; } = [];
 
+    /// <inheritdoc cref="GuestHttp"/>
+    internal GuestHttp Http { get; init; }
+
     /// <summary>Names of the functions that read their payload while it arrives.</summary>
     internal ImmutableArray<string> StreamReaders { get; init; } = [];
 

@@ -211,6 +211,16 @@ public sealed record FunctionManifest
         return null;
     }
 
+    /// <summary>Trigger for the methods that are no <see cref="HttpVerb"/>. Null if there is none.</summary>
+    internal HttpTrigger? HttpAny { get; init; }
+
+    /// <summary>Returns the trigger that serves a request. Null if none does. HEAD counts as GET.</summary>
+    internal HttpTrigger? MatchHttp(string? method) =>
+        method is null || method.Equals("CONNECT", StringComparison.OrdinalIgnoreCase)
+            ? null
+            : FindHttp(method.Equals("HEAD", StringComparison.OrdinalIgnoreCase) ? "GET" : method)
+                ?? HttpAny;
+
     /// <summary>Sets <see cref="AllKeys"/>, and adds its patterns to <see cref="Triggers"/>.</summary>
     internal FunctionManifest WithAllKeys(KeySet set) =>
         this with

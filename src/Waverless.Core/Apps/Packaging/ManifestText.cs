@@ -100,6 +100,10 @@ internal static class ManifestText
         {
             var route = http.Route is null ? "" : $" {http.Route}";
             Line(text, $"http {http.Method} {http.Call}{route}");
+            if (http is not { IsAny: false, OwnsPaths: null, Stream: null })
+            {
+                Line(text, $"any {http.IsAny} paths {http.OwnsPaths} stream {http.Stream}");
+            }
         }
 
         foreach (var grant in function.Kvs)

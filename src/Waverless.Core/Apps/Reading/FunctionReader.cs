@@ -34,10 +34,11 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
             fields["condition"],
             out var set
         );
-        var http = ReadHttp(fields);
+        var http = HttpReader.Read(context, fields, out var any);
         var function = SettingsReader.Apply(context, fields, named) with
         {
             Http = http,
+            HttpAny = any,
             ContentType = ReadContentType(fields["content_type"], http),
             Rpc = context.Scalars.Flag(fields["rpc"]),
             Messages = context.Scalars.Flag(fields["messages"]),
@@ -118,50 +119,6 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
         }
 
         return type;
-    }
-
-    private ImmutableArray<HttpTrigger> ReadHttp(Fields fields)
-    {
-        var http = ImmutableArray.CreateBuilder<HttpTrigger>();
-        foreach (var entry in fields.Entries)
-        {
-            var verb = ManifestKeys.Http.IndexOf(entry.Name);
-            if (verb >= 0 && ReadCall(entry, (HttpVerb)verb) is { } trigger)
-            {
-                http.Add(trigger);
-            }
-        }
-
-        return http.ToImmutable();
-    }
-
-    private HttpTrigger? ReadCall(YamlEntry entry, HttpVerb verb)
-    {
-        var what = $"'{entry.Name}'";
-        var fields = Fields.Of(entry.Value, ManifestKeys.HttpCall, what, context.Errors);
-        if (fields["call"] is { } call)
-        {
-            var isCgi = context.Scalars.Word(fields["answer"], "body", "cgi") == 1;
-            var ignoresAsync = context.Scalars.Word(fields["respond_async"], "true", "false") == 1;
-            var kind = (CallKind?)context.Scalars.Word(call, "indirect", "direct");
-            if (isCgi && kind == CallKind.Direct)
-            {
-                const string Reason = "'answer' has no effect with 'call: direct'";
-                context.Errors.Add(fields["answer"]!.Key, Reason, "'call: indirect'");
-            }
-
-            return kind is { } known
-                ? new HttpTrigger(verb, known) { IsCgi = isCgi, IgnoresAsync = ignoresAsync }
-                : null;
-        }
-
-        if (entry.Value is YamlMapping { Entries.IsEmpty: true } or YamlScalar { IsNull: true })
-        {
-            const string Expected = "call: direct or call: indirect";
-            context.Errors.Add(entry.Key, $"{what} has no 'call'", Expected);
-        }
-
-        return null;
     }
 }
 

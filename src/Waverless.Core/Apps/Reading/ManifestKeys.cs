@@ -41,6 +41,7 @@ internal static class ManifestKeys
     public static ImmutableArray<string> Function { get; } =
     [
         .. Http,
+        "http.any",
         "content_type",
         "rpc",
         "messages",
@@ -65,7 +66,8 @@ internal static class ManifestKeys
 
     public static ImmutableArray<string> ArgumentV1 { get; } = ["http_text", "kv_key"];
 
-    public static ImmutableArray<string> HttpCall { get; } = ["call", "answer", "respond_async"];
+    public static ImmutableArray<string> HttpCall { get; } =
+    ["call", "answer", "respond_async", "paths", "stream"];
 
     public static ImmutableArray<string> Condition { get; } =
     ["kv_set", "kv_new", "kv_delete", "kv_all", "count", "count_key"];

@@ -20,6 +20,15 @@ public sealed record HttpTrigger(HttpVerb Verb, CallKind Call)
     /// <summary>Whether the header <c>Prefer: respond-async</c> has no effect.</summary>
     internal bool IgnoresAsync { get; init; }
 
+    /// <summary>Whether the trigger comes from <c>http.any</c>.</summary>
+    internal bool IsAny { get; init; }
+
+    /// <summary>The setting <c>paths</c>. Null for the runtime's default.</summary>
+    internal bool? OwnsPaths { get; init; }
+
+    /// <summary>The setting <c>stream</c>. Null for the runtime's default.</summary>
+    internal StreamMode? Stream { get; init; }
+
     /// <summary>Name of the method in an HTTP request, for example <c>GET</c>.</summary>
     public string Method =>
         Verb switch
@@ -38,4 +47,14 @@ public sealed record HttpTrigger(HttpVerb Verb, CallKind Call)
         : Route.Length == 0 ? $"/{function.App}"
         : Route.StartsWith('/') ? Route
         : $"/{function.App}/{Route}";
+}
+
+/// <summary>Whether a guest reads and writes bodies while they are transferred.</summary>
+internal enum StreamMode
+{
+    Off,
+    On,
+
+    /// <summary>Like <see cref="On"/>, and the node never waits for a whole request body.</summary>
+    Duplex,
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using Waverless.Apps;
 using Waverless.Invocations;
 
@@ -104,6 +105,31 @@ internal static class RecordedTarget
             parts.FirstOrDefault()?.Replace(EscapedMark, "?", StringComparison.Ordinal),
             parts.Length > 1 ? HttpHead.OfQuery(parts[1]) : null
         );
+    }
+
+    /// <summary>Restores the path, the query string and the path below the function.</summary>
+    public static (string? Path, HttpHead? Head) Read(
+        DeployedFunction function,
+        HistoryCause cause,
+        in Payload input
+    )
+    {
+        var (path, head) = Read(cause.Path);
+        if (path is null || function.Manifest.MatchHttp(cause.Method) is not { } trigger)
+        {
+            return (path, head);
+        }
+
+        var target = HttpTarget.OfRecorded(function.Address, path);
+        if (!function.SeesDividedPath(trigger, target.Path))
+        {
+            return (path, head);
+        }
+
+        var query = HttpHead.HasNoBody(cause.Method!)
+            ? Encoding.UTF8.GetString(input.Bytes)
+            : head?.Query;
+        return (path, HttpHead.OfQuery(query ?? "") with { Target = target });
     }
 
     /// <summary>Returns whether the history lacks the query string or a part of it.</summary>

@@ -88,6 +88,11 @@ internal readonly record struct IdempotencyRequest(
 
     private static string? InputOf(InvocationRequest request)
     {
+        if (request.HttpHead is { Target: { } target } routed)
+        {
+            return target.Identify(request.HttpMethod, routed.Query);
+        }
+
         var query = request.HttpHead is { IsQueryOnly: true } head ? head.Query : null;
         return request.Values?.Route is { } route
             ? string.Join('\n', route.Select(value => value.Value).Prepend(query ?? ""))

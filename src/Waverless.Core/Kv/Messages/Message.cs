@@ -33,6 +33,9 @@ internal sealed record Message(
     /// </summary>
     public ReadOnlyMemory<byte> Request { get; init; }
 
+    /// <summary>Method and URL that an idempotency key covers. Null if it covers only the payload.</summary>
+    public string? RequestLine { get; init; }
+
     /// <summary>
     /// Whether the sender is a workflow. A workflow may call any function that accepts calls or
     /// messages, even if the workflow does not declare that function as a target.

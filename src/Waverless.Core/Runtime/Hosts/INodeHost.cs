@@ -30,6 +30,9 @@ internal interface INodeHost : IInvocationHost
     /// <summary>Whether the function has requested a database transaction before.</summary>
     bool UsesTransaction { get; }
 
+    /// <summary>Whether the run has transactional reads or writes, so that its commit can fail.</summary>
+    bool HasUsedStore { get; }
+
     /// <summary>Reads a key from a partition of the function's app, outside the transaction.</summary>
     ValueTask<KvRead> GetDetachedAsync(
         PartitionId partition,

@@ -57,4 +57,7 @@ public readonly struct Payload
     /// <param name="text">The text.</param>
     public static Payload FromText(string text) =>
         From(Encoding.UTF8.GetBytes(text), "text/plain; charset=utf-8");
+
+    /// <summary>Returns this stream, preceded by the bytes that an earlier run has taken from it.</summary>
+    internal Payload After(ReadOnlyMemory<byte> taken) => new(new(taken), Reader, ContentType);
 }

@@ -92,7 +92,7 @@ internal sealed class AttemptFactory(FunctionRunner runner)
             !function.App.Declared.IsKeyed && entry.Partition < function.App.Partitions.Count
                 ? function.App.Partitions.IdOf(entry.Partition)
                 : HomeOf(function, partitionKey);
-        var (path, head) = RecordedTarget.Read(entry.Cause.Path);
+        var (path, head) = RecordedTarget.Read(function, entry.Cause, input);
         var pending = ReplayedEvent.Of(entry, input, home);
         return new Invocation
         {

@@ -154,9 +154,7 @@ internal sealed class CallAdmission(
 
         try
         {
-            // An idempotency key needs the hash of the whole payload before the function starts.
-            var readers = function.App.Loaded.Traits.StreamReaders;
-            if (request.IdempotencyKey is null && readers.Contains(function.Address.Function))
+            if (ReadsStream(function, request))
             {
                 var start = runner.Time.GetTimestamp();
                 return await RunAdmitted(
@@ -186,6 +184,30 @@ internal sealed class CallAdmission(
         {
             function.Gate.Exit();
         }
+    }
+
+    /// <summary>Returns whether the function reads the payload while it arrives.</summary>
+    private static bool ReadsStream(DeployedFunction function, InvocationRequest request)
+    {
+        // An idempotency key needs the hash of the whole payload before the function starts.
+        var traits = function.App.Loaded.Traits;
+        if (
+            request.IdempotencyKey is not null
+            || !traits.StreamReaders.Contains(function.Address.Function)
+        )
+        {
+            return false;
+        }
+
+        // A call to a guest has a sink only if its trigger streams.
+        return traits.Http == GuestHttp.None
+            || (
+                request.Sink is not null
+                && HttpRules.StartsEarly(
+                    function.Manifest.MatchHttp(request.HttpMethod),
+                    request.StreamBytes
+                )
+            );
     }
 
     private ValueTask<InvocationResult> RunAdmitted(

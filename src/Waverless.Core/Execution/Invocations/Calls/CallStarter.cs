@@ -135,7 +135,12 @@ internal sealed class CallStarter(
             return ResultOf(runner.RunAsync(function, call, now));
         }
 
-        return !isNested && function.Statistics.IsShort && threads.TryEnterInline()
+        // A guest that reads a stream waits for the network, which needs the thread pool.
+        return
+            !isNested
+            && invocation.Payload.Reader is null
+            && function.Statistics.IsShort
+            && threads.TryEnterInline()
             ? RunInline(function, call, now)
             : RunOnThreadAsync(function, call);
     }

@@ -120,6 +120,10 @@ internal sealed class DetachedCalls(
             Principal = IdempotencyRequest.PrincipalOf(request),
             Flags = FlagsOf(request),
             Request = IncomingRequest.ToMessage(request),
+            RequestLine = request.HttpHead?.Target?.Identify(
+                request.HttpMethod,
+                request.HttpHead.Query
+            ),
             Home = home,
             IsBound = isKeyed,
             PartitionKey = isKeyed ? request.PartitionKey : null,

@@ -113,7 +113,7 @@ internal sealed class ReplayCalls(FunctionRunner runner, FunctionFinder finder, 
         var reason =
             entry.Trigger == TriggerKind.Http
             && function.IsDirect
-            && function.Manifest.FindHttp(entry.Cause.Method ?? "")?.Call == CallKind.Direct
+            && function.Manifest.MatchHttp(entry.Cause.Method)?.Call == CallKind.Direct
                 ? "responds to the HTTP request itself, which is not recorded"
             : entry.Trigger.IsKeyTrigger() && function.Manifest.ValueAtEvent
                 ? "has 'value: at_event', and the value at that time is not recorded"

@@ -38,6 +38,8 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
 
     public PayloadBudget Budget => run.Runner.Budget;
 
+    public bool HasUsedStore => run.Transaction is not null;
+
     public InvocationLog Logs => run.Log;
 
     public IWorkflowHost Workflows => field ??= new WorkflowHost(run);

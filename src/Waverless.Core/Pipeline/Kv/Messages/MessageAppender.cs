@@ -163,6 +163,7 @@ internal readonly ref struct MessageAppender(
             ? SHA256.HashData(message.Payload.Span)
             : PayloadFingerprint
                 .Of(RequestInput.IdentityOf(message.Flags, message.Payload))
+                .With(message.RequestLine)
                 .Normalized;
 
     /// <summary>
@@ -175,6 +176,7 @@ internal readonly ref struct MessageAppender(
             ? FingerprintOf(message).AsSpan().SequenceEqual(earlier)
             : PayloadFingerprint
                 .Of(RequestInput.IdentityOf(message.Flags, message.Payload))
+                .With(message.RequestLine)
                 .Matches(earlier);
 
     private bool IsFirst => commit.EventCount == 0 && commit.ConditionCount == 0;

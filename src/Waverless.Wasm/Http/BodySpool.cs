@@ -1,0 +1,87 @@
+using System.Buffers;
+using Waverless.Invocations;
+using Waverless.Wasm.Instances;
+
+namespace Waverless.Wasm.Http;
+
+/// <summary>Queues request bytes that a guest has not read. Long queues are temporary files.</summary>
+/// <param name="totalBytesMax">Maximum size of all spools of the process.</param>
+internal sealed class BodySpool(long totalBytesMax = BodySpool.TotalBytesMax) : IDisposable
+{
+    /// <summary>Maximum size of all spools of the process.</summary>
+    internal const long TotalBytesMax = 4L << 30;
+
+    private const int ChunkBytes = 64 << 10;
+
+    private static long _totalBytes;
+
+    private readonly byte[] _chunk = ArrayPool<byte>.Shared.Rent(ChunkBytes);
+    private Stream _bytes = new MemoryStream();
+    private long _written;
+    private long _read;
+
+    internal bool IsEmpty => _read == _written;
+
+    internal void Write(in ReadOnlySequence<byte> bytes)
+    {
+        var start = _written;
+        _written += bytes.Length;
+        if (Interlocked.Add(ref _totalBytes, bytes.Length) > totalBytesMax)
+        {
+            throw new GuestFaultException(
+                InvocationStatus.Overloaded,
+                $"Unread request bodies exceed {totalBytesMax} bytes of temporary files; try again later."
+            );
+        }
+
+        if (_written > ChunkBytes && _bytes is MemoryStream memory)
+        {
+            _bytes = CreateFile();
+            memory.WriteTo(_bytes);
+        }
+
+        _bytes.Position = start;
+        foreach (var segment in bytes)
+        {
+            _bytes.Write(segment.Span);
+        }
+    }
+
+    /// <summary>Removes the next bytes. They are valid until the next call.</summary>
+    internal ReadOnlyMemory<byte> Read()
+    {
+        var part = _chunk.AsMemory(0, (int)Math.Min(ChunkBytes, _written - _read));
+        _bytes.Position = _read;
+        _bytes.ReadExactly(part.Span);
+        _read += part.Length;
+        return part;
+    }
+
+    public void Dispose()
+    {
+        Interlocked.Add(ref _totalBytes, -_written);
+        ArrayPool<byte>.Shared.Return(_chunk);
+        _bytes.Dispose();
+    }
+
+    private static FileStream CreateFile()
+    {
+        var path = Path.GetTempFileName();
+        var options = OperatingSystem.IsWindows() ? FileOptions.DeleteOnClose : FileOptions.None;
+        var file = new FileStream(
+            path,
+            FileMode.Open,
+            FileAccess.ReadWrite,
+            FileShare.None,
+            bufferSize: 0,
+            options
+        );
+        if (!OperatingSystem.IsWindows())
+        {
+            // A file without a name disappears even if the process is killed.
+            File.Delete(path);
+        }
+
+        return file;
+    }
+}
