@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Runtime;
 using Waverless.Wasm.Engine;
+using Waverless.Wasm.Files;
 using Waverless.Wasm.Loading;
 using Waverless.Wasm.Modules;
 using Waverless.Wasm.Native;
@@ -21,6 +22,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     private readonly WasmOptions _options;
     private readonly TimeProvider _time;
     private readonly ILogger<WasmFunctionRuntime> _logger;
+    private readonly TempSpace _tempSpace;
     private readonly Lock _gate = new();
     private WasmEngine? _engine;
     private ModuleCache? _cache;
@@ -40,6 +42,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     {
         _options = options;
         _time = time;
+        _tempSpace = new(options.TempBytesMax);
         _logger = logger;
     }
 
@@ -116,6 +119,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
             return new LoadedWasmApp(engine, module, binding, version, _options, _time)
             {
                 Services = Services,
+                TempSpace = _tempSpace,
             };
         }
         catch (Exception e)

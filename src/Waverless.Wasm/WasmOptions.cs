@@ -4,7 +4,8 @@ namespace Waverless.Wasm;
 
 /// <summary>
 /// Settings for WebAssembly. All hosts in a process share one engine, which uses the settings of
-/// the host that starts first. Only <see cref="CacheFolder"/> applies to each host separately.
+/// the host that starts first. Only <see cref="CacheFolder"/> and <see cref="TempBytesMax"/> apply to
+/// each host separately.
 /// </summary>
 public sealed class WasmOptions
 {
@@ -36,6 +37,14 @@ public sealed class WasmOptions
     /// <value>Default: 512 KiB.</value>
     [Range(64 << 10, 8 << 20)]
     public int StackBytesMax { get; set; } = 512 << 10;
+
+    /// <summary>
+    /// Maximum number of bytes in the temporary files of all running invocations of the host. The files are in
+    /// memory. An invocation that needs more fails as overloaded.
+    /// </summary>
+    /// <value>Default: 1 GiB.</value>
+    [Range(0, 1L << 40)]
+    public long TempBytesMax { get; set; } = 1L << 30;
 
     /// <summary>Whether a module is compiled on several processor cores.</summary>
     /// <value>Default: true.</value>

@@ -5,7 +5,6 @@ using Waverless.Wasm.Engine;
 using Waverless.Wasm.Loading;
 using Waverless.Wasm.Native;
 using Waverless.Wasm.Original;
-using Waverless.Wasm.Wasi;
 
 namespace Waverless.Wasm.Instances;
 
@@ -59,14 +58,6 @@ internal sealed unsafe class GuestContext : IDisposable
     internal FileTable Files { get; }
 
     internal GuestOutput Output { get; }
-
-    /// <summary>Files and folders that the invocation has opened through WASI.</summary>
-    internal GuestDescriptors Descriptors { get; } = new();
-
-    /// <summary>
-    /// Current position in the standard input of a WASI command. Null before the first read.
-    /// </summary>
-    internal SequencePosition? InputPosition { get; set; }
 
     /// <summary>Exit code of <c>proc_exit</c>. Null if the guest has not called it.</summary>
     internal int? ExitCode { get; set; }
@@ -131,9 +122,7 @@ internal sealed unsafe class GuestContext : IDisposable
         States.Clear();
         Output.Clear();
         Files.Clear();
-        Descriptors.Clear();
         Batches.Clear();
-        InputPosition = null;
         _hasMemory = false;
         ClearFailure();
     }
@@ -298,7 +287,6 @@ internal sealed unsafe class GuestContext : IDisposable
     public void Dispose()
     {
         Files.Clear();
-        Descriptors.Clear();
         _handle.Free();
     }
 

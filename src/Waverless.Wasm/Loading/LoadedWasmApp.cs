@@ -5,11 +5,13 @@ using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Wasm.Engine;
+using Waverless.Wasm.Files;
 using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Modules;
 using Waverless.Wasm.Native;
 using Waverless.Wasm.Original;
+using Waverless.Wasm.Wasi;
 
 namespace Waverless.Wasm.Loading;
 
@@ -97,6 +99,8 @@ internal sealed class LoadedWasmApp : ILoadedApp
 
     /// <inheritdoc cref="WasmFunctionRuntime.Services"/>
     internal IServiceProvider? Services { get; init; }
+
+    internal required TempSpace TempSpace { get; init; }
 
     internal TimeProvider Time { get; }
 
@@ -217,7 +221,9 @@ internal sealed class LoadedWasmApp : ILoadedApp
         try
         {
             reused.Guest.Begin(this, call, host, ct);
+            GuestDescriptors.Restore(reused.Guest, reused.Descriptors);
             result = Run(reused.Guest, ref reused.Instance, isNew: taken is null);
+            reused.Descriptors = GuestDescriptors.Save(reused.Guest);
         }
         finally
         {

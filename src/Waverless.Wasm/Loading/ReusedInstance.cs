@@ -1,4 +1,5 @@
 using Waverless.Wasm.Instances;
+using Waverless.Wasm.Wasi;
 
 namespace Waverless.Wasm.Loading;
 
@@ -8,6 +9,9 @@ internal sealed class ReusedInstance(GuestContext guest)
     private GuestInstance _instance;
 
     internal GuestContext Guest { get; } = guest;
+
+    /// <summary>Files that the last invocation left open. Null if there are none.</summary>
+    internal Descriptor[]? Descriptors { get; set; }
 
     internal ref GuestInstance Instance => ref _instance;
 }

@@ -1,86 +1,182 @@
-using Waverless.Wasm.Original;
+using Waverless.Wasm.Files;
+using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Wasi;
 
-/// <summary>The file descriptors of one invocation, excluding the standard streams.</summary>
-/// <remarks>
-/// Two descriptors are preopened: <c>/</c> (for relative paths) and <c>/files</c>. Both refer to
-/// the folder that contains the app's files.
-/// </remarks>
-internal sealed class GuestDescriptors
+internal enum DescriptorKind : byte
 {
-    /// <summary>First descriptor after the standard streams.</summary>
-    internal const int First = 3;
+    Closed,
+    Input,
+    Output,
+    Error,
+    File,
+}
 
-    /// <summary>Maximum number of open files, including the two preopened folders.</summary>
-    internal const int FilesMax = 64;
+/// <summary>An entry of the descriptor table.</summary>
+internal record struct Descriptor(DescriptorKind Kind)
+{
+    /// <summary>The flags that preview 1 defines. Files in memory need none of the sync flags.</summary>
+    internal const int KnownFlags = 31;
 
-    private static readonly string[] Roots = ["/", "/files"];
+    /// <summary>Null for a standard stream, and for a preopened folder before its first use.</summary>
+    internal OpenFile? File { get; set; }
 
-    private readonly List<OpenFile?> _files = [];
+    /// <summary>Name of a preopened folder. Null for other descriptors.</summary>
+    internal string? Preopen { get; init; }
 
-    /// <summary>Returns the file of a descriptor. Null if the descriptor is not open.</summary>
-    internal OpenFile? Find(FilesFolder? folder, int descriptor)
+    internal byte Flags { get; set; }
+
+    /// <summary>Rights that the guest has given up.</summary>
+    internal WasiRights Dropped { get; set; }
+
+    /// <summary>Rights that the guest has given up for the files that it opens in this folder.</summary>
+    internal WasiRights DroppedBelow { get; set; }
+
+    internal readonly bool IsAppending => (Flags & 1) != 0;
+
+    internal readonly bool IsNonBlocking => (Flags & 4) != 0;
+}
+
+/// <summary>The descriptors of one invocation: standard streams, preopened folders and open files.</summary>
+internal sealed class GuestDescriptors : IGuestState
+{
+    /// <summary>Maximum number of open files that a reused instance or a snapshot keeps.</summary>
+    internal const int KeptMax = 64;
+
+    private const int StandardCount = 3;
+
+    private Descriptor[] _table = new Descriptor[8];
+    private int _count;
+    private int _initialCount;
+
+    /// <summary>Returns an open descriptor. The reference is valid until <see cref="Add"/>.</summary>
+    internal ref Descriptor this[int number]
     {
-        OpenRoots(folder);
-        var index = descriptor - First;
-        return index >= 0 && index < _files.Count ? _files[index] : null;
+        get
+        {
+            if (Find(number).Kind == DescriptorKind.Closed)
+            {
+                throw new WasiArgumentException(WasiErrno.BadDescriptor);
+            }
+
+            return ref _table[number];
+        }
     }
 
-    /// <summary>
-    /// Returns the name of a folder that was opened before the guest started. Null for other
-    /// descriptors.
-    /// </summary>
-    internal string? RootOf(FilesFolder? folder, int descriptor)
+    private Span<Descriptor> Opened => _table.AsSpan(_initialCount.._count);
+
+    internal static GuestDescriptors Of(GuestContext guest)
     {
-        var index = descriptor - First;
-        return index >= 0 && index < Roots.Length && Find(folder, descriptor) is not null
-            ? Roots[index]
+        var descriptors = guest.States.Get<GuestDescriptors>();
+        if (descriptors._count == 0)
+        {
+            descriptors.Append(new(DescriptorKind.Input));
+            descriptors.Append(new(DescriptorKind.Output));
+            descriptors.Append(new(DescriptorKind.Error));
+            foreach (var name in GuestFiles.Preopens(guest))
+            {
+                descriptors.Append(new(DescriptorKind.File) { Preopen = name });
+            }
+
+            descriptors._initialCount = descriptors._count;
+        }
+
+        return descriptors;
+    }
+
+    /// <summary>Returns the files that the guest has left open. Null if there are none.</summary>
+    /// <remarks>
+    /// The guest's memory still has their numbers. If the next invocation gave those numbers to other files,
+    /// the guest would read the wrong file.
+    /// </remarks>
+    internal static Descriptor[]? Save(GuestContext guest) =>
+        guest.States.Find<GuestDescriptors>() is { Opened: { IsEmpty: false } opened }
+            ? Array.ConvertAll(opened[..Math.Min(opened.Length, KeptMax)].ToArray(), Copy)
+            : null;
+
+    /// <summary>Opens saved files before the guest runs. Does not change <paramref name="saved"/>.</summary>
+    internal static void Restore(GuestContext guest, Descriptor[]? saved)
+    {
+        foreach (var descriptor in saved.AsSpan())
+        {
+            Of(guest).Append(Copy(descriptor));
+        }
+    }
+
+    /// <summary>Returns what the guest has done that a snapshot cannot keep. Null if there is nothing.</summary>
+    internal static string? FindSnapshotObstacle(GuestContext guest)
+    {
+        if (GuestFiles.HasChanges(guest))
+        {
+            return "left new or changed files";
+        }
+
+        var descriptors = Of(guest);
+        var all = descriptors._table[..descriptors._count];
+        return descriptors.Opened.Length > KeptMax ? $"left more than {KeptMax} files open"
+            : all.Any(entry => entry.File is { IsDurable: false }) ? "left a temporary file open"
+            : all[..descriptors._initialCount]
+                .Any(entry => entry is { File: not null, Preopen: null })
+                ? "replaced a standard stream or a preopened folder"
             : null;
     }
 
-    /// <summary>
-    /// Assigns the lowest free descriptor to a file. Returns null if too many files are open.
-    /// </summary>
-    internal int? Add(OpenFile file)
+    /// <summary>Returns a copy of a descriptor, which is closed if the number is unknown.</summary>
+    internal Descriptor Find(int number) => (uint)number < (uint)_count ? _table[number] : default;
+
+    /// <summary>Assigns the lowest free number after those of the standard streams.</summary>
+    internal int Add(Descriptor descriptor)
     {
-        var index = _files.IndexOf(null);
-        if (index >= 0)
+        for (var number = StandardCount; number < _count; number++)
         {
-            _files[index] = file;
-            return First + index;
+            if (_table[number].Kind == DescriptorKind.Closed)
+            {
+                _table[number] = descriptor;
+                return number;
+            }
         }
 
-        if (_files.Count == FilesMax)
-        {
-            return null;
-        }
-
-        _files.Add(file);
-        return First + _files.Count - 1;
+        Append(descriptor);
+        return _count - 1;
     }
 
-    internal void Close(int descriptor)
+    internal WasiErrno Close(int number)
     {
-        _files[descriptor - First]?.Dispose();
-        _files[descriptor - First] = null;
-    }
-
-    internal void Clear()
-    {
-        foreach (var file in _files)
+        this[number].File?.Suspend();
+        _table[number] = default;
+        while (Opened is [.., { Kind: DescriptorKind.Closed }])
         {
-            file?.Dispose();
+            _count--;
         }
 
-        _files.Clear();
+        return WasiErrno.Success;
     }
 
-    private void OpenRoots(FilesFolder? folder)
+    internal WasiErrno Renumber(int from, int to)
     {
-        if (_files.Count == 0 && folder?.Root is { } root)
+        (this[from], this[to]) = (this[to], this[from]);
+        return from == to ? WasiErrno.Success : Close(from);
+    }
+
+    public void Clear()
+    {
+        Array.Clear(_table, 0, _count);
+        _count = _initialCount = 0;
+    }
+
+    private static Descriptor Copy(Descriptor descriptor) =>
+        descriptor with
         {
-            _files.AddRange(Roots.Select(_ => new OpenFile("", root, handle: null)));
+            File = descriptor.File?.Copy(),
+        };
+
+    private void Append(Descriptor descriptor)
+    {
+        if (_count == _table.Length)
+        {
+            Array.Resize(ref _table, _count * 2);
         }
+
+        _table[_count++] = descriptor;
     }
 }

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Waverless.Wasm.Instances;
-using Waverless.Wasm.Native;
 
 namespace Waverless.Wasm.Wasi;
 
@@ -12,14 +11,14 @@ internal static class WasiClock
 
     private const ulong ResolutionNanoseconds = 100;
 
-    internal static WasiErrno GetResolution(GuestContext guest, ReadOnlySpan<RawValue> values) =>
-        (uint)values[0].I32 > Monotonic
+    internal static WasiErrno GetResolution(WasiArguments call) =>
+        (uint)call.I32(0) > Monotonic
             ? WasiErrno.InvalidArgument
-            : Store(guest, values[1].I32, ResolutionNanoseconds);
+            : Store(call, 1, ResolutionNanoseconds);
 
-    internal static WasiErrno GetTime(GuestContext guest, ReadOnlySpan<RawValue> values) =>
-        Now(guest, (uint)values[0].I32) is { } now
-            ? Store(guest, values[2].I32, now)
+    internal static WasiErrno GetTime(WasiArguments call) =>
+        Now(call.Guest, (uint)call.I32(0)) is { } now
+            ? Store(call, 2, now)
             : WasiErrno.InvalidArgument;
 
     /// <summary>Returns the time of a clock. Null if the clock does not exist.</summary>
@@ -34,16 +33,9 @@ internal static class WasiClock
         };
     }
 
-    private static WasiErrno Store(GuestContext guest, int address, ulong nanoseconds)
+    private static WasiErrno Store(WasiArguments call, int index, ulong nanoseconds)
     {
-        var memory = guest.Memory;
-        if (!memory.Contains((uint)address, sizeof(ulong)))
-        {
-            return WasiErrno.BadAddress;
-        }
-
-        var place = memory.Slice((uint)address, sizeof(ulong));
-        BinaryPrimitives.WriteUInt64LittleEndian(place, nanoseconds);
+        BinaryPrimitives.WriteUInt64LittleEndian(call.Bytes(index, sizeof(ulong)), nanoseconds);
         return WasiErrno.Success;
     }
 }

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
 using Waverless.Wasm.Instances;
-using Waverless.Wasm.Native;
 
 namespace Waverless.Wasm.Wasi;
 
@@ -11,60 +10,37 @@ namespace Waverless.Wasm.Wasi;
 /// </summary>
 internal static class WasiEnvironment
 {
-    internal static WasiErrno GetArguments(GuestContext guest, ReadOnlySpan<RawValue> values) =>
-        Write(guest, [guest.Call.Function.Name], values);
+    /// <summary>Returns the name of the function, followed by the arguments in the manifest.</summary>
+    internal static string[] ArgumentsOf(GuestContext guest) =>
+        [guest.Call.Function.Name, .. guest.Call.Function.Wasi?.Arguments ?? []];
 
-    internal static WasiErrno GetArgumentSizes(GuestContext guest, ReadOnlySpan<RawValue> values) =>
-        WriteSizes(guest, [guest.Call.Function.Name], values);
+    internal static WasiErrno GetArguments(WasiArguments call) =>
+        Write(call, ArgumentsOf(call.Guest));
 
-    internal static WasiErrno GetVariables(GuestContext guest, ReadOnlySpan<RawValue> values) =>
-        Write(guest, GuestVariables.Of(guest), values);
+    internal static WasiErrno GetArgumentSizes(WasiArguments call) =>
+        WriteSizes(call, ArgumentsOf(call.Guest));
 
-    internal static WasiErrno GetVariableSizes(GuestContext guest, ReadOnlySpan<RawValue> values) =>
-        WriteSizes(guest, GuestVariables.Of(guest), values);
+    internal static WasiErrno GetVariables(WasiArguments call) =>
+        Write(call, GuestVariables.Of(call.Guest));
 
-    private static WasiErrno WriteSizes(
-        GuestContext guest,
-        IReadOnlyList<string> texts,
-        ReadOnlySpan<RawValue> values
-    )
+    internal static WasiErrno GetVariableSizes(WasiArguments call) =>
+        WriteSizes(call, GuestVariables.Of(call.Guest));
+
+    private static WasiErrno WriteSizes(WasiArguments call, IReadOnlyList<string> texts)
     {
-        var memory = guest.Memory;
-        var (countAt, bytesAt) = ((uint)values[0].I32, (uint)values[1].I32);
-        if (!memory.Contains(countAt, sizeof(int)) || !memory.Contains(bytesAt, sizeof(int)))
-        {
-            return WasiErrno.BadAddress;
-        }
-
-        BinaryPrimitives.WriteInt32LittleEndian(memory.Slice(countAt, 4), texts.Count);
-        BinaryPrimitives.WriteInt32LittleEndian(memory.Slice(bytesAt, 4), BytesOf(texts));
+        BinaryPrimitives.WriteInt32LittleEndian(call.Bytes(0, sizeof(int)), texts.Count);
+        BinaryPrimitives.WriteInt32LittleEndian(call.Bytes(1, sizeof(int)), BytesOf(texts));
         return WasiErrno.Success;
     }
 
-    private static WasiErrno Write(
-        GuestContext guest,
-        IReadOnlyList<string> texts,
-        ReadOnlySpan<RawValue> values
-    )
+    private static WasiErrno Write(WasiArguments call, IReadOnlyList<string> texts)
     {
-        var memory = guest.Memory;
-        var (pointersAt, textAt) = ((uint)values[0].I32, (uint)values[1].I32);
-        var bytes = (uint)BytesOf(texts);
-        if (
-            !memory.Contains(pointersAt, (uint)texts.Count * sizeof(int))
-            || !memory.Contains(textAt, bytes)
-        )
-        {
-            return WasiErrno.BadAddress;
-        }
-
-        var pointers = memory.Slice(pointersAt, (uint)texts.Count * sizeof(int));
-        var text = memory.Slice(textAt, bytes);
+        var pointers = call.Bytes(0, texts.Count * sizeof(int));
+        var text = call.Bytes(1, BytesOf(texts));
         var used = 0;
         for (var index = 0; index < texts.Count; index++)
         {
-            var pointer = textAt + (uint)used;
-            BinaryPrimitives.WriteUInt32LittleEndian(pointers[(index * 4)..], pointer);
+            BinaryPrimitives.WriteInt32LittleEndian(pointers[(index * 4)..], call.I32(1) + used);
             used += Encoding.UTF8.GetBytes(texts[index], text[used..]);
             text[used++] = 0;
         }

@@ -1,139 +1,169 @@
 using System.Buffers.Binary;
+using Waverless.Wasm.Files;
+using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
-using Waverless.Wasm.Native;
 
 namespace Waverless.Wasm.Wasi;
 
-/// <summary>
-/// Implements <c>poll_oneoff</c>. A stream is always ready, and a clock is ready when its time has
-/// been reached. Waiting ends early at the invocation's deadline or when the invocation is
-/// cancelled.
-/// </summary>
+/// <summary>Implements <c>poll_oneoff</c>. Only clocks and standard input can make a guest wait.</summary>
 internal static class WasiPoll
 {
     /// <summary>Maximum number of subscriptions in one call.</summary>
-    internal const int SubscriptionsMax = 256;
+    internal const int SubscriptionsMax = 2_048;
 
     private const int SubscriptionBytes = 48;
     private const int EventBytes = 32;
     private const byte Clock = 0;
-    private const ushort Absolute = 1;
+    private const byte Readable = 1;
+    private const byte Writable = 2;
+    private const byte Absolute = 1;
+    private const byte Hangup = 1;
 
-    private static readonly TimeSpan MaxSleepDuration = TimeSpan.FromDays(1);
-
-    internal static WasiErrno Poll(GuestContext guest, ReadOnlySpan<RawValue> values)
+    internal static WasiErrno Poll(WasiArguments call)
     {
-        var memory = guest.Memory;
-        var (from, to, countAt) = ((uint)values[0].I32, (uint)values[1].I32, (uint)values[3].I32);
-        var count = (uint)values[2].I32;
-        if (count is 0 or > SubscriptionsMax)
+        var count = call.I32(2);
+        if (count is <= 0 or > SubscriptionsMax)
         {
             return WasiErrno.InvalidArgument;
         }
 
+        // The events can overlap the subscriptions.
+        var subscriptions = call.Bytes(0, count * SubscriptionBytes).ToArray();
+        var events = call.Bytes(1, count * EventBytes);
+        var result = call.Bytes(3, sizeof(int));
+        var guest = call.Guest;
+        var start = guest.App.Time.GetTimestamp();
+        while (true)
+        {
+            guest.ThrowIfInterrupted();
+            var (ready, shortest) = (0, TimeSpan.MaxValue);
+            Task? input = null;
+            for (var index = 0; index < count; index++)
+            {
+                var subscription = subscriptions.AsSpan(index * SubscriptionBytes);
+                var reported = events.Slice(ready * EventBytes, EventBytes);
+                reported.Clear();
+                var outcome = subscription[8] switch
+                {
+                    Clock => CheckClock(guest, subscription, start, ref shortest),
+                    Readable or Writable => CheckDescriptor(
+                        guest,
+                        subscription,
+                        reported,
+                        ref input
+                    ),
+                    _ => WasiErrno.InvalidArgument,
+                };
+                if (outcome != WasiErrno.WouldBlock)
+                {
+                    subscription[..8].CopyTo(reported);
+                    (reported[8], reported[10]) = ((byte)outcome, subscription[8]);
+                    ready++;
+                }
+            }
+
+            if (ready > 0)
+            {
+                BinaryPrimitives.WriteInt32LittleEndian(result, ready);
+                return WasiErrno.Success;
+            }
+
+            Wait(guest, input, shortest);
+        }
+    }
+
+    private static WasiErrno CheckClock(
+        GuestContext guest,
+        ReadOnlySpan<byte> subscription,
+        long start,
+        ref TimeSpan shortest
+    )
+    {
         if (
-            !memory.Contains(from, count * SubscriptionBytes)
-            || !memory.Contains(to, count * EventBytes)
-            || !memory.Contains(countAt, sizeof(int))
+            WasiClock.Now(guest, BinaryPrimitives.ReadUInt32LittleEndian(subscription[16..]))
+            is not { } now
         )
         {
-            return WasiErrno.BadAddress;
+            return WasiErrno.InvalidArgument;
         }
 
-        var subscriptions = memory.Slice(from, count * SubscriptionBytes).ToArray();
-        Span<ulong> left = stackalloc ulong[(int)count];
-        var shortest = ulong.MaxValue;
-        for (var index = 0; index < left.Length; index++)
+        var due = BinaryPrimitives.ReadUInt64LittleEndian(subscription[24..]);
+        if ((subscription[40] & Absolute) == 0)
         {
-            left[index] = TimeUntilReady(guest, subscriptions.AsSpan(index * SubscriptionBytes));
-            shortest = Math.Min(shortest, left[index]);
+            now = (ulong)guest.App.Time.GetElapsedTime(start).Ticks * 100;
         }
 
-        Sleep(guest, shortest);
-        var events = Report(subscriptions, left, shortest, memory.Slice(to, count * EventBytes));
-        BinaryPrimitives.WriteInt32LittleEndian(memory.Slice(countAt, sizeof(int)), events);
+        var left = now < due ? (long)((due - now) / 100) : 0;
+        shortest = TimeSpan.FromTicks(Math.Min(shortest.Ticks, left));
+        return left == 0 ? WasiErrno.Success : WasiErrno.WouldBlock;
+    }
+
+    private static WasiErrno CheckDescriptor(
+        GuestContext guest,
+        ReadOnlySpan<byte> subscription,
+        Span<byte> reported,
+        ref Task? pending
+    )
+    {
+        var descriptor = GuestDescriptors
+            .Of(guest)
+            .Find(BinaryPrimitives.ReadInt32LittleEndian(subscription[16..]));
+        if (
+            descriptor.Kind == DescriptorKind.Closed
+            || descriptor.File?.TryResume(GuestFiles.Of(guest)) == false
+        )
+        {
+            return WasiErrno.BadDescriptor;
+        }
+
+        if (subscription[8] == Readable && descriptor.File is { } file)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(
+                reported[16..],
+                Math.Max(0, file.Stat().Length - file.Position)
+            );
+        }
+        else if (subscription[8] == Readable && descriptor.Kind == DescriptorKind.Input)
+        {
+            var input = WasiStreams.InputOf(guest);
+            if (input?.Ready is { IsCompleted: false } ready)
+            {
+                pending = ready;
+                return WasiErrno.WouldBlock;
+            }
+
+            BinaryPrimitives.WriteInt64LittleEndian(reported[16..], input?.Available ?? 0);
+            reported[24] = input is null or { IsAtEnd: true } ? Hangup : default;
+        }
+
         return WasiErrno.Success;
     }
 
-    /// <summary>Returns the time in nanoseconds until a subscription is ready.</summary>
-    private static ulong TimeUntilReady(GuestContext guest, ReadOnlySpan<byte> subscription)
+    /// <summary>Waits for input, a duration or the deadline. The wait can end early.</summary>
+    private static void Wait(GuestContext guest, Task? input, TimeSpan duration)
     {
-        if (subscription[8] != Clock)
-        {
-            return 0;
-        }
-
-        var clock = BinaryPrimitives.ReadUInt32LittleEndian(subscription[16..]);
-        var timeout = BinaryPrimitives.ReadUInt64LittleEndian(subscription[24..]);
-        var flags = BinaryPrimitives.ReadUInt16LittleEndian(subscription[40..]);
-        if (WasiClock.Now(guest, clock) is not { } now)
-        {
-            return 0;
-        }
-
-        return (flags & Absolute) == 0 ? timeout
-            : timeout > now ? timeout - now
-            : 0;
-    }
-
-    private static void Sleep(GuestContext guest, ulong nanoseconds)
-    {
-        guest.ThrowIfInterrupted();
-        if (nanoseconds == 0)
-        {
-            return;
-        }
-
-        // A wait can end too soon, because a timer may fire early or the invocation's deadline may
-        // come first. Check the clock after each wait.
+        GuestResponse.BeforeWait(guest);
         var time = guest.App.Time;
-        var wanted = TimeSpan.FromTicks(
-            (long)Math.Min(nanoseconds / 100, (ulong)MaxSleepDuration.Ticks)
+        var allowed = Math.Clamp(
+            guest.Call.Deadline.Remaining(time).Ticks,
+            0,
+            TimeSpan.TicksPerDay
         );
-        var start = time.GetTimestamp();
-        for (var left = wanted; left > TimeSpan.Zero; left = wanted - time.GetElapsedTime(start))
-        {
-            var allowed = guest.Call.Deadline.Remaining(time) + TimeSpan.FromMilliseconds(1);
-            var wait = left < allowed ? left : allowed;
-            HostWait.For(guest, DelayAsync(wait, time, guest.Cancellation));
-            guest.ThrowIfInterrupted();
-        }
+        var wait = TimeSpan.FromTicks(
+            Math.Min(duration.Ticks, allowed + TimeSpan.TicksPerMillisecond)
+        );
+        HostWait.For(guest, WaitAsync(input, wait, time, guest.Cancellation));
     }
 
-    private static async ValueTask<bool> DelayAsync(
+    private static async ValueTask<bool> WaitAsync(
+        Task? input,
         TimeSpan duration,
         TimeProvider time,
         CancellationToken ct
     )
     {
-        await Task.Delay(duration, time, ct);
+        var wait = input?.WaitAsync(duration, time, ct) ?? Task.Delay(duration, time, ct);
+        await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return true;
-    }
-
-    /// <summary>Writes an event for each subscription that became ready during the wait.</summary>
-    private static int Report(
-        ReadOnlySpan<byte> subscriptions,
-        ReadOnlySpan<ulong> left,
-        ulong waited,
-        Span<byte> events
-    )
-    {
-        var ready = 0;
-        for (var index = 0; index < left.Length; index++)
-        {
-            if (left[index] > waited)
-            {
-                continue;
-            }
-
-            var subscription = subscriptions[(index * SubscriptionBytes)..];
-            var reported = events.Slice(ready * EventBytes, EventBytes);
-            reported.Clear();
-            subscription[..8].CopyTo(reported);
-            reported[10] = subscription[8];
-            ready++;
-        }
-
-        return ready;
     }
 }

@@ -1,222 +1,196 @@
-using System.Buffers;
 using System.Buffers.Binary;
+using Waverless.Wasm.Files;
+using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Loading;
-using Waverless.Wasm.Native;
 
 namespace Waverless.Wasm.Wasi;
 
-/// <summary>
-/// WASI functions for the standard streams. A WASI command module reads the payload from standard
-/// input and writes its result to standard output. If the module is not a command, standard output
-/// goes to the log. Standard error always goes to the log.
-/// </summary>
+/// <summary>WASI functions that read, write and seek.</summary>
+/// <remarks>
+/// A command reads the payload from standard input and writes its response to standard output. For other
+/// modules, standard input is empty and standard output goes to the log, like standard error.
+/// </remarks>
 internal static class WasiStreams
 {
     /// <summary>Maximum number of buffers in one read or write.</summary>
     internal const int BuffersMax = 1_024;
 
-    private const int Input = 0;
-    private const int Output = 1;
-    private const int Error = 2;
     private const int BufferEntryBytes = 8;
-    private const int StatusBytes = 24;
-    private const int FileStatusBytes = 64;
-    private const byte CharacterDevice = 2;
-    private const byte UnknownType = 0;
-    private const ulong RightRead = 1 << 1;
-    private const ulong RightWrite = 1 << 6;
 
-    internal static bool IsStandard(int descriptor) => descriptor is >= Input and <= Error;
+    internal static WasiErrno Read(WasiArguments call) =>
+        Transfer(call, isWrite: false, offset: null);
 
-    internal static WasiErrno Write(GuestContext guest, ReadOnlySpan<RawValue> values)
-    {
-        var descriptor = values[0].I32;
-        return descriptor is Output or Error
-            ? Transfer(guest, values, descriptor)
-            : WasiErrno.BadDescriptor;
-    }
+    internal static WasiErrno Write(WasiArguments call) =>
+        Transfer(call, isWrite: true, offset: null);
 
-    internal static WasiErrno Read(GuestContext guest, ReadOnlySpan<RawValue> values)
-    {
-        if (values[0].I32 == Input)
-        {
-            return Transfer(guest, values, Input);
-        }
+    internal static WasiErrno ReadAt(WasiArguments call) =>
+        Transfer(call, isWrite: false, call.I64(3));
 
-        return WasiFiles.Of(guest, values[0].I32) switch
-        {
-            null => WasiErrno.BadDescriptor,
-            { IsFolder: true } => WasiErrno.IsDirectory,
-            var file => Transfer(guest, values, Input, file),
-        };
-    }
+    internal static WasiErrno WriteAt(WasiArguments call) =>
+        Transfer(call, isWrite: true, call.I64(3));
 
-    /// <summary>Reads at a given offset of a file without changing the file's position.</summary>
-    internal static WasiErrno ReadAt(GuestContext guest, ReadOnlySpan<RawValue> values)
-    {
-        if (WasiFiles.Of(guest, values[0].I32) is not { IsFolder: false } file)
-        {
-            return IsStandard(values[0].I32) ? WasiErrno.NotSeekable : WasiErrno.BadDescriptor;
-        }
-
-        if (values[3].I64 < 0)
-        {
-            return WasiErrno.InvalidArgument;
-        }
-
-        var position = file.Position;
-        file.Position = values[3].I64;
-        try
-        {
-            return Transfer(guest, [values[0], values[1], values[2], values[4]], Input, file);
-        }
-        finally
-        {
-            file.Position = position;
-        }
-    }
-
-    /// <summary>
-    /// Returns the type of a stream. Streams that are written to the log are reported as terminals,
-    /// so that guests flush each line. The streams that carry a command's payload and result are not
-    /// reported as terminals.
-    /// </summary>
-    internal static WasiErrno GetStatus(GuestContext guest, ReadOnlySpan<RawValue> values)
-    {
-        var (descriptor, address) = (values[0].I32, (uint)values[1].I32);
-        if (!IsStandard(descriptor))
-        {
-            return WasiFiles.GetStatus(guest, descriptor, address);
-        }
-
-        var memory = guest.Memory;
-        if (!memory.Contains(address, StatusBytes))
-        {
-            return WasiErrno.BadAddress;
-        }
-
-        var status = memory.Slice(address, StatusBytes);
-        status.Clear();
-        status[0] = TypeOf(guest, descriptor);
-        BinaryPrimitives.WriteUInt64LittleEndian(
-            status[8..],
-            descriptor == Input ? RightRead : RightWrite
+    internal static WasiErrno Seek(WasiArguments call) =>
+        Seek(
+            call.Descriptor(WasiRights.Seek).File,
+            call.I64(1),
+            (SeekOrigin)call.I32(2),
+            call.Bytes(3, sizeof(long))
         );
-        return WasiErrno.Success;
-    }
 
-    internal static WasiErrno GetFileStatus(GuestContext guest, ReadOnlySpan<RawValue> values)
-    {
-        var (descriptor, address) = (values[0].I32, (uint)values[1].I32);
-        if (!IsStandard(descriptor))
-        {
-            return WasiFiles.GetFileStatus(guest, descriptor, address);
-        }
+    internal static WasiErrno Tell(WasiArguments call) =>
+        Seek(
+            call.Descriptor(WasiRights.Tell).File,
+            0,
+            SeekOrigin.Current,
+            call.Bytes(1, sizeof(long))
+        );
 
-        var memory = guest.Memory;
-        if (!memory.Contains(address, FileStatusBytes))
-        {
-            return WasiErrno.BadAddress;
-        }
+    /// <summary>Returns the source of standard input. Null if standard input is empty.</summary>
+    internal static GuestInput? InputOf(GuestContext guest) =>
+        guest.App.Abi == GuestAbi.Command ? GuestInput.Of(guest) : null;
 
-        var status = memory.Slice(address, FileStatusBytes);
-        status.Clear();
-        status[16] = TypeOf(guest, descriptor);
-        return WasiErrno.Success;
-    }
-
-    private static byte TypeOf(GuestContext guest, int descriptor) =>
-        guest.App.Abi == GuestAbi.Command && descriptor != Error ? UnknownType : CharacterDevice;
-
-    /// <summary>
-    /// Reads or writes a list of buffers. Each list entry consists of an address and a length.
-    /// </summary>
-    private static WasiErrno Transfer(
-        GuestContext guest,
-        ReadOnlySpan<RawValue> values,
-        int descriptor,
-        OpenFile? file = null
+    private static WasiErrno Seek(
+        OpenFile? file,
+        long distance,
+        SeekOrigin origin,
+        Span<byte> result
     )
     {
-        var memory = guest.Memory;
-        var (list, count, totalAt) = (
-            (uint)values[1].I32,
-            (uint)values[2].I32,
-            (uint)values[3].I32
-        );
-        if (count > BuffersMax)
+        if (file?.Node is not RegularFile)
+        {
+            return file is null ? WasiErrno.NotSeekable : WasiErrno.BadDescriptor;
+        }
+
+        var position = origin switch
+        {
+            SeekOrigin.Begin => distance,
+            SeekOrigin.Current => file.Position + distance,
+            SeekOrigin.End => file.Stat().Length + distance,
+            _ => -1,
+        };
+        if (position < 0)
         {
             return WasiErrno.InvalidArgument;
         }
 
-        if (!memory.Contains(list, count * BufferEntryBytes) || !memory.Contains(totalAt, 4))
+        BinaryPrimitives.WriteInt64LittleEndian(result, file.Position = position);
+        return WasiErrno.Success;
+    }
+
+    /// <summary>Reads or writes a list of buffers, each given by an address and a length.</summary>
+    private static WasiErrno Transfer(WasiArguments call, bool isWrite, long? offset)
+    {
+        ref var descriptor = ref call.Descriptor(isWrite ? WasiRights.Write : WasiRights.Read);
+        var error = descriptor switch
         {
-            return WasiErrno.BadAddress;
+            { File: null } when offset is not null => WasiErrno.NotSeekable,
+            { File: null } when isWrite == (descriptor.Kind == DescriptorKind.Input) =>
+                WasiErrno.BadDescriptor,
+            _ when (uint)call.I32(2) > BuffersMax => WasiErrno.InvalidArgument,
+            _ => WasiErrno.Success,
+        };
+        if (error != WasiErrno.Success)
+        {
+            return error;
         }
 
-        uint total = 0;
-        for (uint index = 0; index < count; index++)
+        var memory = call.Guest.Memory;
+        var list = WasiArguments.Slice(memory, (uint)call.I32(1), call.I32(2) * BufferEntryBytes);
+        var result = WasiArguments.Slice(
+            memory,
+            (uint)call.I32(offset is null ? 3 : 4),
+            sizeof(int)
+        );
+        var total = 0;
+        for (; !list.IsEmpty; list = list[BufferEntryBytes..])
         {
-            var entry = memory.Slice(list + (index * BufferEntryBytes), BufferEntryBytes);
-            var address = BinaryPrimitives.ReadUInt32LittleEndian(entry);
-            var length = BinaryPrimitives.ReadUInt32LittleEndian(entry[4..]);
-            if (!memory.Contains(address, length) || length > int.MaxValue)
-            {
-                return WasiErrno.BadAddress;
-            }
-
-            var buffer = memory.Slice(address, length);
-            var moved = file is null
-                ? TransferBuffer(guest, buffer, descriptor)
-                : WasiFiles.Read(guest, file, buffer);
-            if (moved < 0)
-            {
-                return WasiErrno.InputOutput;
-            }
-
-            total += (uint)moved;
-            if (moved < buffer.Length)
+            var length = BinaryPrimitives.ReadInt32LittleEndian(list[4..]);
+            var buffer = WasiArguments.Slice(
+                memory,
+                BinaryPrimitives.ReadUInt32LittleEndian(list),
+                length
+            );
+            var count = Math.Min(length, int.MaxValue - total);
+            buffer = buffer[..count];
+            error =
+                descriptor.File is not null
+                    ? TransferFile(descriptor, isWrite, offset + total, buffer, out count)
+                : isWrite ? WriteOutput(call.Guest, descriptor.Kind, buffer)
+                : ReadInput(
+                    call.Guest,
+                    buffer,
+                    waits: total == 0 && !descriptor.IsNonBlocking,
+                    out count
+                );
+            total += count;
+            if (count < length)
             {
                 break;
             }
         }
 
-        BinaryPrimitives.WriteUInt32LittleEndian(memory.Slice(totalAt, 4), total);
-        return WasiErrno.Success;
+        BinaryPrimitives.WriteInt32LittleEndian(result, total);
+        return total > 0 ? WasiErrno.Success : error;
     }
 
-    private static int TransferBuffer(GuestContext guest, Span<byte> buffer, int descriptor)
+    private static WasiErrno TransferFile(
+        in Descriptor descriptor,
+        bool isWrite,
+        long? offset,
+        Span<byte> buffer,
+        out int count
+    )
     {
-        if (descriptor == Input)
+        var file = descriptor.File!;
+        var start =
+            offset ?? (isWrite && descriptor.IsAppending ? file.Node.Length : file.Position);
+        count = buffer.Length;
+        var error = isWrite ? file.Write(start, buffer) : file.Read(start, buffer, out count);
+        if (error != WasiErrno.Success)
         {
-            return ReadPayload(guest, buffer);
+            count = 0;
+        }
+        else if (offset is null && count > 0)
+        {
+            file.Position = start + count;
         }
 
-        if (descriptor == Output && guest.App.Abi == GuestAbi.Command)
+        return error;
+    }
+
+    private static WasiErrno WriteOutput(
+        GuestContext guest,
+        DescriptorKind kind,
+        ReadOnlySpan<byte> bytes
+    )
+    {
+        if (kind == DescriptorKind.Output && guest.App.Abi == GuestAbi.Command)
         {
-            guest.Output.AppendResult(buffer);
+            GuestResponse.Of(guest).Write(bytes);
         }
         else
         {
-            guest.Output.AppendLog(guest.Host, buffer, isError: descriptor == Error);
+            guest.Output.AppendLog(guest.Host, bytes, isError: kind == DescriptorKind.Error);
         }
 
-        return buffer.Length;
+        return WasiErrno.Success;
     }
 
-    private static int ReadPayload(GuestContext guest, Span<byte> buffer)
+    private static WasiErrno ReadInput(
+        GuestContext guest,
+        Span<byte> buffer,
+        bool waits,
+        out int count
+    )
     {
-        if (guest.App.Abi != GuestAbi.Command)
+        count = 0;
+        if (buffer.IsEmpty || InputOf(guest) is not { } input)
         {
-            return 0;
+            return WasiErrno.Success;
         }
 
-        var bytes = guest.Call.Payload.Bytes;
-        var rest = bytes.Slice(guest.InputPosition ?? bytes.Start);
-        var part = rest.Slice(0, Math.Min(rest.Length, buffer.Length));
-        part.CopyTo(buffer);
-        guest.InputPosition = part.End;
-        return (int)part.Length;
+        count = waits ? input.Read(buffer) : input.ReadAvailable(buffer);
+        return count == 0 && !input.IsAtEnd ? WasiErrno.WouldBlock : WasiErrno.Success;
     }
 }

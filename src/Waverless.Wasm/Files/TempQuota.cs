@@ -1,0 +1,82 @@
+using Waverless.Invocations;
+using Waverless.Wasm.Instances;
+
+namespace Waverless.Wasm.Files;
+
+/// <summary>Counts the bytes in the temporary files of all invocations of a node. Thread-safe.</summary>
+internal sealed class TempSpace(long bytesMax)
+{
+    private long _bytes;
+
+    internal long BytesMax => bytesMax;
+
+    internal long Bytes => Volatile.Read(ref _bytes);
+
+    internal bool TryReserve(long bytes)
+    {
+        for (var used = Bytes; bytes <= bytesMax - used; used = Bytes)
+        {
+            if (Interlocked.CompareExchange(ref _bytes, used + bytes, used) == used)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    internal void Release(long bytes) => Interlocked.Add(ref _bytes, -bytes);
+}
+
+/// <summary>Counts the bytes in the temporary files of one invocation.</summary>
+internal sealed class TempQuota(TempSpace space, long bytesMax)
+{
+    /// <summary>Quota of a function whose manifest has no <c>wasi: temp</c>.</summary>
+    internal const long DefaultBytes = 16 << 20;
+
+    /// <summary>Bytes that the name of a file, folder or link counts as.</summary>
+    internal const int EntryBytes = 512;
+
+    internal long BytesMax { get; } = Math.Min(bytesMax, space.BytesMax);
+
+    internal long Bytes { get; private set; }
+
+    /// <summary>Called before the first refusal.</summary>
+    internal Action<TempQuota>? Exceeded { get; set; }
+
+    /// <summary>Returns false if the invocation would exceed its quota.</summary>
+    /// <exception cref="GuestFaultException">
+    /// Other invocations occupy the node's space. An error number would make the result of a program that
+    /// ignores write errors depend on the load.
+    /// </exception>
+    internal bool TryReserve(long bytes)
+    {
+        if (bytes > BytesMax - Bytes)
+        {
+            Exceeded?.Invoke(this);
+            Exceeded = null;
+            return false;
+        }
+
+        if (bytes > 0 && !space.TryReserve(bytes))
+        {
+            throw new GuestFaultException(
+                InvocationStatus.Overloaded,
+                $"The temporary files of the node's invocations would exceed {space.BytesMax} bytes. "
+                    + "Try again later, or raise Waverless:Wasm:TempBytesMax."
+            );
+        }
+
+        Bytes += bytes;
+        return true;
+    }
+
+    internal void Release(long bytes)
+    {
+        if (bytes > 0)
+        {
+            Bytes -= bytes;
+            space.Release(bytes);
+        }
+    }
+}
