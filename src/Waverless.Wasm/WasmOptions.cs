@@ -39,8 +39,8 @@ public sealed class WasmOptions
     public int StackBytesMax { get; set; } = 512 << 10;
 
     /// <summary>
-    /// Maximum number of bytes in the temporary files of all running invocations of the host. The files are in
-    /// memory. An invocation that needs more fails as overloaded.
+    /// Maximum number of bytes in the temporary files of all running invocations of the host. The files are
+    /// in memory. An invocation that needs more fails as overloaded.
     /// </summary>
     /// <value>Default: 1 GiB.</value>
     [Range(0, 1L << 40)]

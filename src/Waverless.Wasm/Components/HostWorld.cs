@@ -17,6 +17,11 @@ internal static class HostWorld
         world.Add("wasi:io/streams@0.2", StreamsInterface.Declare);
         world.Add("wasi:clocks/monotonic-clock@0.2", MonotonicClockInterface.Declare);
         world.Add("wasi:clocks/wall-clock@0.2", WallClockInterface.Declare);
+        world.Add("wasi:filesystem/types@0.2", FilesystemInterface.DeclareTypes);
+        world.Add("wasi:filesystem/preopens@0.2", FilesystemInterface.DeclarePreopens);
+        CliInterfaces.AddTo(world);
+        RandomInterfaces.AddTo(world);
+        SocketInterfaces.AddTo(world);
         return world;
     }
 }

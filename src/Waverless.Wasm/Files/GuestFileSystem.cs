@@ -49,7 +49,9 @@ internal sealed class GuestFileSystem(
 
     internal ulong Now => FileNode.TimeOf(time.GetUtcNow());
 
-    /// <summary>Whether the guest has removed, renamed or opened for writing an entry of the package.</summary>
+    /// <summary>
+    /// Whether the guest has removed, renamed or opened for writing an entry of the package.
+    /// </summary>
     internal bool HasChangedPackage { get; set; }
 
     internal FolderNode Root => (FolderNode)(_root ??= FindOrInvent("", hasWritableRoot));

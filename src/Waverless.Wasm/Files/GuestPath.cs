@@ -157,7 +157,9 @@ internal readonly record struct GuestPath(GuestFileSystem Files, FileNode Start,
         };
     }
 
-    /// <summary>Puts a path before the remaining names. Returns whether a slash follows the last name.</summary>
+    /// <summary>
+    /// Puts a path before the remaining names. Returns whether a slash follows the last name.
+    /// </summary>
     private static bool Push(Stack<string> names, string text)
     {
         var hasSlash = names.Count == 0 && text.EndsWith('/');

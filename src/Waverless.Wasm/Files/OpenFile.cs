@@ -29,6 +29,8 @@ internal sealed class OpenFile(string? source, OpenOptions options)
     /// <summary>Whether the descriptor stays valid after the invocation.</summary>
     internal bool IsDurable => Source is not null;
 
+    internal bool IsRoot => Source is "";
+
     private string? Source => _node is null ? _source : _node.Source;
 
     internal static OpenFile OfRoot() => new("", OpenOptions.Read);
@@ -99,7 +101,9 @@ internal sealed class OpenFile(string? source, OpenOptions options)
         : !CanWrite || size < 0 ? WasiErrno.InvalidArgument
         : file.Resize(_files!, size);
 
-    /// <summary>Finds the first entry of a folder at or after a position. The entry is null at the end.</summary>
+    /// <summary>
+    /// Finds the first entry of a folder at or after a position. The entry is null at the end.
+    /// </summary>
     internal WasiErrno ReadEntry(long position, out FolderEntry? entry)
     {
         entry = null;

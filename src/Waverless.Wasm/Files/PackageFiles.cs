@@ -7,7 +7,9 @@ using Waverless.Wasm.Wasi;
 
 namespace Waverless.Wasm.Files;
 
-/// <summary>Reads the app's files for one invocation. No other part of the file system uses the disk.</summary>
+/// <summary>
+/// Reads the app's files for one invocation. No other part of the file system uses the disk.
+/// </summary>
 internal sealed class PackageFiles(FilesFolder? folder) : IDisposable
 {
     /// <summary>Maximum number of entries in the folders that one invocation lists.</summary>
@@ -22,7 +24,9 @@ internal sealed class PackageFiles(FilesFolder? folder) : IDisposable
     internal static string Join(string parent, string name) =>
         parent.Length == 0 ? name : $"{parent}/{name}";
 
-    /// <summary>Returns a new node for a path. Null if the path does not exist or leaves the folder.</summary>
+    /// <summary>
+    /// Returns a new node for a path. Null if the path does not exist or leaves the folder.
+    /// </summary>
     internal FileNode? Find(string source, bool isWritable) =>
         folder?.Find(source) is { } path
             ? Describe(
@@ -75,7 +79,9 @@ internal sealed class PackageFiles(FilesFolder? folder) : IDisposable
         return WasiErrno.Success;
     }
 
-    /// <summary>Returns the handle of a file, which this object owns. Null if the file cannot be read.</summary>
+    /// <summary>
+    /// Returns the handle of a file, which this object owns. Null if the file cannot be read.
+    /// </summary>
     internal SafeFileHandle? Open(RegularFile file)
     {
         if (

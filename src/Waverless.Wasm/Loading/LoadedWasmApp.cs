@@ -100,7 +100,8 @@ internal sealed class LoadedWasmApp : ILoadedApp
     /// <inheritdoc cref="WasmFunctionRuntime.Services"/>
     internal IServiceProvider? Services { get; init; }
 
-    internal required TempSpace TempSpace { get; init; }
+    /// <summary>Room for temporary files, which the apps of a host share.</summary>
+    internal TempSpace TempSpace { get; init; } = new(0);
 
     internal TimeProvider Time { get; }
 

@@ -103,7 +103,9 @@ internal sealed class GuestDescriptors : IGuestState
         }
     }
 
-    /// <summary>Returns what the guest has done that a snapshot cannot keep. Null if there is nothing.</summary>
+    /// <summary>
+    /// Returns what the guest has done that a snapshot cannot keep. Null if there is nothing.
+    /// </summary>
     internal static string? FindSnapshotObstacle(GuestContext guest)
     {
         if (GuestFiles.HasChanges(guest))

@@ -72,7 +72,9 @@ internal static class WasiFolders
         return error;
     }
 
-    /// <summary>Writes entries until the buffer is full. The guest asks again for an incomplete entry.</summary>
+    /// <summary>
+    /// Writes entries until the buffer is full. The guest asks again for an incomplete entry.
+    /// </summary>
     internal static WasiErrno List(WasiArguments call)
     {
         var folder = call.File(WasiRights.List);

@@ -1,0 +1,58 @@
+using System.Buffers.Binary;
+using Waverless.Invocations;
+using Waverless.Wasm.Components.Model;
+using Waverless.Wasm.Instances;
+using Waverless.Wasm.Wasi;
+
+namespace Waverless.Wasm.Components.Interfaces;
+
+/// <summary>Implements <c>wasi:random</c>. The insecure functions use the secure generator too.</summary>
+internal static class RandomInterfaces
+{
+    /// <summary>Maximum number of bytes that one call returns.</summary>
+    internal const int BytesMax = 16 << 20;
+
+    internal static void AddTo(WitWorld world)
+    {
+        world.Add("wasi:random/random@0.2", wit => Declare(wit, "get-random"));
+        world.Add("wasi:random/insecure@0.2", wit => Declare(wit, "get-insecure-random"));
+        world.Add(
+            "wasi:random/insecure-seed@0.2",
+            wit =>
+                wit.Function(
+                    "insecure-seed",
+                    "() -> tuple<u64, u64>",
+                    (guest, _) => WitValue.Record(GetNumber(guest), GetNumber(guest))
+                )
+        );
+    }
+
+    private static void Declare(WitInterface wit, string prefix)
+    {
+        wit.Function($"{prefix}-bytes", "(u64) -> list<u8>", GetBytes);
+        wit.Function($"{prefix}-u64", "() -> u64", (guest, _) => GetNumber(guest));
+    }
+
+    private static ulong GetNumber(GuestContext guest)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
+        WasiRandom.Fill(guest, bytes);
+        return BinaryPrimitives.ReadUInt64LittleEndian(bytes);
+    }
+
+    private static WitValue GetBytes(GuestContext guest, ReadOnlySpan<WitValue> arguments)
+    {
+        var length = arguments[0].U64;
+        if (length > BytesMax)
+        {
+            throw new GuestFaultException(
+                InvocationStatus.Trapped,
+                $"wasi:random: the component asked for {length} bytes; the limit is {BytesMax} per call."
+            );
+        }
+
+        var bytes = new byte[length];
+        WasiRandom.Fill(guest, bytes);
+        return WitValue.Bytes(bytes.AsMemory());
+    }
+}

@@ -1,0 +1,105 @@
+using Waverless.Wasm.Components.Model;
+using Waverless.Wasm.Instances;
+
+namespace Waverless.Wasm.Components.Interfaces;
+
+/// <summary>Links <c>wasi:sockets</c>, which many toolchains import unused, and refuses each use.</summary>
+/// <remarks>The methods of sockets are not declared, because a guest never gets a socket.</remarks>
+internal static class SocketInterfaces
+{
+    private const string Network = "wasi:sockets/network";
+    private const int AccessDenied = 1;
+
+    internal static void AddTo(WitWorld world)
+    {
+        world.Add($"{Network}@0.2", DeclareNetwork);
+        world.Add(
+            "wasi:sockets/instance-network@0.2",
+            wit =>
+            {
+                wit.Use(Network, "network");
+                wit.Function(
+                    "instance-network",
+                    "() -> network",
+                    (_, _) => WitValue.Own(new GuestNetwork())
+                );
+            }
+        );
+        world.Add(
+            "wasi:sockets/ip-name-lookup@0.2",
+            wit =>
+            {
+                DeclareResources(wit, "resolve-address-stream");
+                wit.Function(
+                    "resolve-addresses",
+                    "(borrow<network>, string) -> result<resolve-address-stream, error-code>",
+                    Refuse
+                );
+            }
+        );
+        world.Add("wasi:sockets/tcp@0.2", wit => DeclareResources(wit, "tcp-socket"));
+        world.Add(
+            "wasi:sockets/udp@0.2",
+            wit =>
+                DeclareResources(
+                    wit,
+                    "udp-socket",
+                    "incoming-datagram-stream",
+                    "outgoing-datagram-stream"
+                )
+        );
+        world.Add("wasi:sockets/tcp-create-socket@0.2", wit => DeclareCreation(wit, "tcp"));
+        world.Add("wasi:sockets/udp-create-socket@0.2", wit => DeclareCreation(wit, "udp"));
+    }
+
+    private static void DeclareNetwork(WitInterface wit)
+    {
+        wit.Use("wasi:io/error", "error");
+        wit.Resource<GuestNetwork>("network");
+        wit.Type(
+            "error-code",
+            "enum { unknown, access-denied, not-supported, invalid-argument, out-of-memory, "
+                + "timeout, concurrency-conflict, not-in-progress, would-block, invalid-state, "
+                + "new-socket-limit, address-not-bindable, address-in-use, remote-unreachable, "
+                + "connection-refused, connection-reset, connection-aborted, datagram-too-large, "
+                + "name-unresolvable, temporary-resolver-failure, permanent-resolver-failure }"
+        );
+        wit.Function(
+            "network-error-code",
+            "(borrow<error>) -> option<error-code>",
+            (_, _) => WitValue.None
+        );
+    }
+
+    private static void DeclareResources(WitInterface wit, params ReadOnlySpan<string> names)
+    {
+        wit.Use(Network, "network", "error-code");
+        foreach (var name in names)
+        {
+            wit.Resource<object>(name);
+        }
+    }
+
+    private static void DeclareCreation(WitInterface wit, string protocol)
+    {
+        wit.Use($"wasi:sockets/{protocol}", $"{protocol}-socket", "network", "error-code");
+        wit.Function(
+            $"create-{protocol}-socket",
+            $"(enum {{ ipv4, ipv6 }}) -> result<{protocol}-socket, error-code>",
+            Refuse
+        );
+    }
+
+    private static WitValue Refuse(GuestContext guest, ReadOnlySpan<WitValue> arguments)
+    {
+        guest.Output.AppendLog(
+            guest.Host,
+            "Sockets are not available. Use wasi:http, and list the host under 'http_out'.\n"u8,
+            isError: true
+        );
+        return WitValue.Error(WitValue.Variant(AccessDenied));
+    }
+}
+
+/// <summary>The resource <c>network</c>, which gives access to nothing.</summary>
+internal sealed class GuestNetwork;
