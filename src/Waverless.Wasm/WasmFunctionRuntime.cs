@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Runtime;
+using Waverless.Wasm.Binary;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Files;
 using Waverless.Wasm.Loading;
@@ -63,8 +64,8 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     public async ValueTask<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct) =>
         // A cached module is loaded on this thread, because loading is faster than a thread switch.
         // Compiling takes milliseconds to seconds, so it runs in the thread pool.
-        Load(version, static (cache, wasm) => cache.Find(wasm))
-        ?? await Task.Run(() => Load(version, static (cache, wasm) => cache.Compile(wasm))!, ct);
+        Load(version, canCompile: false)
+        ?? await Task.Run(() => Load(version, canCompile: true)!, ct);
 
     public void Dispose()
     {
@@ -77,9 +78,9 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     }
 
     /// <summary>
-    /// Loads an app. Returns null if <paramref name="source"/> does not provide the module.
+    /// Loads an app. Returns null if the module is not cached and must not be compiled.
     /// </summary>
-    private LoadedWasmApp? Load(AppVersion version, ModuleSource source)
+    private LoadedWasmApp? Load(AppVersion version, bool canCompile)
     {
         if (!IsIncluded)
         {
@@ -102,19 +103,28 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         CompiledModule? module = null;
         try
         {
-            module = source(cache, wasm);
+            var package = version.Package;
+            var source = WasmModule.Read(package.Files[Artifact]);
+            var binding = ModuleInspector.Inspect(
+                package.Manifest,
+                source.Shape,
+                package.IsRestored
+            );
+            var hash = System.Security.Cryptography.SHA256.HashData(wasm);
+            module = canCompile
+                ? CompiledModule.Compile(engine, wasm, source.Shape)
+                : cache.Find(hash, source.Shape);
             if (module is null)
             {
                 engine.Release();
                 return null;
             }
 
-            var package = version.Package;
-            var binding = ModuleInspector.Inspect(
-                package.Manifest,
-                module.Shape,
-                package.IsRestored
-            );
+            if (canCompile)
+            {
+                cache.Add(hash, module);
+            }
+
             WarnOfReuse(package.Manifest, binding);
             return new LoadedWasmApp(engine, module, binding, version, _options, _time)
             {
@@ -126,12 +136,17 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         {
             module?.Dispose();
             engine.Release();
-            if (e is NativeWasmException native)
+            if (e is NotSupportedException)
             {
-                var cause = native.Failure.Cause;
+                throw Invalid(version, e.Message, e);
+            }
+
+            if (e is NativeWasmException or InvalidDataException)
+            {
+                var cause = (e as NativeWasmException)?.Failure.Cause ?? e.Message;
                 var reason =
                     DisabledFeature.Explain(cause) ?? $"it is not valid WebAssembly: {cause}.";
-                throw Invalid(version, reason, native);
+                throw Invalid(version, reason, e);
             }
 
             throw;
@@ -176,8 +191,6 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
             );
         }
     }
-
-    private delegate CompiledModule? ModuleSource(ModuleCache cache, ReadOnlySpan<byte> wasm);
 
     private ModuleCache EnsureEngine()
     {

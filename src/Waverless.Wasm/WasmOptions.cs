@@ -4,8 +4,8 @@ namespace Waverless.Wasm;
 
 /// <summary>
 /// Settings for WebAssembly. All hosts in a process share one engine, which uses the settings of
-/// the host that starts first. Only <see cref="CacheFolder"/> and <see cref="TempBytesMax"/> apply to
-/// each host separately.
+/// the host that starts first. Only <see cref="CacheFolder"/>, <see cref="TempBytesMax"/> and
+/// <see cref="DisabledFeatures"/> apply to each host separately.
 /// </summary>
 public sealed class WasmOptions
 {
@@ -45,6 +45,10 @@ public sealed class WasmOptions
     /// <value>Default: 1 GiB.</value>
     [Range(0, 1L << 40)]
     public long TempBytesMax { get; set; } = 1L << 30;
+
+    /// <summary>Features that guests must not use. The host rejects an app that uses one of them.</summary>
+    /// <value>Default: <see cref="WasmFeatures.None"/>.</value>
+    public WasmFeatures DisabledFeatures { get; set; }
 
     /// <summary>Whether a module is compiled on several processor cores.</summary>
     /// <value>Default: true.</value>

@@ -20,6 +20,9 @@ internal static class EngineFingerprint
     /// <summary>Length of a fingerprint in hexadecimal digits.</summary>
     internal const int Length = 32;
 
+    /// <summary>Must be increased when the node rewrites modules or takes snapshots in another way.</summary>
+    private const int RewriteVersion = 1;
+
     internal static string Compute(WasmOptions options, PoolPlan plan, bool hasSignalTraps = true)
     {
         var text = string.Create(
@@ -27,7 +30,7 @@ internal static class EngineFingerprint
             $"wasmtime {NativeLibraryName.Version};{RuntimeInformation.OSDescription};"
                 + $"{RuntimeInformation.ProcessArchitecture};{GetCpuFeatures()};"
                 + $"slot {plan.SlotBytes};pool {plan.IsPooled};guard {PoolPlan.GuardBytes};"
-                + $"stack {options.StackBytesMax};{Environment.SystemPageSize}"
+                + $"stack {options.StackBytesMax};{Environment.SystemPageSize};rewrite {RewriteVersion}"
                 + $"{(hasSignalTraps ? "" : ";checked")}"
         );
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..Length];

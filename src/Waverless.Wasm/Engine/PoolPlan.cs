@@ -35,7 +35,21 @@ internal readonly record struct PoolPlan(int Slots, ulong SlotBytes)
     /// </summary>
     private const ulong OverheadBytes = 4UL << 20;
 
+    /// <summary>Size of a table in elements if the process cannot commit enough memory for more.</summary>
+    internal const int TableElementsSmall = 20_000;
+
     internal bool IsPooled => Slots > 0;
+
+    /// <summary>Number of tables in the pool. Most components have two tables.</summary>
+    internal uint Tables => (uint)((Slots * 2) + WasmEngine.TablesMax);
+
+    /// <summary>
+    /// Returns the maximum size of a table. Wasmtime maps all tables as writable when it creates the pool.
+    /// </summary>
+    internal int ChooseTableElements(Func<ulong, bool> canCommit) =>
+        canCommit(4UL * Tables * WasmEngine.TableElementsMax * sizeof(long))
+            ? WasmEngine.TableElementsMax
+            : TableElementsSmall;
 
     /// <summary>Total address space of the pool in bytes.</summary>
     internal ulong TotalBytes =>

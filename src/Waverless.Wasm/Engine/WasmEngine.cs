@@ -12,8 +12,20 @@ namespace Waverless.Wasm.Engine;
 /// </summary>
 internal sealed class WasmEngine
 {
-    private const uint TableElementsMax = 20_000;
-    private const uint TablesPerModuleMax = 4;
+    /// <summary>Maximum number of elements in a table. Only the elements in use take memory.</summary>
+    internal const int TableElementsMax = 200_000;
+
+    /// <summary>Maximum number of tables in a module.</summary>
+    internal const int TablesMax = 16;
+
+    /// <summary>Maximum number of memories in a module. Each memory takes one slot of the pool.</summary>
+    internal const int MemoriesMax = 16;
+
+    // Wasmtime only compares with these two limits, and reserves nothing for them.
+    private const int InstanceBytesMax = 64 << 20;
+    private const int CoreInstancesPerSlot = 256;
+
+    private const int TableKeptBytes = 160 << 10;
 
     private static readonly Lock Gate = new();
     private static WasmEngine? _shared;
@@ -104,9 +116,9 @@ internal sealed class WasmEngine
         }
     }
 
-    private static nint Configure(WasmOptions options, PoolPlan plan, bool hasSignalTraps)
+    /// <summary>Sets how traps are detected. Wasmtime installs its handlers once per process.</summary>
+    internal static void SetTraps(nint config, bool hasSignalTraps)
     {
-        var config = ConfigNative.New();
         if (!hasSignalTraps)
         {
             ConfigNative.SetSignalsBasedTraps(config, NativeBool.False);
@@ -118,7 +130,12 @@ internal sealed class WasmEngine
             // the faults of .NET threads and end the process.
             ConfigNative.SetMacosMachPorts(config, NativeBool.False);
         }
+    }
 
+    private static nint Configure(WasmOptions options, PoolPlan plan, bool hasSignalTraps)
+    {
+        var config = ConfigNative.New();
+        SetTraps(config, hasSignalTraps);
         ConfigNative.SetEpochInterruption(config, NativeBool.True);
         ConfigNative.SetMemoryInitCow(config, NativeBool.True);
         var parallel = options.ParallelCompilation ? NativeBool.True : NativeBool.False;
@@ -128,7 +145,7 @@ internal sealed class WasmEngine
         // used.
         ConfigNative.SetAsyncStackSize(config, (nuint)options.StackBytesMax * 2);
         ConfigNative.SetMaxWasmStack(config, (nuint)options.StackBytesMax);
-        DisableProposals(config);
+        SetFeatures(config, WasmFeatures.None);
         if (plan.IsPooled)
         {
             ConfigNative.SetMemoryReservation(config, plan.SlotBytes);
@@ -139,20 +156,18 @@ internal sealed class WasmEngine
         return config;
     }
 
-    /// <summary>
-    /// Disables WebAssembly features that no supported guest uses. These features would use address
-    /// space, add run-time checks and increase the attack surface.
-    /// </summary>
-    private static void DisableProposals(nint config)
+    /// <summary>Enables WebAssembly 3.0, except for threads and the given features.</summary>
+    internal static void SetFeatures(nint config, WasmFeatures disabled)
     {
-        ConfigNative.SetGcSupport(config, NativeBool.False);
-        ConfigNative.SetWasmGc(config, NativeBool.False);
-        ConfigNative.SetWasmFunctionReferences(config, NativeBool.False);
-        ConfigNative.SetWasmExceptions(config, NativeBool.False);
+        NativeBool Allows(WasmFeatures feature) =>
+            disabled.HasFlag(feature) ? NativeBool.False : NativeBool.True;
+
+        ConfigNative.SetWasmGc(config, Allows(WasmFeatures.GarbageCollection));
+        ConfigNative.SetWasmExceptions(config, Allows(WasmFeatures.Exceptions));
+        ConfigNative.SetWasmMemory64(config, Allows(WasmFeatures.Memory64));
+        ConfigNative.SetWasmMultiMemory(config, Allows(WasmFeatures.MultipleMemories));
         ConfigNative.SetWasmThreads(config, NativeBool.False);
         ConfigNative.SetSharedMemory(config, NativeBool.False);
-        ConfigNative.SetWasmMemory64(config, NativeBool.False);
-        ConfigNative.SetWasmMultiMemory(config, NativeBool.False);
         ConfigNative.SetConcurrencySupport(config, NativeBool.False);
     }
 
@@ -161,15 +176,22 @@ internal sealed class WasmEngine
         var slots = (uint)plan.Slots;
         var pooling = PoolingNative.New();
         PoolingNative.SetTotalMemories(pooling, slots);
-        PoolingNative.SetTotalTables(pooling, slots + TablesPerModuleMax);
-        PoolingNative.SetTotalCoreInstances(pooling, slots);
+        PoolingNative.SetTotalTables(pooling, plan.Tables);
+        PoolingNative.SetTotalCoreInstances(pooling, slots * CoreInstancesPerSlot);
+        PoolingNative.SetTotalComponentInstances(pooling, slots);
+        PoolingNative.SetMaxCoreInstanceSize(pooling, InstanceBytesMax);
+        PoolingNative.SetMaxComponentInstanceSize(pooling, InstanceBytesMax);
+        PoolingNative.SetMaxMemoriesPerModule(pooling, MemoriesMax);
         PoolingNative.SetTotalStacks(pooling, 0);
-        PoolingNative.SetTotalGcHeaps(pooling, 0);
+        PoolingNative.SetTotalGcHeaps(pooling, slots);
         PoolingNative.SetMaxMemorySize(pooling, (nuint)plan.SlotBytes);
-        PoolingNative.SetTableElements(pooling, TableElementsMax);
-        PoolingNative.SetMaxTablesPerModule(pooling, TablesPerModuleMax);
+        PoolingNative.SetTableElements(
+            pooling,
+            (nuint)plan.ChooseTableElements(AddressSpace.CanCommit)
+        );
+        PoolingNative.SetMaxTablesPerModule(pooling, TablesMax);
         PoolingNative.SetMemoryKeepResident(pooling, (nuint)options.MemoryKeptBytes);
-        PoolingNative.SetTableKeepResident(pooling, TableElementsMax * 8);
+        PoolingNative.SetTableKeepResident(pooling, TableKeptBytes);
         PoolingNative.SetMaxUnusedWarmSlots(pooling, (uint)options.WarmSlotsMax);
         ConfigNative.SetPooling(config, pooling);
         PoolingNative.Delete(pooling);

@@ -238,7 +238,7 @@ internal sealed class ModuleInspector
 
     private void InspectMemory(bool mustExport)
     {
-        if (_shape.FindMemory(MemoryExport) is not { } memory)
+        if (_shape.FindMemory(MemoryExport) is null)
         {
             if (mustExport || _shape.Imports.Length > 0)
             {
@@ -254,11 +254,11 @@ internal sealed class ModuleInspector
 
         foreach (var function in _manifest.Functions)
         {
-            if (memory.MemoryBytes > (ulong)function.Limits.Memory)
+            if (_shape.MemoryBytes > function.Limits.Memory)
             {
                 Reject(
                     AppRejectionCode.LimitExceeded,
-                    $"Its memory starts with {memory.MemoryBytes} bytes, but the function "
+                    $"Its memory starts with {_shape.MemoryBytes} bytes, but the function "
                         + $"'{function.Name}' is limited to {function.Limits.Memory} bytes (limits: memory)."
                 );
             }

@@ -8,8 +8,8 @@ namespace Waverless.Wasm.Modules;
 /// <summary>Reads and writes the file format of a cached module.</summary>
 /// <remarks>
 /// The header contains, in order: a magic number, the data length, the engine fingerprint, the
-/// SHA-256 hash of the module, the SHA-256 hash of the rest of the file, and the shape length. The
-/// data consists of the shape (imports and exports) and the machine code.
+/// SHA-256 hash of the module, the SHA-256 hash of the rest of the file, and the metadata length. The
+/// data consists of the metadata and the machine code.
 /// </remarks>
 internal static class CacheEntry
 {
@@ -18,7 +18,7 @@ internal static class CacheEntry
     private const int FingerprintAt = 16;
     private const int SourceAt = FingerprintAt + EngineFingerprint.Length;
     private const int ContentHashAt = SourceAt + HashBytes;
-    private const int ShapeLengthAt = ContentHashAt + HashBytes;
+    private const int MetadataLengthAt = ContentHashAt + HashBytes;
 
     private static ReadOnlySpan<byte> Magic => "wvlscwa2"u8;
 
@@ -26,18 +26,18 @@ internal static class CacheEntry
         Span<byte> header,
         string fingerprint,
         ReadOnlySpan<byte> sourceHash,
-        ReadOnlySpan<byte> shape,
+        ReadOnlySpan<byte> metadata,
         ReadOnlySpan<byte> code
     )
     {
         Magic.CopyTo(header);
-        BinaryPrimitives.WriteInt64LittleEndian(header[8..], shape.Length + (long)code.Length);
+        BinaryPrimitives.WriteInt64LittleEndian(header[8..], metadata.Length + (long)code.Length);
         Encoding.ASCII.GetBytes(fingerprint, header[FingerprintAt..]);
         sourceHash.CopyTo(header[SourceAt..]);
-        BinaryPrimitives.WriteInt64LittleEndian(header[ShapeLengthAt..], shape.Length);
+        BinaryPrimitives.WriteInt64LittleEndian(header[MetadataLengthAt..], metadata.Length);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        hash.AppendData(header[ShapeLengthAt..HeaderBytes]);
-        hash.AppendData(shape);
+        hash.AppendData(header[MetadataLengthAt..HeaderBytes]);
+        hash.AppendData(metadata);
         hash.AppendData(code);
         hash.GetHashAndReset(header[ContentHashAt..]);
     }
@@ -50,11 +50,11 @@ internal static class CacheEntry
         ReadOnlySpan<byte> entry,
         string fingerprint,
         ReadOnlySpan<byte> sourceHash,
-        out ModuleShape? shape,
+        out byte[] metadata,
         out string? refusal
     )
     {
-        shape = null;
+        metadata = [];
         refusal = ValidateHeader(entry, fingerprint, sourceHash);
         if (refusal is not null)
         {
@@ -62,7 +62,7 @@ internal static class CacheEntry
         }
 
         Span<byte> hash = stackalloc byte[HashBytes];
-        SHA256.HashData(entry[ShapeLengthAt..], hash);
+        SHA256.HashData(entry[MetadataLengthAt..], hash);
         if (!hash.SequenceEqual(entry.Slice(ContentHashAt, HashBytes)))
         {
             refusal = "its content does not match its hash";
@@ -70,18 +70,15 @@ internal static class CacheEntry
         }
 
         var content = entry[HeaderBytes..];
-        var shapeBytes = BinaryPrimitives.ReadInt64LittleEndian(entry[ShapeLengthAt..]);
-        shape =
-            (ulong)shapeBytes <= (ulong)content.Length
-                ? ModuleShapeCodec.Read(content[..(int)shapeBytes])
-                : null;
-        if (shape is null)
+        var metadataBytes = BinaryPrimitives.ReadInt64LittleEndian(entry[MetadataLengthAt..]);
+        if ((ulong)metadataBytes > (ulong)content.Length)
         {
-            refusal = "its list of imports and exports cannot be read";
+            refusal = "its metadata cannot be read";
             return [];
         }
 
-        return content[(int)shapeBytes..];
+        metadata = content[..(int)metadataBytes].ToArray();
+        return content[(int)metadataBytes..];
     }
 
     private static string? ValidateHeader(

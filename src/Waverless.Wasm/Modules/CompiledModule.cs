@@ -10,22 +10,27 @@ namespace Waverless.Wasm.Modules;
 /// </summary>
 internal sealed unsafe class CompiledModule : SafeHandleZeroOrMinusOneIsInvalid
 {
-    private ModuleShape? _shape;
-
-    private CompiledModule(nint module, ModuleShape? shape)
+    private CompiledModule(nint module, ModuleShape shape)
         : base(ownsHandle: true)
     {
         SetHandle(module);
-        _shape = shape;
+        Shape = shape;
     }
 
     internal nint Pointer => handle;
 
-    internal ModuleShape Shape => _shape ??= ModuleShapeReader.Read(handle);
+    internal ModuleShape Shape { get; }
+
+    /// <summary>What the host caches beside the machine code, such as its part of a snapshot.</summary>
+    internal byte[] Metadata { get; set; } = [];
 
     /// <summary>Compiles a WebAssembly module.</summary>
     /// <exception cref="NativeWasmException">The bytes are not a valid module.</exception>
-    internal static CompiledModule Compile(WasmEngine engine, ReadOnlySpan<byte> wasm)
+    internal static CompiledModule Compile(
+        WasmEngine engine,
+        ReadOnlySpan<byte> wasm,
+        ModuleShape shape
+    )
     {
         nint module = 0;
         fixed (byte* bytes = wasm)
@@ -35,7 +40,7 @@ internal sealed unsafe class CompiledModule : SafeHandleZeroOrMinusOneIsInvalid
             );
         }
 
-        return new CompiledModule(module, shape: null);
+        return new CompiledModule(module, shape);
     }
 
     /// <summary>

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Native;
@@ -6,7 +5,7 @@ using Waverless.Wasm.Native;
 namespace Waverless.Wasm.Modules;
 
 /// <summary>
-/// Compiles modules and caches the machine code per engine configuration. Only files that this
+/// Caches the machine code of modules per engine configuration. Only files that this
 /// class has written, and whose hash is still correct, are loaded. Uploaded files are never loaded
 /// as machine code.
 /// </summary>
@@ -31,39 +30,34 @@ internal sealed class ModuleCache
     }
 
     /// <summary>Loads a module from the cache. Returns null if it is missing or invalid.</summary>
-    internal CompiledModule? Find(ReadOnlySpan<byte> wasm)
+    /// <param name="hash">SHA-256 hash of everything that the module was made from.</param>
+    /// <param name="shape">Imports and exports of the module.</param>
+    internal CompiledModule? Find(byte[] hash, ModuleShape shape) =>
+        _folder is null ? null : Load(_folder, NameOf(hash), hash, shape);
+
+    /// <summary>Adds a module, which <see cref="Find"/> then returns for the same hash.</summary>
+    internal void Add(byte[] hash, CompiledModule module)
     {
         if (_folder is null)
         {
-            return null;
+            return;
         }
 
-        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(wasm, hash);
-        return Load(_folder, NameOf(hash), hash);
-    }
-
-    /// <summary>Loads a module from the cache, or compiles it if it is missing there.</summary>
-    /// <exception cref="NativeWasmException">The module is invalid.</exception>
-    internal CompiledModule Get(ReadOnlySpan<byte> wasm) => Find(wasm) ?? Compile(wasm);
-
-    /// <summary>Compiles a module and adds it to the cache.</summary>
-    /// <exception cref="NativeWasmException">The module is invalid.</exception>
-    internal CompiledModule Compile(ReadOnlySpan<byte> wasm)
-    {
-        if (_folder is null)
-        {
-            return CompiledModule.Compile(_engine, wasm);
-        }
-
-        var hash = SHA256.HashData(wasm);
-        return Compile(_folder, NameOf(hash), wasm, hash);
+        Try(() =>
+            module.Serialize(code =>
+            {
+                var head = new byte[CacheEntry.HeaderBytes + module.Metadata.Length];
+                CacheEntry.WriteHeader(head, _engine.Fingerprint, hash, module.Metadata, code);
+                module.Metadata.CopyTo(head, CacheEntry.HeaderBytes);
+                _folder.Write(NameOf(hash), head, code);
+            })
+        );
     }
 
     private string NameOf(ReadOnlySpan<byte> hash) =>
         $"{Convert.ToHexStringLower(hash)}.{_engine.Fingerprint}";
 
-    private CompiledModule? Load(CacheFolder from, string name, ReadOnlySpan<byte> hash)
+    private CompiledModule? Load(CacheFolder from, string name, byte[] hash, ModuleShape shape)
     {
         using var entry = Read(from, name);
         if (entry is null)
@@ -72,12 +66,20 @@ internal sealed class ModuleCache
         }
 
         var fingerprint = _engine.Fingerprint;
-        var code = CacheEntry.Open(entry.Span, fingerprint, hash, out var shape, out var refusal);
+        var code = CacheEntry.Open(
+            entry.Span,
+            fingerprint,
+            hash,
+            out var metadata,
+            out var refusal
+        );
         if (refusal is null)
         {
             try
             {
-                return CompiledModule.Load(_engine, code, shape!);
+                var module = CompiledModule.Load(_engine, code, shape);
+                module.Metadata = metadata;
+                return module;
             }
             catch (NativeWasmException e)
             {
@@ -94,27 +96,6 @@ internal sealed class ModuleCache
         PooledBytes? entry = null;
         Try(() => entry = from.Read(name));
         return entry;
-    }
-
-    private CompiledModule Compile(
-        CacheFolder into,
-        string name,
-        ReadOnlySpan<byte> wasm,
-        byte[] hash
-    )
-    {
-        var module = CompiledModule.Compile(_engine, wasm);
-        Try(() =>
-            module.Serialize(code =>
-            {
-                var shape = ModuleShapeCodec.Write(module.Shape);
-                var head = new byte[CacheEntry.HeaderBytes + shape.Length];
-                CacheEntry.WriteHeader(head, _engine.Fingerprint, hash, shape, code);
-                shape.CopyTo(head, CacheEntry.HeaderBytes);
-                into.Write(name, head, code);
-            })
-        );
-        return module;
     }
 
     /// <summary>

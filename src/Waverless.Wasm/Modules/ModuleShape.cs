@@ -3,12 +3,15 @@ using Waverless.Wasm.Native;
 
 namespace Waverless.Wasm.Modules;
 
-/// <summary>Imports and exports of a compiled module.</summary>
+/// <summary>Imports and exports of a module.</summary>
 internal sealed record ModuleShape(
     ImmutableArray<ModuleImport> Imports,
     ImmutableArray<ModuleExport> Exports
 )
 {
+    /// <summary>Initial size of all memories in bytes.</summary>
+    internal long MemoryBytes { get; init; }
+
     internal ModuleExport? Find(string name) =>
         Exports.FirstOrDefault(export => export.Name == name);
 

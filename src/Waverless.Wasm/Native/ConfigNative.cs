@@ -34,14 +34,8 @@ internal static partial class ConfigNative
     [LibraryImport(Library, EntryPoint = "wasmtime_config_concurrency_support_set")]
     internal static partial void SetConcurrencySupport(nint config, NativeBool enable);
 
-    [LibraryImport(Library, EntryPoint = "wasmtime_config_gc_support_set")]
-    internal static partial void SetGcSupport(nint config, NativeBool enable);
-
     [LibraryImport(Library, EntryPoint = "wasmtime_config_wasm_gc_set")]
     internal static partial void SetWasmGc(nint config, NativeBool enable);
-
-    [LibraryImport(Library, EntryPoint = "wasmtime_config_wasm_function_references_set")]
-    internal static partial void SetWasmFunctionReferences(nint config, NativeBool enable);
 
     [LibraryImport(Library, EntryPoint = "wasmtime_config_wasm_exceptions_set")]
     internal static partial void SetWasmExceptions(nint config, NativeBool enable);

@@ -1,11 +1,11 @@
 namespace Waverless.Wasm.Native;
 
-/// <summary>Kind of a <c>wasm_externtype_t</c>.</summary>
+/// <summary>Kind of an import or export, with its number in the binary format.</summary>
 internal enum ExternTypeKind : byte
 {
     Function = 0,
-    Global = 1,
-    Table = 2,
-    Memory = 3,
+    Table = 1,
+    Memory = 2,
+    Global = 3,
     Tag = 4,
 }

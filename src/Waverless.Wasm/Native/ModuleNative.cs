@@ -19,12 +19,9 @@ internal static unsafe partial class ModuleNative
     [LibraryImport(Library, EntryPoint = "wasmtime_module_deserialize")]
     internal static partial nint Deserialize(nint engine, byte* bytes, nuint length, nint* module);
 
-    [LibraryImport(Library, EntryPoint = "wasmtime_module_imports")]
-    internal static partial void Imports(nint module, PointerVector* into);
-
-    [LibraryImport(Library, EntryPoint = "wasmtime_module_exports")]
-    internal static partial void Exports(nint module, PointerVector* into);
-
     [LibraryImport(Library, EntryPoint = "wasmtime_wat2wasm")]
     internal static partial nint TextToBinary(byte* text, nuint length, ByteVector* into);
+
+    [LibraryImport(Library, EntryPoint = "wasmtime_module_validate")]
+    internal static partial nint Validate(nint engine, byte* wasm, nuint length);
 }

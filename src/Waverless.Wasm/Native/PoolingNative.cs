@@ -49,4 +49,16 @@ internal static partial class PoolingNative
 
     [LibraryImport(Library, EntryPoint = Prefix + "decommit_batch_size_set")]
     internal static partial void SetDecommitBatchSize(nint pooling, nuint count);
+
+    [LibraryImport(Library, EntryPoint = Prefix + "total_component_instances_set")]
+    internal static partial void SetTotalComponentInstances(nint pooling, uint count);
+
+    [LibraryImport(Library, EntryPoint = Prefix + "max_memories_per_module_set")]
+    internal static partial void SetMaxMemoriesPerModule(nint pooling, uint count);
+
+    [LibraryImport(Library, EntryPoint = Prefix + "max_core_instance_size_set")]
+    internal static partial void SetMaxCoreInstanceSize(nint pooling, nuint bytes);
+
+    [LibraryImport(Library, EntryPoint = Prefix + "max_component_instance_size_set")]
+    internal static partial void SetMaxComponentInstanceSize(nint pooling, nuint bytes);
 }

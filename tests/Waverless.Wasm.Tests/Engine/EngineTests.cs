@@ -179,7 +179,7 @@ public sealed class EngineTests
             Module,
             [.. Functions.Select(name => WasmApp.Function(name))]
         );
-        var module = CompiledModule.Compile(engine, Module);
+        var module = CompiledModule.Compile(engine, Module, Binary.WasmModule.Read(Module).Shape);
         var binding = ModuleInspector.Inspect(version.Package.Manifest, module.Shape);
         return new(engine, module, binding, version, new WasmOptions(), TimeProvider.System);
     }
