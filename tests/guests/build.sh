@@ -23,4 +23,5 @@ program() {
 }
 program command
 program command_faults
-chmod -x wrong_import/app.wasm bad_allocate/app.wasm command/app.wasm command_faults/app.wasm
+program files
+chmod -x wrong_import/app.wasm bad_allocate/app.wasm command/app.wasm command_faults/app.wasm files/app.wasm

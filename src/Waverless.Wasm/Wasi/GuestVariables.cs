@@ -18,17 +18,24 @@ namespace Waverless.Wasm.Wasi;
 internal static class GuestVariables
 {
     /// <summary>Returns the environment of a guest, as <c>NAME=VALUE</c>.</summary>
-    internal static IReadOnlyList<string> Of(GuestContext guest)
+    internal static IReadOnlyList<string> Of(GuestContext guest) =>
+        [
+            .. Pairs(guest, guest.App.Abi == GuestAbi.Command)
+                .Select(variable => $"{variable.Name}={variable.Value}"),
+        ];
+
+    /// <summary>Returns the environment of a guest.</summary>
+    internal static IEnumerable<(string Name, string Value)> Pairs(
+        GuestContext guest,
+        bool isCommand
+    )
     {
         // Only WASI commands get information about the invocation as environment variables. Other
         // modules read it through a host function, because their instances can be reused and C
         // libraries read the environment only once.
-        var variables =
-            guest.App.Abi == GuestAbi.Command
-            && guest.Call.Function.Wasi?.HasCleanEnvironment != true
-                ? All(guest)
-                : OfManifest(guest.Call);
-        return [.. variables.Select(variable => $"{variable.Name}={variable.Value}")];
+        return isCommand && guest.Call.Function.Wasi?.HasCleanEnvironment != true
+            ? All(guest)
+            : OfManifest(guest.Call);
     }
 
     /// <summary>Returns the value of a variable. Null if there is none.</summary>

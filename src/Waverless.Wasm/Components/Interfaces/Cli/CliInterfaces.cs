@@ -92,9 +92,8 @@ internal static class CliInterfaces
     private static WitValue GetVariables(GuestContext guest) =>
         WitValue.List([
             .. GuestVariables
-                .Of(guest)
-                .Select(text => text.Split('=', 2))
-                .Select(pair => WitValue.Record(pair[0], pair[1])),
+                .Pairs(guest, CommandEntry.IsRunning(guest))
+                .Select(variable => WitValue.Record(variable.Name, variable.Value)),
         ]);
 
     private static void DeclareExit(WitInterface wit)

@@ -1,0 +1,3 @@
+fns:
+  run:
+    http.post: {call: indirect}
