@@ -13,10 +13,13 @@ internal static class MisspelledSettings
     private static readonly string[] _sections =
     [
         "Apps",
+        "Config",
         "Http",
         "Join",
         "Limits",
         "Nodes",
+        "Outbound",
+        "Secrets",
         "Telemetry",
     ];
 

@@ -32,6 +32,8 @@ using Waverless.Scheduling;
 using Waverless.Storage;
 using Waverless.Timers;
 using Waverless.Wasm;
+using Waverless.Wasm.Outbound;
+using Waverless.Wasm.Settings;
 using Waverless.Workflows;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -70,6 +72,7 @@ public static class WaverlessServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(configuration);
         services.AddWaverless();
         services.Configure<WaverlessOptions>(options => options.Read(configuration));
+        services.AddSingleton(new SettingsSection(configuration));
         Sources(services).Add(configuration.GetSection("Apps"));
         return services;
     }
@@ -300,6 +303,7 @@ public static class WaverlessServiceCollectionExtensions
         {
             Services = provider,
         });
+        services.AddSingleton(provider => new OutboundClient(provider));
         services.AddSingleton<IFunctionRuntime>(provider => new ProcessFunctionRuntime(
             Options(provider).Processes,
             provider.GetRequiredService<NodeFolders>().Processes,

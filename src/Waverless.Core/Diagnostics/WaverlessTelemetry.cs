@@ -209,6 +209,9 @@ public static class WaverlessTelemetry
     /// <summary>Gauge: threads in the pool that runs synchronous functions.</summary>
     public const string GuestThreads = "waverless.thread.count";
 
+    /// <summary>Histogram of the durations of guests' HTTP requests, by app and outcome.</summary>
+    public const string OutboundDuration = "waverless.outbound.duration";
+
     /// <summary>Gauge: work items queued in the thread pool that runs synchronous functions.</summary>
     public const string GuestQueue = "waverless.thread.queue";
 

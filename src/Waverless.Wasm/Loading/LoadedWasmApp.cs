@@ -11,6 +11,7 @@ using Waverless.Wasm.Instances;
 using Waverless.Wasm.Modules;
 using Waverless.Wasm.Native;
 using Waverless.Wasm.Original;
+using Waverless.Wasm.Settings;
 using Waverless.Wasm.Wasi;
 
 namespace Waverless.Wasm.Loading;
@@ -41,6 +42,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
     private readonly InFlight _inFlight = new();
     private readonly long _memoryBytesMax;
     private readonly byte[]? _initializer;
+    private readonly string _name;
     private int _disposed;
 
     /// <summary>Links the compiled module and prepares its functions for calls.</summary>
@@ -86,6 +88,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
         };
         Traits = Traits.WithHttp(version.Package.Manifest, module.Shape, binding);
         _initializer = binding.Initializer is { } name ? Encoding.UTF8.GetBytes(name) : null;
+        _name = version.App;
         Time = time;
     }
 
@@ -102,6 +105,9 @@ internal sealed class LoadedWasmApp : ILoadedApp
 
     /// <summary>Room for temporary files, which the apps of a host share.</summary>
     internal TempSpace TempSpace { get; init; } = new(0);
+
+    internal AppSettings Settings =>
+        field ?? Interlocked.CompareExchange(ref field, new(_name, Services), null) ?? field;
 
     internal TimeProvider Time { get; }
 

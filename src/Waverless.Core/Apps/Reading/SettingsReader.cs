@@ -69,7 +69,7 @@ internal static class SettingsReader
                 : defaults.Secrets,
             Wasi = WasiReader.Read(context, fields["wasi"], defaults.Wasi),
             HttpOut = fields["http_out"] is { } hosts
-                ? Lists.Words(context, hosts, HostsMax, HostSyntax.Validate)
+                ? Lists.Words(context, hosts, HostsMax, HostPattern.Validate)
                 : defaults.HttpOut,
         };
     }

@@ -73,7 +73,7 @@ public sealed class SyntaxTests
     [InlineData("10.0.0.1:80")]
     [InlineData("my_host-1")]
     public void A_host_may_have_a_wildcard_in_front_and_a_port(string text) =>
-        Assert.Null(HostSyntax.Validate(text));
+        Assert.Null(HostPattern.Validate(text));
 
     [Theory]
     [InlineData("")]
@@ -93,16 +93,16 @@ public sealed class SyntaxTests
     [InlineData("a/b")]
     [InlineData("user@a")]
     public void An_invalid_host_is_rejected(string text) =>
-        Assert.NotNull(HostSyntax.Validate(text));
+        Assert.NotNull(HostPattern.Validate(text));
 
     [Fact]
     public void A_host_name_or_label_that_is_too_long_is_rejected()
     {
-        Assert.Null(HostSyntax.Validate(new string('a', 63)));
-        Assert.NotNull(HostSyntax.Validate(new string('a', 64)));
+        Assert.Null(HostPattern.Validate(new string('a', 63)));
+        Assert.NotNull(HostPattern.Validate(new string('a', 64)));
         var label = new string('a', 62);
-        Assert.Null(HostSyntax.Validate(string.Join('.', label, label, label, label)));
-        Assert.NotNull(HostSyntax.Validate(string.Join('.', label, label, label, label, "aa")));
+        Assert.Null(HostPattern.Validate(string.Join('.', label, label, label, label)));
+        Assert.NotNull(HostPattern.Validate(string.Join('.', label, label, label, label, "aa")));
     }
 
     [Theory]
