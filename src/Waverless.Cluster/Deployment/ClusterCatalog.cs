@@ -29,14 +29,15 @@ internal sealed class ClusterCatalog(
     private readonly NodeId _self = new(self.Node);
 
     // For each app, the version that this node has already prepared.
-    private readonly Dictionary<string, string> _ready = new(StringComparer.Ordinal);
-    private readonly Dictionary<(string App, DeployPhase Phase), ulong> _acknowledged = [];
+    private readonly ConcurrentDictionary<string, string> _ready = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(string App, DeployPhase Phase), ulong> _acknowledged =
+    [];
     private readonly ConcurrentDictionary<string, ulong> _latest = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, string> _active = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, long> _deployed = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<(string App, string Hash), StartTrial> _trials = new();
     private volatile bool _isCurrent;
-    private volatile bool _isPreparing;
+    private int _preparing;
     private TimeSpan _retryAfter = DeployLimits.RetryDelay;
     private readonly TaskCompletionSource _caughtUp = new(
         TaskCreationOptions.RunContinuationsAsynchronously
@@ -49,7 +50,7 @@ internal sealed class ClusterCatalog(
     /// Whether this node is preparing an app version. A deployment started on this node checks this
     /// flag, so that it can wait past its timeout for a slow preparation.
     /// </summary>
-    public bool IsPreparing => _isPreparing;
+    public bool IsPreparing => Volatile.Read(ref _preparing) > 0;
 
     /// <summary>The acknowledgements that all nodes have sent for deployment steps.</summary>
     public DeploymentAcks Acks { get; } = new();
@@ -127,6 +128,17 @@ internal sealed class ClusterCatalog(
 
     private async Task FollowAsync(CancellationToken ct)
     {
+        await using var slow = new SlowPreparations(time);
+        while (!ct.IsCancellationRequested)
+        {
+            await ReadAndWatchAsync(slow, ct);
+        }
+    }
+
+    private async Task ReadAndWatchAsync(SlowPreparations slow, CancellationToken ct)
+    {
+        var reread = slow.Reread;
+
         // Get the catalog's current position first. The scans below find all changes up to that
         // position, and the watch finds all later changes.
         var position = await catalog.RegisterAsync(self, ct);
@@ -145,7 +157,7 @@ internal sealed class ClusterCatalog(
         var isBehind = false;
         foreach (var record in records)
         {
-            isBehind |= !await ReconcileAsync(record, ct);
+            isBehind |= !await ReconcileAsync(record, slow, ct);
         }
 
         _isCurrent = true;
@@ -158,14 +170,14 @@ internal sealed class ClusterCatalog(
         if (!isBehind)
         {
             _retryAfter = DeployLimits.RetryDelay;
-            await WatchAsync(position, Timeout.InfiniteTimeSpan, ct);
+            await WatchAsync(position, Timeout.InfiniteTimeSpan, slow, reread, ct);
         }
         else
         {
             // A deployment step has failed, for example because the disk was full. Retry with
             // backoff.
             _retryAfter = Min(_retryAfter * 2, DeployLimits.MaxRetryDelay);
-            await WatchAsync(position, _retryAfter, ct);
+            await WatchAsync(position, _retryAfter, slow, reread, ct);
         }
     }
 
@@ -174,15 +186,21 @@ internal sealed class ClusterCatalog(
     /// <summary>
     /// Applies changes until the given time has passed or a change could not be applied.
     /// </summary>
-    private async Task WatchAsync(Revision position, TimeSpan longest, CancellationToken ct)
+    private async Task WatchAsync(
+        Revision position,
+        TimeSpan longest,
+        SlowPreparations slow,
+        CancellationToken reread,
+        CancellationToken ct
+    )
     {
         using var ends = new CancellationTokenSource(longest, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, ends.Token);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, ends.Token, reread);
         try
         {
             await foreach (var change in catalog.Store.WatchAsync(position, 0, either.Token))
             {
-                if (!await ApplyAsync(change, ct))
+                if (!await ApplyAsync(change, slow, ct))
                 {
                     return;
                 }
@@ -190,14 +208,18 @@ internal sealed class ClusterCatalog(
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            // The time limit of the watch has expired. The caller reads the catalog again.
+            // The time limit has expired or a preparation has ended. The caller reads the catalog again.
         }
     }
 
     /// <summary>
     /// Applies a change of the cluster's catalog to this node. Returns false if that fails.
     /// </summary>
-    private async Task<bool> ApplyAsync(KvChange change, CancellationToken ct)
+    private async Task<bool> ApplyAsync(
+        KvChange change,
+        SlowPreparations slow,
+        CancellationToken ct
+    )
     {
         var key = change.Key.ToString();
         if (key.StartsWith(CatalogKeys.AckPrefix, StringComparison.Ordinal))
@@ -216,7 +238,7 @@ internal sealed class ClusterCatalog(
             var app = key[CatalogKeys.AppPrefix.Length..];
             if (await catalog.FindAsync(app, ct) is { } found)
             {
-                return await ReconcileAsync(found.Record, ct);
+                return await ReconcileAsync(found.Record, slow, ct);
             }
         }
 
@@ -227,10 +249,19 @@ internal sealed class ClusterCatalog(
     /// Applies an app's catalog record to this node. Returns false if the node does not run the app's
     /// active version afterwards.
     /// </summary>
-    private async Task<bool> ReconcileAsync(AppRecord record, CancellationToken ct)
+    private async Task<bool> ReconcileAsync(
+        AppRecord record,
+        SlowPreparations slow,
+        CancellationToken ct
+    )
     {
         var app = record.App;
         _latest[app] = record.Deployment;
+        if (slow.Defer(record, _trials.GetValueOrDefault((app, record.Preparing))))
+        {
+            return true;
+        }
+
         if (!await Removals.TryUnloadAsync(record))
         {
             return false;
@@ -285,43 +316,50 @@ internal sealed class ClusterCatalog(
         else if (record.Preparing.Length > 0)
         {
             var trial = _trials.GetValueOrDefault((app, record.Preparing));
-            var isRollback = record.Versions.Any(version => version.Hash == record.Preparing);
-            var isReady = await RunStepAsync(
-                record,
-                record.Preparing,
-                record.Deployment,
-                DeployPhase.Ready,
-                depot.ActiveHash(app) == record.Preparing
-                    || (
-                        _ready.GetValueOrDefault(app) == record.Preparing
-                        && trial is null or { HasStarted: true }
-                    ),
-                (package, cancel) =>
-                    PrepareAsync(package with { IsRestored = isRollback }, trial, cancel),
-                ct
-            );
-            if (isReady)
-            {
-                _ready[app] = record.Preparing;
-            }
-
-            trial?.IsOver = true;
+            var preparation = BecomeReadyAsync(record, trial, ct);
+            await (isOn ? slow.WaitAsync(record, trial, preparation) : preparation);
         }
         else if (isOn)
         {
-            _ready.Remove(app);
+            _ready.TryRemove(app, out _);
             depot.DiscardPrepared(app);
         }
 
         return isOn;
     }
 
+    private async Task BecomeReadyAsync(AppRecord record, StartTrial? trial, CancellationToken ct)
+    {
+        var app = record.App;
+        var isRollback = record.Versions.Any(version => version.Hash == record.Preparing);
+        var isReady = await RunStepAsync(
+            record,
+            record.Preparing,
+            record.Deployment,
+            DeployPhase.Ready,
+            depot.ActiveHash(app) == record.Preparing
+                || (
+                    _ready.GetValueOrDefault(app) == record.Preparing
+                    && trial is null or { HasStarted: true }
+                ),
+            (package, cancel) =>
+                PrepareAsync(package with { IsRestored = isRollback }, trial, cancel),
+            ct
+        );
+        if (isReady)
+        {
+            _ready[app] = record.Preparing;
+        }
+
+        trial?.IsOver = true;
+    }
+
     private void Forget(AppRecord removed)
     {
         var app = removed.App;
         _deployed.TryRemove(app, out _);
-        _acknowledged.Remove((app, DeployPhase.Ready));
-        _acknowledged.Remove((app, DeployPhase.On));
+        _acknowledged.TryRemove((app, DeployPhase.Ready), out _);
+        _acknowledged.TryRemove((app, DeployPhase.On), out _);
         if (depot.IsBuiltIn(app))
         {
             _active.TryRemove(app, out _);
@@ -335,7 +373,7 @@ internal sealed class ClusterCatalog(
 
     private async Task PrepareAsync(AppPackage package, StartTrial? trial, CancellationToken ct)
     {
-        _isPreparing = true;
+        Interlocked.Increment(ref _preparing);
         try
         {
             await depot.PrepareAsync(package, mustStart: trial is not null, ct);
@@ -348,7 +386,7 @@ internal sealed class ClusterCatalog(
         }
         finally
         {
-            _isPreparing = false;
+            Interlocked.Decrement(ref _preparing);
         }
     }
 

@@ -187,6 +187,42 @@ public sealed class ClusterDeploymentTests
     }
 
     [Fact]
+    public void A_long_compilation_does_not_delay_the_deployment_of_another_app()
+    {
+        var sim = new ClusterSim { Depots = true, CompileSeconds = { [HashOf(1)] = 200 } };
+        sim.Run(async () =>
+        {
+            var slow = sim.DeployAsync(sim.Nodes[1], Version(1));
+            await sim.Loop.DelayAsync(5);
+            await sim.DeployAsync(
+                sim.Nodes[2],
+                new TestApp("other").Answers("f", f => f.Rpc(), _ => default)
+            );
+            Assert.False(slow.IsCompleted);
+            Assert.All(
+                sim.Nodes.Values,
+                node => Assert.True(node.Node.Catalog.Current.Apps.ContainsKey("other"))
+            );
+            await slow;
+            Assert.All(sim.Nodes.Values, node => Assert.Equal(HashOf(1), OnOf(node)));
+        });
+    }
+
+    [Fact]
+    public void A_version_deployed_during_a_long_compilation_replaces_the_compiled_version()
+    {
+        var sim = new ClusterSim { Depots = true, CompileSeconds = { [HashOf(1)] = 200 } };
+        sim.Run(async () =>
+        {
+            var slow = sim.DeployAsync(sim.Nodes[1], Version(1));
+            await sim.Loop.DelayAsync(5);
+            await sim.DeployAsync(sim.Nodes[2], Version(2));
+            await Assert.ThrowsAsync<DeployException>(() => slow);
+            Assert.All(sim.Nodes.Values, node => Assert.Equal(HashOf(2), OnOf(node)));
+        });
+    }
+
+    [Fact]
     public void A_version_whose_start_fails_after_the_phase_timeout_is_rejected()
     {
         var sim = new ClusterSim { Depots = true };

@@ -93,6 +93,9 @@ internal sealed class ClusterSim : IFaultTarget
     /// <summary>Time in seconds until a failed start is reported.</summary>
     public double StartSeconds { get; set; }
 
+    /// <summary>Time in seconds that each node needs to prepare a version, by its hash.</summary>
+    public Dictionary<string, double> CompileSeconds { get; } = [];
+
     /// <summary>Returns whether a node's disk is full. Null if no disk is.</summary>
     public Func<uint, bool>? Full { get; set; }
 

@@ -44,6 +44,11 @@ internal sealed class SimDepot(ClusterSim sim, ClusterSimNode node) : IPackageDe
             throw Refuse(package, AppRejectionCode.ArtifactInvalid, "cannot run it");
         }
 
+        if (sim.CompileSeconds.TryGetValue(package.ContentHash, out var seconds))
+        {
+            await sim.Loop.DelayAsync(seconds);
+        }
+
         if (mustStart && sim.StartFails)
         {
             await sim.Loop.DelayAsync(sim.StartSeconds);
