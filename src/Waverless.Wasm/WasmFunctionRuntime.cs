@@ -45,6 +45,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         _time = time;
         _tempSpace = new(options.TempBytesMax);
         _logger = logger;
+        Compilations = new(time, logger);
     }
 
     /// <summary>False if the host's project has set <c>WaverlessWebAssembly</c> to <c>disable</c>.</summary>
@@ -55,6 +56,8 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     /// <summary>Services of the host. Null if the runtime has no host.</summary>
     public IServiceProvider? Services { get; init; }
 
+    public Compiling.CompileQueue Compilations { get; }
+
     public string Name => "wasm";
 
     public IReadOnlyCollection<string> ArtifactFiles => [Artifact];
@@ -63,9 +66,13 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
 
     public async ValueTask<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct) =>
         // A cached module is loaded on this thread, because loading is faster than a thread switch.
-        // Compiling takes milliseconds to seconds, so it runs in the thread pool.
         Load(version, canCompile: false)
-        ?? await Task.Run(() => Load(version, canCompile: true)!, ct);
+        ?? await Compilations.RunAsync(
+            version.App,
+            version.Package.Files[Artifact].Length,
+            () => Load(version, canCompile: false) ?? Load(version, canCompile: true)!,
+            ct
+        );
 
     public void Dispose()
     {

@@ -55,6 +55,11 @@ internal static class AppsCommand
         );
         var response = await run.Node.GetAsync<AppList>("apps", query, ct);
         run.Output.PrintResponse(response, TableOf);
+        foreach (var line in CompileProgress.Describe(response.Value.Compiling))
+        {
+            run.Output.Note(line);
+        }
+
         run.NoteNext(response.Value);
     }
 

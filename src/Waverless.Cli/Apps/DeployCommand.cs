@@ -42,8 +42,13 @@ internal static class DeployCommand
             async (run, ct) =>
             {
                 var packages = Read(run, run.Get(paths), run.Get(name));
-                var response = await SendAsync(run.Node, packages, ct);
+                var progress = new CompileProgress(run.Output.Note, run.Terminal.Time);
+                var response = await SendAsync(run.Node, packages, progress, ct);
                 run.Output.PrintResponse(response, TableOf);
+                foreach (var warning in response.Value.Apps.SelectMany(app => app.Warnings ?? []))
+                {
+                    run.Output.Note($"warning: {warning}");
+                }
             }
         );
     }
@@ -57,12 +62,29 @@ internal static class DeployCommand
     public static async Task<NodeResponse<UploadResult>> SendAsync(
         NodeClient node,
         List<AppPackage> packages,
+        CompileProgress progress,
         CancellationToken ct
     )
     {
         using var form = FormOf(packages);
-        using var sent = await node.SendAsync(HttpMethod.Post, Upload, QueryText.None, form, ct);
-        return new(await NodeFailures.ReadJsonAsync(sent, node.Url, ct));
+        using var ended = new CancellationTokenSource();
+        var showing = progress.ShowAsync(node, packages, ended.Token);
+        try
+        {
+            using var sent = await node.SendAsync(
+                HttpMethod.Post,
+                Upload,
+                QueryText.None,
+                form,
+                ct
+            );
+            return new(await NodeFailures.ReadJsonAsync(sent, node.Url, ct));
+        }
+        finally
+        {
+            await ended.CancelAsync();
+            await showing;
+        }
     }
 
     private static List<AppPackage> Read(CommandRun run, string[] paths, string? name)

@@ -5,7 +5,7 @@ namespace Waverless.Cli.Nodes;
 
 /// <summary>
 /// HTTP client for one node. It uses no proxy and follows no redirects, because the API key could
-/// otherwise be sent to other servers. Not thread-safe.
+/// otherwise be sent to other servers. Thread-safe.
 /// </summary>
 internal sealed class NodeClient : IDisposable
 {

@@ -3,7 +3,20 @@ using System.Text.Json.Serialization;
 
 namespace Waverless.Hosting.Api;
 
-internal sealed record AppList(AppInfo[] Apps, string? Next) : MergedResponse, IPage;
+internal sealed record AppList(AppInfo[] Apps, CompilationInfo[]? Compiling, string? Next)
+    : MergedResponse,
+        IPage;
+
+/// <summary>A large WebAssembly app that a node is compiling.</summary>
+/// <param name="ElapsedMs">Time since the compilation began. Missing while it waits for another one.</param>
+/// <param name="Progress">Estimate from 0 to 1.</param>
+internal sealed record CompilationInfo(
+    string App,
+    uint Node,
+    long Bytes,
+    double? ElapsedMs,
+    double Progress
+);
 
 /// <summary>A deployed app with its load in the last minute.</summary>
 /// <param name="Backlog">Number of waiting events.</param>
@@ -34,7 +47,8 @@ internal sealed record AppDetail(
     public uint[]? Silent { get; set; }
 }
 
-internal sealed record AppsReport(AppReport<int>[] Apps, string? Next) : IPage;
+internal sealed record AppsReport(AppReport<int>[] Apps, CompilationInfo[]? Compiling, string? Next)
+    : IPage;
 
 /// <summary>An app on one node.</summary>
 /// <typeparam name="TFunctions">The list of functions, or their number.</typeparam>
@@ -64,7 +78,8 @@ internal sealed record VersionInfo(string Version, bool Active, Timestamp? Deplo
 internal sealed record UploadResult(DeploymentInfo[] Apps);
 
 /// <summary>The version of an app that was activated.</summary>
-internal sealed record DeploymentInfo(string App, string Version);
+/// <param name="Warnings">Probable mistakes in the version. Only in the response to an upload.</param>
+internal sealed record DeploymentInfo(string App, string Version, string[]? Warnings = null);
 
 /// <summary>The outcome of an app's removal.</summary>
 internal sealed record RemovalResult(string App, bool DataDeleted);

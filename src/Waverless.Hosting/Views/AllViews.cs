@@ -7,6 +7,8 @@ using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Logs;
 using Waverless.Maintenance;
 using Waverless.Nodes;
+using Waverless.Runtime;
+using Waverless.Wasm;
 
 namespace Waverless.Hosting.Views;
 
@@ -20,6 +22,10 @@ internal static class AllViews
 
         var (node, time, workflows) = (Get<Node>(), Get<TimeProvider>(), Get<WorkflowProblems>());
         var stopping = Get<IHostApplicationLifetime>().ApplicationStopping;
+        var wasm = services
+            .GetServices<IFunctionRuntime>()
+            .OfType<WasmFunctionRuntime>()
+            .FirstOrDefault();
         return
         [
             new NodesView(node, Get<NodeDetails>(), Get<Cluster.ClusterSetup>()),
@@ -27,7 +33,7 @@ internal static class AllViews
             new SeriesView(node, time),
             new LiveGraphView(node, time),
             new DoctorView(Get<MachineChecks>(), Get<NodeChecks>(), workflows, time),
-            new AppsView(node, Get<AppVersions>()),
+            new AppsView(node, Get<AppVersions>(), wasm?.Compilations),
             new AppView(node, Get<AppVersions>()),
             new FunctionsView(node),
             new KeysView(node, Get<IStoreMaintenance>()),

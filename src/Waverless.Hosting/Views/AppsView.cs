@@ -3,11 +3,12 @@ using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
 using Waverless.Nodes;
+using Waverless.Wasm.Compiling;
 
 namespace Waverless.Hosting.Views;
 
 /// <summary>View <c>apps</c>: the deployed apps with their statistics.</summary>
-internal sealed class AppsView(Node node, AppVersions versions)
+internal sealed class AppsView(Node node, AppVersions versions, CompileQueue? compiler)
     : MergedView<AppsReport, AppList>("apps", isPaged: true)
 {
     /// <summary>Describes an app on this node, without its manifest and versions.</summary>
@@ -45,14 +46,28 @@ internal sealed class AppsView(Node node, AppVersions versions)
         );
         var (page, next) = ViewPage.Of(query).Take(all, app => app.Manifest.Name);
         var apps = page.Select(app => Describe(app, node, versions, app.Functions.Count));
-        return new(new AppsReport([.. apps], next));
+        var compiling = compiler
+            ?.List()
+            .Select(one => new CompilationInfo(
+                one.App,
+                node.Id.Value,
+                one.Bytes,
+                one.Elapsed?.TotalMilliseconds,
+                one.Progress
+            ));
+        return new(new AppsReport([.. apps], compiling?.ToArray(), next));
     }
 
     protected override AppList Merge(Reports<AppsReport> reports, ViewQuery query)
     {
         var all = reports.SelectMany(report => report.Apps).GroupBy(app => app.App);
         var (page, next) = reports.Page(query, all, same => same.Key);
-        return new([.. page.Select(same => Merge([.. same]))], next);
+        var compiling = reports.SelectMany(report => report.Compiling ?? []).ToArray();
+        return new(
+            [.. page.Select(same => Merge([.. same]))],
+            compiling is [] ? null : compiling,
+            next
+        );
     }
 
     private static AppInfo Merge(AppReport<int>[] same) =>

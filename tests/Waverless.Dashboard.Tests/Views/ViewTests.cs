@@ -80,6 +80,27 @@ public sealed class ViewTests(Site site)
         await tab.AssertAccessibleAsync();
     }
 
+    [FullRunFact]
+    public async Task The_list_of_apps_shows_the_progress_of_compilations()
+    {
+        const string Compiling = """
+            {"apps":[],"compiling":[{"app":"hono","node":1,"bytes":13000000,"elapsedMs":9000,"progress":0.4},
+            {"app":"next","node":1,"bytes":2000000,"progress":0}]}
+            """;
+        await using var tab = await site.OpenAsync("overview");
+        await tab.Page.RouteAsync(
+            "**/api/v1/apps?limit=1",
+            route =>
+                route.FulfillAsync(new() { Body = Compiling, ContentType = "application/json" })
+        );
+        await tab.Link("Apps").First.ClickAsync();
+
+        await tab.SeeAsync("Waiting for another app");
+        var bar = tab.Page.GetByRole(AriaRole.Progressbar, new() { Name = "Compilation of hono" });
+        Assert.Equal("40", await bar.GetAttributeAsync("aria-valuenow"));
+        await tab.AssertAccessibleAsync();
+    }
+
     private static async Task AnswerWithoutAppsAsync(IRoute route)
     {
         var response = await route.FetchAsync();

@@ -123,9 +123,16 @@ internal sealed class UploadEndpoint(WaverlessHttpOptions options, NodeAccess no
         );
     }
 
-    private static Task RespondAsync(HttpContext context, List<AppPackage> deployed)
+    private Task RespondAsync(HttpContext context, List<AppPackage> deployed)
     {
-        var apps = deployed.Select(app => new DeploymentInfo(app.Manifest.Name, app.ContentHash));
+        var apps = deployed.Select(app => new DeploymentInfo(
+            app.Manifest.Name,
+            app.ContentHash,
+            node.Catalog.Apps.GetValueOrDefault(app.Manifest.Name)?.Traits.Warnings
+                is [_, ..] warnings
+                ? [.. warnings]
+                : null
+        ));
         return ManagementResponse.WriteAsync(context, new UploadResult([.. apps]));
     }
 }

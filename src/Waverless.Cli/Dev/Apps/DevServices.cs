@@ -47,7 +47,11 @@ internal sealed class DevServices(
         await _upload.WaitAsync(ct);
         try
         {
-            await DeployCommand.SendAsync(node(), [package], ct);
+            var progress = new CompileProgress(
+                line => log.Add(new(time.GetUtcNow(), LogKind.Information, "node", line)),
+                time
+            );
+            await DeployCommand.SendAsync(node(), [package], progress, ct);
         }
         finally
         {

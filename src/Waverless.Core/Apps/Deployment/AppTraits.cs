@@ -88,6 +88,9 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// <summary>Whether the runtime applies <c>http_out</c>, <c>secrets</c> and <c>wasi</c>.</summary>
     internal bool IsSandboxed { get; init; }
 
+    /// <summary>Probable mistakes in the app, for the user who deploys it.</summary>
+    internal ImmutableArray<string> Warnings { get; init; } = [];
+
     /// <summary>
     /// Whether functions receive the query string and headers of HTTP requests, in
     /// <c>Invocation.HttpRequest</c>.

@@ -118,6 +118,7 @@ export interface Nodes {
 
 export interface AppList {
   apps: App[];
+  compiling?: Compilation[];
   /** Value of the parameter `after` for the next page. Absent on the last page. */
   next?: string;
   /** Nodes whose data is missing, because they did not respond. */
@@ -141,6 +142,17 @@ export interface App {
   backlog: number;
   deadLetters: number;
   functions: number;
+}
+
+/** A large WebAssembly app that a node is compiling. */
+export interface Compilation {
+  app: string;
+  node: number;
+  bytes: number;
+  /** Time since the compilation began. Missing while it waits for another one. */
+  elapsedMs?: number;
+  /** Estimate from 0 to 1. */
+  progress: number;
 }
 
 /** A deployed app with its manifest, versions and functions. */
@@ -227,7 +239,12 @@ export interface Character {
 export interface VersionList { app: string; active: string | null; versions: Version[] }
 
 /** The version of an app that was activated. */
-export interface Deployment { app: string; version: string }
+export interface Deployment {
+  app: string;
+  version: string;
+  /** Probable mistakes in the version. Only in the response to an upload. */
+  warnings?: string[];
+}
 
 /** The outcome of an app's removal. */
 export interface RemovalResult { app: string; dataDeleted: boolean }

@@ -12,6 +12,7 @@ import { Failures } from '../ui/outcome';
 import { usePointed } from '../ui/pointed';
 import { Table, type Column } from '../ui/table';
 import { AppPage, Deployed } from './app';
+import { Compilations } from './compiling';
 import { FunctionPage } from './function';
 import { RemovedApps } from './removal';
 import { DeployButton, Upload } from './upload';
@@ -123,6 +124,7 @@ function AppList() {
   );
   return (
     <Upload>
+      <Compilations />
       <Panel
         title="Apps"
         actions={

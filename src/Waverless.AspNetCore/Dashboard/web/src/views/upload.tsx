@@ -4,13 +4,10 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { post } from '../api/client';
 import { deployments } from '../api/live';
 import { can } from '../api/session';
+import type { UploadResult } from '../api/types';
 import { shortHash } from '../format';
 import { Button, Failure } from '../ui/basics';
 import { say } from '../ui/notices';
-
-interface Deployed {
-  apps: { app: string; version: string }[];
-}
 
 const nameOf = (file: File): string => file.name.replace(/\.zip$/i, '');
 
@@ -35,8 +32,11 @@ async function deploy(files: FileList | null | undefined): Promise<void> {
     form.append(nameOf(file), file);
   }
   try {
-    const { apps } = await post<Deployed>('../../../appmgmt/upload_app', {}, form);
+    const { apps } = await post<UploadResult>('../../../appmgmt/upload_app', {}, form);
     say(`Deployed ${apps.map(({ app, version }) => `${app} (${shortHash(version)})`).join(', ')}`);
+    for (const warning of apps.flatMap((app) => app.warnings ?? [])) {
+      say(warning, true);
+    }
     deployments.value++;
   } catch (failure) {
     refused.value = { names: zips.map((file) => file.name).join(', '), error: failure as Error };

@@ -1,0 +1,86 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Cli.Hosts;
+using Waverless.Runtime;
+using Waverless.Wasm;
+using Waverless.Wasm.Compiling;
+
+namespace Waverless.Cli;
+
+public sealed class DeployProgressTests(ToolNode node) : IClassFixture<ToolNode>
+{
+    [Fact]
+    public async Task Deploy_and_apps_show_compilations_until_they_end()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var runtime = node
+            .Services.GetServices<IFunctionRuntime>()
+            .OfType<WasmFunctionRuntime>()
+            .Single();
+        using var finish = new SemaphoreSlim(0);
+        var other = runtime.Compilations.RunAsync(
+            "other",
+            CompileQueue.LargeBytes,
+            () =>
+            {
+                finish.Wait(ct);
+                throw new FormatException();
+            },
+            ct
+        );
+        var time = new CountingTime();
+        // A custom section of 1 MiB makes the module large.
+        var padding = new byte[1 << 20];
+        new Random(1).NextBytes(padding.AsSpan(1));
+        var folder = Write(
+            "large",
+            "(func (export \"f\"))",
+            "messages:",
+            [0, 0x80, 0x80, 0x40, .. padding]
+        );
+        var deploying = (node.Tool with { Time = time }).RunAsync("deploy", folder);
+        await Eventually.HoldsAsync(() => runtime.Compilations.List().Count == 2);
+        var polls = time.Timers;
+        await Eventually.HoldsAsync(() => time.Timers > polls + 1);
+        Assert.Matches(
+            @"Compiling 'other' \(.+\): about \d+ % after",
+            (await node.Tool.RunAsync("apps")).Error
+        );
+
+        finish.Release();
+        await Assert.ThrowsAsync<FormatException>(() => other);
+        var shown = (await deploying).Ends(ExitCode.Ok).Error;
+        Assert.Matches(@"Compiling 'large' \(.+\): waiting for another app", shown);
+        Assert.DoesNotContain("'other'", shown);
+        Assert.DoesNotContain("Compiling", (await node.Tool.RunAsync("apps")).Error);
+    }
+
+    private string Write(string app, string function, string trigger, byte[] trailer)
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(node.Tool.Folder, app)).FullName;
+        var module = Wasmtime.Module.ConvertText(
+            $"(module (memory (export \"memory\") 1) {function})"
+        );
+        File.WriteAllBytes(Path.Combine(folder, "app.wasm"), [.. module, .. trailer]);
+        File.WriteAllText(Path.Combine(folder, "app.yaml"), $"fns:\n  f:\n    {trigger}\n");
+        return folder;
+    }
+
+    /// <summary>Counts its timers, which fire after a hundredth of their time.</summary>
+    private sealed class CountingTime : TimeProvider
+    {
+        private int _timers;
+
+        public int Timers => Volatile.Read(ref _timers);
+
+        public override ITimer CreateTimer(
+            TimerCallback callback,
+            object? state,
+            TimeSpan dueTime,
+            TimeSpan period
+        )
+        {
+            Interlocked.Increment(ref _timers);
+            return base.CreateTimer(callback, state, dueTime / 100, period);
+        }
+    }
+}
