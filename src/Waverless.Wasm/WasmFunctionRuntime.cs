@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Runtime;
 using Waverless.Wasm.Binary;
+using Waverless.Wasm.Components;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Files;
 using Waverless.Wasm.Loading;
@@ -99,7 +100,11 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
             );
         }
 
-        var wasm = version.Package.Files[Artifact].Span;
+        var bytes = version.Package.Files[Artifact];
+        var component = ComponentLoader.IsComponent(bytes.Span)
+            ? ComponentLoader.Load(version.Package.Manifest, ref bytes, _logger)
+            : null;
+        var wasm = bytes.Span;
         if (WasmBinary.Validate(wasm) is { } refusal)
         {
             throw Invalid(version, refusal, inner: null);
@@ -111,12 +116,10 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         try
         {
             var package = version.Package;
-            var source = WasmModule.Read(package.Files[Artifact]);
-            var binding = ModuleInspector.Inspect(
-                package.Manifest,
-                source.Shape,
-                package.IsRestored
-            );
+            var source = WasmModule.Read(bytes);
+            var binding = component is not null
+                ? ComponentLoader.Bind(package.Manifest, source.Shape, component)
+                : ModuleInspector.Inspect(package.Manifest, source.Shape, package.IsRestored);
             var hash = System.Security.Cryptography.SHA256.HashData(wasm);
             module = canCompile
                 ? CompiledModule.Compile(engine, wasm, source.Shape)

@@ -66,7 +66,7 @@ internal static unsafe class HostEntry
     /// throws.
     /// </summary>
     [SuppressMessage("Design", "CA1031", Justification = "Exceptions must not reach native code.")]
-    private static void RecordFailure(GuestContext? guest, Exception reason)
+    internal static void RecordFailure(GuestContext? guest, Exception reason)
     {
         try
         {
@@ -78,7 +78,7 @@ internal static unsafe class HostEntry
         }
     }
 
-    private static nint NewTrap()
+    internal static nint NewTrap()
     {
         // The trap's message is never read, because the actual failure is stored in the GuestContext.
         var message = "host"u8;
@@ -88,7 +88,7 @@ internal static unsafe class HostEntry
         }
     }
 
-    private static nint NewError()
+    internal static nint NewError()
     {
         fixed (byte* text = "host\0"u8)
         {

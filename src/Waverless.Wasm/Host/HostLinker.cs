@@ -24,7 +24,8 @@ internal sealed unsafe class HostLinker : SafeHandleZeroOrMinusOneIsInvalid
         var linker = new HostLinker(LinkerNative.New(engine));
         for (var index = 0; index < HostFunctions.All.Length; index++)
         {
-            Define(linker.handle, index);
+            var (module, name, signature, _) = HostFunctions.All[index];
+            linker.Define((module, name, signature), &HostEntry.Call, index, free: null);
         }
 
         return linker;
@@ -36,9 +37,14 @@ internal sealed unsafe class HostLinker : SafeHandleZeroOrMinusOneIsInvalid
         return true;
     }
 
-    private static void Define(nint linker, int index)
+    /// <summary>Adds a function. Allowed only before the linker is used.</summary>
+    internal void Define(
+        (string Module, string Name, FunctionSignature Signature) function,
+        delegate* unmanaged<nint, nint, RawValue*, nuint, nint> callback,
+        nint state,
+        delegate* unmanaged<nint, void> free
+    )
     {
-        var function = HostFunctions.All[index];
         var (space, name) = (
             Encoding.UTF8.GetBytes(function.Module),
             Encoding.UTF8.GetBytes(function.Name)
@@ -49,15 +55,15 @@ internal sealed unsafe class HostLinker : SafeHandleZeroOrMinusOneIsInvalid
         fixed (byte* nameBytes = name)
         {
             error = LinkerNative.DefineFunction(
-                linker,
+                handle,
                 spaceBytes,
                 (nuint)space.Length,
                 nameBytes,
                 (nuint)name.Length,
                 type,
-                &HostEntry.Call,
-                index,
-                0
+                callback,
+                state,
+                (nint)free
             );
         }
 

@@ -30,6 +30,8 @@ internal unsafe struct GuestInstance
     private Native.MemoryHandle _memory;
     private bool _hasMemory;
 
+    internal readonly nint Context => _context;
+
     /// <summary>
     /// Creates the Wasmtime store, with its limits and a callback that checks the invocation's
     /// deadline.
@@ -203,7 +205,7 @@ internal unsafe struct GuestInstance
         return true;
     }
 
-    private readonly bool Find(byte[] export, out ExternHandle handle)
+    internal readonly bool Find(byte[] export, out ExternHandle handle)
     {
         fixed (byte* name = export)
         fixed (ExternHandle* found = &handle)

@@ -14,4 +14,7 @@ internal enum GuestAbi
     /// input and writes the result to standard output.
     /// </summary>
     Command,
+
+    /// <summary>The guest is a component, which exports and imports interfaces.</summary>
+    Component,
 }

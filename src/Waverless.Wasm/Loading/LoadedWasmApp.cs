@@ -4,6 +4,8 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Runtime;
+using Waverless.Wasm.Components;
+using Waverless.Wasm.Components.Canonical;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Files;
 using Waverless.Wasm.Http;
@@ -67,7 +69,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
         _engine = engine;
         _module = module;
         _binding = binding;
-        _prelinked = PrelinkedModule.Link(engine, module);
+        _prelinked = PrelinkedModule.Link(engine, module, Component as PooledComponent);
         _reused =
         [
             .. version.Package.Manifest.Functions.Select(function =>
@@ -87,6 +89,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
             ),
         };
         Traits = Traits.WithHttp(version.Package.Manifest, module.Shape, binding);
+        Traits = Component?.AddTraits(Traits, version.Package.Manifest) ?? Traits;
         _initializer = binding.Initializer is { } name ? Encoding.UTF8.GetBytes(name) : null;
         _name = version.App;
         Time = time;
@@ -95,6 +98,9 @@ internal sealed class LoadedWasmApp : ILoadedApp
     public AppTraits Traits { get; }
 
     internal GuestAbi Abi => _binding.Abi;
+
+    /// <summary>Null if the artifact is a core module.</summary>
+    internal LoadedComponent? Component => _binding.Component;
 
     internal FilesFolder? Files { get; }
 
@@ -273,8 +279,15 @@ internal sealed class LoadedWasmApp : ILoadedApp
         NativeFailure failure = default;
         try
         {
+            var isReady = Prepare(guest, ref instance, function, isNew, out failure);
+            if (isReady && Component?.Run(guest, instance, out failure) is { } result)
+            {
+                return result;
+            }
+
             if (
-                Prepare(guest, ref instance, function, isNew, out failure)
+                isReady
+                && Component is null
                 && instance.Run(function, guest.Call.Payload, out failure)
             )
             {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Waverless.Wasm.Components;
 
 namespace Waverless.Wasm.Loading;
 
@@ -12,4 +13,8 @@ internal sealed record ModuleBinding(
     GuestAbi Abi,
     string? Initializer,
     ImmutableArray<FunctionBinding> Functions
-);
+)
+{
+    /// <summary>Null if the artifact is a core module.</summary>
+    internal LoadedComponent? Component { get; init; }
+}

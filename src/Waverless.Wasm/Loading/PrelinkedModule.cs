@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using Waverless.Wasm.Components.Canonical;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Modules;
 using Waverless.Wasm.Native;
@@ -19,11 +20,16 @@ internal sealed unsafe class PrelinkedModule : SafeHandleZeroOrMinusOneIsInvalid
     internal nint Pointer => handle;
 
     /// <summary>Resolves the imports of a module that has already been validated.</summary>
-    internal static PrelinkedModule Link(WasmEngine engine, CompiledModule module)
+    internal static PrelinkedModule Link(
+        WasmEngine engine,
+        CompiledModule module,
+        PooledComponent? component = null
+    )
     {
+        using var own = component?.CreateLinker(engine.Pointer);
         nint prelinked = 0;
         NativeWasmException.ThrowIfError(
-            LinkerNative.Prelink(engine.Linker.Pointer, module.Pointer, &prelinked)
+            LinkerNative.Prelink((own ?? engine.Linker).Pointer, module.Pointer, &prelinked)
         );
         return new PrelinkedModule(prelinked);
     }

@@ -10,7 +10,7 @@ internal sealed record FunctionSignature(
 {
     /// <summary>
     /// Parses a signature such as <c>ii:i</c>: parameters, a colon and results, where i is i32, I
-    /// is i64 and F is f64.
+    /// is i64, f is f32 and F is f64.
     /// </summary>
     internal static FunctionSignature Parse(string text)
     {
@@ -51,6 +51,7 @@ internal sealed record FunctionSignature(
         letter switch
         {
             'i' => WasmValueKind.I32,
+            'f' => WasmValueKind.F32,
             'F' => WasmValueKind.F64,
             _ => WasmValueKind.I64,
         };

@@ -24,8 +24,8 @@ internal abstract class ComponentEntry(string function, string signature)
     internal string Signature => signature;
 
     /// <summary>
-    /// Returns how well the entry suits a trigger, or 0 if the entry cannot serve the trigger. The highest of a
-    /// component's entries runs: 1 is a last resort, 2 is general, and 3 is made for the trigger.
+    /// Returns how well the entry suits a trigger, or 0 if the entry cannot serve the trigger. The highest
+    /// of a component's entries runs: 1 is a last resort, 2 is general, and 3 is made for the trigger.
     /// </summary>
     internal abstract int Rank(TriggerKind trigger);
 
@@ -38,6 +38,6 @@ internal abstract class ComponentEntry(string function, string signature)
     ) => traits;
 
     /// <summary>Runs an invocation. An exception fails the invocation, as in a host call.</summary>
-    /// <returns>Null after a failed call, to report the trap, exit code or deadline as for a module.</returns>
+    /// <returns>Null after a failed call, to report the trap or exit code as for a module.</returns>
     internal abstract InvocationResult? Run(GuestContext guest, IComponentExport export);
 }

@@ -1,3 +1,4 @@
+using Waverless.Runtime;
 using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Components.Model;
@@ -17,6 +18,9 @@ internal sealed class WitInterface(WitWorld world, string name)
     internal List<WitFunction> Functions { get; } = [];
 
     internal List<ComponentEntry> Entries { get; } = [];
+
+    /// <summary>Adds the traits of an app that imports the interface. Null if there are none.</summary>
+    internal Func<AppTraits, AppTraits>? AddTraits { get; set; }
 
     /// <summary>Takes types from another interface, as <c>error</c> or <c>error as io-error</c>.</summary>
     internal void Use(string source, params ReadOnlySpan<string> types)

@@ -4,13 +4,18 @@ namespace Waverless.Wasm.Components.Model;
 
 /// <summary>A resource type that the host implements.</summary>
 /// <remarks>
-/// A handle can refer to any object. If the object is <see cref="IDisposable"/>, it is disposed when the guest
+/// If the object behind a handle is <see cref="IDisposable"/>, it is disposed when the guest
 /// drops the handle or the invocation ends, and <c>Dispose</c> must not throw. A handle that the guest passes
 /// as <c>own</c> is neither dropped nor disposed: the object then belongs to the host function.
 /// </remarks>
 internal class WitResource(string name)
 {
+    private static uint _lastId;
+
     internal string Name => name;
+
+    /// <summary>Identifies the type in Wasmtime's component API.</summary>
+    internal uint Id { get; } = Interlocked.Increment(ref _lastId);
 
     /// <summary>Called when the guest drops a handle, but not at the end of the invocation.</summary>
     internal virtual void OnDrop(GuestContext guest, object value) { }

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Waverless.Wasm.Components.Model;
 
 /// <summary>Kinds of value types, numbered as in Wasmtime's <c>wasmtime_component_val_t</c>.</summary>
@@ -115,6 +117,23 @@ internal sealed class WitType
     internal string Flat { get; } = "";
 
     internal static WitType Primitive(WitKind kind) => Primitives[(int)kind];
+
+    /// <summary>Returns the fields of a record or tuple that the host has created.</summary>
+    internal ReadOnlySpan<WitValue> FieldsOf(scoped in WitValue value) =>
+        value.Case < 0 && value.Items.Length == Items.Length ? value.Items : throw Mismatch();
+
+    /// <summary>Returns the payload type of a case that the host has created. Null if it has none.</summary>
+    internal WitType? PayloadOf(in WitValue value) =>
+        (uint)value.Case < Items.Length ? Items[value.Case] : throw Mismatch();
+
+    /// <summary>Returns the bits of a bool, number, char or flags that the host has created.</summary>
+    internal ulong BitsOf(in WitValue value) =>
+        value is { Case: < 0, Target: null } && (Kind != WitKind.Char || Rune.IsValid(value.U32))
+            ? WitValue.Number(Kind, value.U64).U64
+            : throw Mismatch();
+
+    private InvalidOperationException Mismatch() =>
+        new($"The host's value is not the declared {Kind}.");
 
     private static int Align(int offset, int alignment) => (offset + alignment - 1) & -alignment;
 

@@ -13,8 +13,8 @@ internal interface IByteSource
 /// <summary>A value that is passed to or from a component. The declared type gives it its meaning.</summary>
 /// <remarks>
 /// Only lists, records and tuples allocate. Enums, variants, options and results are cases, numbered in the
-/// order of declaration. Flags are a number whose lowest bit is the first flag. Use <c>default</c> where there
-/// is no value. An argument is valid until the host function returns.
+/// order of declaration. Flags are a number whose lowest bit is the first flag. Use <c>default</c> for
+/// no value. An argument is valid until the host function returns.
 /// </remarks>
 internal readonly struct WitValue
 {
@@ -91,13 +91,27 @@ internal readonly struct WitValue
     /// <summary>Creates a string, or a <c>list&lt;u8&gt;</c> that holds the text in UTF-8.</summary>
     public static implicit operator WitValue(string value) => new(value);
 
+    /// <summary>Creates a bool, number or char from the low bits of a core value.</summary>
+    internal static WitValue Number(WitKind kind, ulong bits) =>
+        kind switch
+        {
+            WitKind.Bool => bits == 0 ? 0 : 1,
+            WitKind.S8 => (sbyte)bits,
+            WitKind.U8 => (byte)bits,
+            WitKind.S16 => (short)bits,
+            WitKind.U16 => (ushort)bits,
+            WitKind.S32 => (int)bits,
+            WitKind.U32 or WitKind.F32 or WitKind.Char => (uint)bits,
+            _ => (long)bits,
+        };
+
     internal static WitValue Float64(double value) =>
         new(null, BitConverter.DoubleToUInt64Bits(value));
 
     /// <summary>Creates a <c>list&lt;u8&gt;</c>, or a string from UTF-8, without copying.</summary>
     /// <remarks>
-    /// The bytes are copied to the guest before any other host function runs, so a buffer can be reused by the
-    /// next call. In a string, invalid UTF-8 becomes U+FFFD.
+    /// The bytes are copied to the guest before any other host function runs, so a buffer can be reused by
+    /// the next call. In a string, invalid UTF-8 becomes U+FFFD.
     /// </remarks>
     internal static WitValue Bytes(ReadOnlyMemory<byte> bytes) =>
         MemoryMarshal.TryGetArray(bytes, out var array)

@@ -1,0 +1,169 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
+using Waverless.Invocations;
+using Waverless.Wasm.Components.Fusing;
+using Waverless.Wasm.Components.Model;
+using Waverless.Wasm.Components.Parsing;
+using Waverless.Wasm.Host;
+using Waverless.Wasm.Instances;
+using Waverless.Wasm.Modules;
+using Waverless.Wasm.Native;
+
+namespace Waverless.Wasm.Components.Canonical;
+
+/// <summary>A component that runs as one pre-linked module, whose canonical ABI the node serves.</summary>
+internal sealed unsafe class PooledComponent : LoadedComponent
+{
+    private readonly List<(FusedImport Import, object Target)> _imports;
+    private readonly List<CanonicalFunction> _entries;
+
+    /// <param name="plan">The checked component.</param>
+    /// <param name="module">The core module that replaces the component.</param>
+    /// <exception cref="NotFusableException">The component needs the component API.</exception>
+    internal PooledComponent(ComponentPlan plan, out byte[] module)
+        : base(plan)
+    {
+        var fuser = new ModuleFuser(plan.Graph);
+        _imports = fuser.Imports.ConvertAll(import => (import, BindImport(fuser, import)));
+        _entries = plan.Entries.ConvertAll(entry => BindExport(fuser, entry));
+        module = fuser.Finish();
+    }
+
+    /// <summary>Creates a linker that also has the imports of this component.</summary>
+    internal HostLinker CreateLinker(nint engine)
+    {
+        var linker = HostLinker.Create(engine);
+        foreach (var (import, target) in _imports)
+        {
+            var signature = FunctionSignature.Parse(import.Signature);
+            linker.Define(
+                (ModuleFuser.ImportModule, import.Name, signature),
+                &Call,
+                HostImport.Keep(target),
+                &HostImport.Free
+            );
+        }
+
+        return linker;
+    }
+
+    protected override InvocationResult? Run(
+        GuestContext guest,
+        in GuestInstance instance,
+        int entry,
+        out NativeFailure failure
+    )
+    {
+        var running = PooledInstance.Enter(guest, instance.Context, caller: 0);
+        running.Select(instance, _entries[entry]);
+        var result = Plan.Entries[entry].Entry.Run(guest, running);
+        return running.TryFinish(out failure) ? result : null;
+    }
+
+    private static object BindImport(ModuleFuser fuser, FusedImport import)
+    {
+        if (import.Source is ResourceFunction resource)
+        {
+            FusedPart.Require(resource.Resource.Host is not null, "it defines resources");
+            FusedPart.Require(
+                resource.Operation == ResourceOperation.Drop && import.Signature == "i:"
+            );
+            return resource.Resource.Host!;
+        }
+
+        var (target, options) = (LoweredFunction)import.Source;
+        if (target is not ImportedFunction { Host: { } function } imported)
+        {
+            FusedPart.Require(target is ImportedFunction);
+            return target;
+        }
+
+        var (parameters, result) = Flatten(function.Signature);
+        FusedPart.Require(
+            import.Signature == (result.Length > 1 ? $"{parameters}i:" : $"{parameters}:{result}")
+        );
+        FusedPart.Require(
+            options.Realloc is not null || imported.Signature.Result?.HasPointers != true
+        );
+        FusedPart.Require(options.PostReturn is null);
+        return Bind(fuser, function, imported.Signature, options);
+    }
+
+    private static CanonicalFunction BindExport(ModuleFuser fuser, BoundEntry entry)
+    {
+        var (core, options, signature) = entry.Lifted;
+        var (parameters, result) = Flatten(entry.Function.Signature);
+        result = result.Length > 1 ? "i" : result;
+        FusedPart.Require(
+            options.Realloc is not null || !HasParametersInMemory(entry.Function, signature)
+        );
+        return Bind(fuser, entry.Function, signature, options) with
+        {
+            Export = fuser.Export(core, $"{parameters}:{result}"),
+            PostReturn = fuser.Export(options.PostReturn, $"{result}:"),
+        };
+    }
+
+    private static CanonicalFunction Bind(
+        ModuleFuser fuser,
+        WitFunction function,
+        GuestSignature signature,
+        CanonicalOptions options
+    )
+    {
+        var hasMemory =
+            HasParametersInMemory(function, signature)
+            || function.Signature.Result?.Flat.Length > 1;
+        FusedPart.Require(options.IsUtf8, "its strings are not UTF-8");
+        FusedPart.Require(!hasMemory || fuser.IsMemory(options.Memory));
+        return new CanonicalFunction(function, hasMemory, fuser.Export(options.Realloc, "iiii:i"));
+    }
+
+    private static bool HasParametersInMemory(WitFunction function, GuestSignature signature) =>
+        signature.Parameters.HasPointers
+        || function.Signature.Parameters.Flat.Length > CanonicalFunction.FlatParameters;
+
+    private static (string Parameters, string Result) Flatten(WitSignature signature) =>
+        (
+            signature.Parameters.Flat is { Length: <= CanonicalFunction.FlatParameters } flat
+                ? flat
+                : "i",
+            signature.Result?.Flat ?? ""
+        );
+
+    [UnmanagedCallersOnly]
+    [SuppressMessage("Design", "CA1031", Justification = "Exceptions must not reach native code.")]
+    private static nint Call(nint state, nint caller, RawValue* values, nuint count)
+    {
+        GuestContext? guest = null;
+        var target = HostImport.TargetOf(state);
+        try
+        {
+            var context = InstanceNative.CallerContext(caller);
+            guest = GuestContext.From(StoreNative.State(context));
+            guest.EnterHost(caller, context);
+            var instance = PooledInstance.Enter(guest, context, caller);
+            switch (target)
+            {
+                case CanonicalFunction function:
+                    instance.CallHost(function, new Span<RawValue>(values, (int)count));
+                    return 0;
+                case ImportedFunction unserved:
+                    throw HostImport.Unserved(unserved);
+                default:
+                    instance.Handles.Drop(guest, (WitResource)target, (uint)values->I32);
+                    return 0;
+            }
+        }
+        catch (NativeWasmException e) when (e.Failure.Code != TrapCode.None)
+        {
+            // The guest's allocator trapped, which usually means that its memory is full.
+            return TrapNative.NewCode(e.Failure.Code);
+        }
+        catch (Exception e)
+        {
+            HostImport.RecordFailure(guest, target, e);
+            return HostEntry.NewTrap();
+        }
+    }
+}

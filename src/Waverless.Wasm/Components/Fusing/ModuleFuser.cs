@@ -1,0 +1,175 @@
+using System.Globalization;
+using System.Text;
+using Waverless.Wasm.Binary;
+using Waverless.Wasm.Components.Canonical;
+using Waverless.Wasm.Components.Parsing;
+using Waverless.Wasm.Loading;
+
+namespace Waverless.Wasm.Components.Fusing;
+
+/// <summary>A function that the fused module imports.</summary>
+/// <param name="Name">Name in the module <see cref="ModuleFuser.ImportModule"/>.</param>
+/// <param name="Source">A <see cref="LoweredFunction"/> or a <see cref="ResourceFunction"/>.</param>
+/// <param name="Signature">Core signature, such as <c>ii:i</c>.</param>
+internal sealed record FusedImport(string Name, object Source, string Signature);
+
+/// <summary>Links the core instances of a component statically into one module.</summary>
+/// <remarks>
+/// The main module, shims, adapters and libraries keep their code and their wiring. Nothing is recognized by
+/// its name, so the module behaves like the component.
+/// </remarks>
+internal sealed class ModuleFuser
+{
+    internal const string ImportModule = "component";
+
+    private const int SegmentsAccepted = 100_000;
+
+    private readonly FusedSections _fused = new();
+    private readonly Dictionary<CoreInstance, FusedPart> _parts = [];
+    private readonly Dictionary<object, Entity> _imports = [];
+    private readonly Dictionary<uint, FusedExport> _exports = [];
+
+    /// <exception cref="NotFusableException">The component has another shape.</exception>
+    internal ModuleFuser(ComponentGraph graph)
+    {
+        FusedPart.Require(!graph.IsComposed, "it is composed of several components");
+
+        // Imported functions have the lowest indexes, so all of them are numbered first.
+        foreach (var instance in graph.Instances)
+        {
+            var part = _parts[instance] = new FusedPart(instance.Module);
+            part.ForEach(
+                SectionId.Type,
+                (ref WasmReader reader) => part[IndexKind.Type].Add(ReadType(ref reader))
+            );
+            ForEachImport(instance, AddImport);
+        }
+
+        foreach (var instance in graph.Instances)
+        {
+            ForEachImport(
+                instance,
+                (source, type) => _parts[instance][type.Space].Add(Resolve(source, type))
+            );
+            new PartCopier(_parts[instance], _fused).Copy();
+        }
+
+        FusedPart.Require(_fused.CountOf(IndexKind.Memory) <= 1, "it has several memories");
+        FusedPart.Require(_fused.CountOf(IndexKind.Table) <= 4, "it has many tables");
+        FusedPart.Require(
+            _fused.CountOf(IndexKind.Data) <= SegmentsAccepted,
+            "it has many data segments"
+        );
+    }
+
+    internal List<FusedImport> Imports { get; } = [];
+
+    /// <summary>Exports a core function. Null if <paramref name="function"/> is null.</summary>
+    internal FusedExport? Export(CoreExport? function, string signature)
+    {
+        if (function is null)
+        {
+            return null;
+        }
+
+        var entity = Resolve(
+            function,
+            new Entity(IndexKind.Function, 0, _fused.TypeOf(signature).Index)
+        );
+        FusedPart.Require(entity.Index >= Imports.Count, "it exports an import");
+        if (!_exports.TryGetValue(entity.Index, out var export))
+        {
+            var name = _exports.Count.ToString(CultureInfo.InvariantCulture);
+            _fused.Export(name, entity);
+            _exports.Add(
+                entity.Index,
+                export = new FusedExport(_exports.Count, Encoding.UTF8.GetBytes(name))
+            );
+        }
+
+        return export;
+    }
+
+    internal bool IsMemory(CoreExport? item) =>
+        item is not null && Find(item)?.Space == IndexKind.Memory;
+
+    internal byte[] Finish()
+    {
+        if (_fused.CountOf(IndexKind.Memory) > 0)
+        {
+            _fused.Export(ModuleInspector.MemoryExport, new Entity(IndexKind.Memory, 0));
+        }
+
+        if (!_fused.Initializer.Span.IsEmpty)
+        {
+            _fused.Add(SectionId.Function).Unsigned(_fused.TypeOf(":").Index);
+            _fused.Add(SectionId.Code).Sized([0, .. _fused.Initializer.Span, (byte)Opcode.End]);
+            _fused.Export(
+                ModuleInspector.InitializeExport,
+                new Entity(IndexKind.Function, _fused.NextIndex(IndexKind.Function))
+            );
+        }
+
+        return _fused.ToArray();
+    }
+
+    private Entity ReadType(ref WasmReader reader)
+    {
+        FusedPart.Require(reader.ReadByte() == 0x60, "it uses garbage-collected types");
+        return _fused.TypeOf($"{ReadList(ref reader)}:{ReadList(ref reader)}");
+
+        static string ReadList(ref WasmReader reader)
+        {
+            var letters = new StringBuilder();
+            for (var count = reader.ReadU32(); count > 0; count--)
+            {
+                letters.Append(FusedSections.LetterOf(FusedPart.ReadValueType(ref reader)));
+            }
+
+            return letters.ToString();
+        }
+    }
+
+    private void ForEachImport(CoreInstance instance, Action<object?, Entity> use)
+    {
+        var part = _parts[instance];
+        part.ForEach(
+            SectionId.Import,
+            (ref WasmReader reader) =>
+                use(
+                    instance.FindImport(reader.ReadName(), reader.ReadName()),
+                    part.ReadType((IndexKind)reader.ReadByte(), ref reader)
+                )
+        );
+    }
+
+    private void AddImport(object? source, Entity type)
+    {
+        if (source is not (LoweredFunction or ResourceFunction) || _imports.ContainsKey(source))
+        {
+            return;
+        }
+
+        FusedPart.Require(
+            type.Space == IndexKind.Function && Ascii.IsValid(_fused.Signatures[(int)type.Type])
+        );
+        var name = Imports.Count.ToString(CultureInfo.InvariantCulture);
+        Imports.Add(new FusedImport(name, source, _fused.Signatures[(int)type.Type]));
+        _imports[source] = type with { Index = _fused.NextIndex(IndexKind.Function) };
+        var entry = _fused.Add(SectionId.Import);
+        entry.Name(ImportModule);
+        entry.Name(name);
+        entry.Bytes((byte)IndexKind.Function);
+        entry.Unsigned(type.Type);
+    }
+
+    private Entity? Find(object source) =>
+        source is CoreExport export
+            ? _parts[export.Instance].Exports.GetValueOrDefault(export.Name)
+            : _imports.GetValueOrDefault(source);
+
+    private Entity Resolve(object? source, Entity type) =>
+        source is not null && Find(source) is { } entity && entity.Satisfies(type)
+            ? entity
+            : throw new NotFusableException("the types of its modules do not agree");
+}

@@ -1,0 +1,133 @@
+using Waverless.Invocations;
+using Waverless.Wasm.Components.Model;
+using Waverless.Wasm.Instances;
+
+namespace Waverless.Wasm.Components;
+
+/// <summary>The host objects for which a component holds handles.</summary>
+internal sealed class HandleTable : IGuestState
+{
+    /// <summary>Maximum number of handles that an invocation holds at one time.</summary>
+    internal const int HandlesMax = 65_535;
+
+    private const int SlotsKept = 64;
+
+    // Objects that have left the table, but have not reached their host function yet.
+    private readonly List<IDisposable> _moving = [];
+    private Slot[] _slots = new Slot[SlotsKept];
+    private uint _last;
+    private uint _free;
+    private long _call = 1;
+
+    internal int Count { get; private set; }
+
+    internal uint Add(WitResource type, object value)
+    {
+        ArgumentNullException.ThrowIfNull(value);
+        if (Count == HandlesMax)
+        {
+            (value as IDisposable)?.Dispose();
+            throw new GuestFaultException(
+                InvocationStatus.Failed,
+                $"The component holds {HandlesMax} handles and cannot get another '{type.Name}'. Drop "
+                    + "resources after use."
+            );
+        }
+
+        var handle = _free == 0 ? ++_last : _free;
+        if (handle == _slots.Length)
+        {
+            Array.Resize(ref _slots, _slots.Length * 2);
+        }
+
+        _free = _slots[handle].NextFree;
+        _slots[handle] = new Slot { Type = type, Value = value };
+        Count++;
+        return handle;
+    }
+
+    /// <summary>Returns the object of an argument, and removes the handle if the argument owns it.</summary>
+    internal WitValue Lift(WitType type, uint handle)
+    {
+        if (type.Kind == WitKind.Borrow)
+        {
+            ref var slot = ref Find(type.Resource!, handle);
+            slot.LentTo = _call;
+            return WitValue.Own(slot.Value);
+        }
+
+        var value = Remove(type.Resource!, handle);
+        if (value is IDisposable disposable)
+        {
+            _moving.Add(disposable);
+        }
+
+        return WitValue.Own(value);
+    }
+
+    /// <summary>Records that all arguments of a call were valid.</summary>
+    internal void EndLift()
+    {
+        _call++;
+        _moving.Clear();
+    }
+
+    internal void Drop(GuestContext guest, WitResource type, uint handle)
+    {
+        var value = Remove(type, handle);
+        using (value as IDisposable)
+        {
+            type.OnDrop(guest, value);
+        }
+    }
+
+    public void Clear()
+    {
+        for (; _last > 0; _last--)
+        {
+            (_slots[_last].Value as IDisposable)?.Dispose();
+            _slots[_last] = default;
+        }
+
+        _moving.ForEach(value => value.Dispose());
+        _moving.Clear();
+        Array.Resize(ref _slots, SlotsKept);
+        (_free, Count) = (0, 0);
+    }
+
+    private object Remove(WitResource type, uint handle)
+    {
+        ref var slot = ref Find(type, handle);
+        if (slot.LentTo == _call)
+        {
+            throw new AbiException($"handle {handle} is both borrowed and given away");
+        }
+
+        var value = slot.Value;
+        slot = new Slot { NextFree = _free };
+        _free = handle;
+        Count--;
+        return value;
+    }
+
+    private ref Slot Find(WitResource type, uint handle)
+    {
+        if (handle > _last || _slots[handle].Type != type)
+        {
+            throw NoHandle(type, handle);
+        }
+
+        return ref _slots[handle];
+    }
+
+    private static AbiException NoHandle(WitResource type, uint handle) =>
+        new($"{handle} is not an open handle of the type '{type.Name}'");
+
+    private struct Slot
+    {
+        internal WitResource? Type;
+        internal object Value;
+        internal long LentTo;
+        internal uint NextFree;
+    }
+}

@@ -1,0 +1,85 @@
+using Waverless.Apps;
+using Waverless.Invocations;
+using Waverless.Runtime;
+using Waverless.Wasm.Http;
+using Waverless.Wasm.Instances;
+using Waverless.Wasm.Native;
+
+namespace Waverless.Wasm.Components;
+
+/// <summary>Runs the invocations of a component in a prepared store. Thread-safe.</summary>
+internal abstract class LoadedComponent(ComponentPlan plan)
+{
+    private readonly int[] _entries = Array.ConvertAll(
+        Enum.GetValues<TriggerKind>(),
+        plan.EntryFor
+    );
+
+    internal ComponentPlan Plan => plan;
+
+    /// <summary>Whether the component imports one of Spin's own interfaces.</summary>
+    internal bool IsForSpin { get; } = plan.Graph.Imports.Keys.Any(ComponentPlan.IsOfSpin);
+
+    internal AppTraits AddTraits(AppTraits traits, AppManifest manifest)
+    {
+        traits = traits with { DefaultCommit = CommitMode.Atomic };
+        traits = plan.Imported.Aggregate(
+            traits,
+            (sum, imported) => imported.AddTraits?.Invoke(sum) ?? sum
+        );
+        foreach (var (index, bound) in plan.Entries.Index())
+        {
+            var served = manifest.Functions.Where(function =>
+                ComponentPlan
+                    .TriggersOf(function)
+                    .DefaultIfEmpty(TriggerKind.Host)
+                    .Any(kind => _entries[(int)kind] == index)
+            );
+            traits = bound.Entry.AddTraits(traits, [.. served]);
+        }
+
+        return plan
+            .Entries.ElementAtOrDefault(_entries[(int)TriggerKind.Http])
+            ?.Interface.Split('@')[0] switch
+        {
+            "wasi:http/incoming-handler" => traits.WithHttp(manifest, HttpTraits.Handler),
+            "wasi:cli/run" => traits.WithHttp(manifest, GuestHttp.Command),
+            _ => traits,
+        };
+    }
+
+    /// <summary>Runs the invocation. Returns null if the guest has trapped, exited or been stopped.</summary>
+    internal InvocationResult? Run(
+        GuestContext guest,
+        in GuestInstance instance,
+        out NativeFailure failure
+    )
+    {
+        failure = default;
+        var entry = _entries[(int)guest.Call.Trigger];
+        if (entry < 0)
+        {
+            return InvocationResult.Fail(
+                InvocationStatus.Failed,
+                $"{guest.Call.Address} is a component without an export for the trigger {guest.Call.Trigger}."
+            );
+        }
+
+        try
+        {
+            return Run(guest, instance, entry, out failure);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            guest.Fail(e);
+            return null;
+        }
+    }
+
+    protected abstract InvocationResult? Run(
+        GuestContext guest,
+        in GuestInstance instance,
+        int entry,
+        out NativeFailure failure
+    );
+}

@@ -1,0 +1,88 @@
+using Waverless.Wasm.Components.Model;
+
+namespace Waverless.Wasm.Components.Parsing;
+
+/// <summary>The wiring of a component, with every alias and nested component resolved.</summary>
+internal sealed class ComponentGraph
+{
+    internal ItemSet Imports { get; } = [];
+
+    internal ItemSet Exports { get; set; } = [];
+
+    /// <summary>Instances of core modules, in the order of their creation.</summary>
+    internal List<CoreInstance> Instances { get; } = [];
+
+    internal List<LoweredFunction> Lowered { get; } = [];
+
+    /// <summary>Whether one part of the component calls another through the canonical ABI.</summary>
+    internal bool IsComposed => Lowered.Exists(lowered => lowered.Target is LiftedFunction);
+}
+
+/// <summary>The exports of an instance or instance type, or the arguments of an instantiation.</summary>
+internal sealed class ItemSet() : OrderedDictionary<string, object>(StringComparer.Ordinal);
+
+/// <summary>A resource type that a component imports or defines.</summary>
+internal sealed class GuestResource
+{
+    /// <summary>The host's type. Null if the component defines the resource.</summary>
+    internal WitResource? Host { get; set; }
+}
+
+/// <summary>A function that a component imports.</summary>
+internal sealed class ImportedFunction(GuestSignature signature)
+{
+    internal GuestSignature Signature => signature;
+
+    /// <summary>Whether core code can call the function.</summary>
+    internal bool IsUsed { get; set; }
+
+    /// <summary>The implementation. Null if the host has none.</summary>
+    internal WitFunction? Host { get; set; }
+
+    /// <summary>Name for messages.</summary>
+    internal string Name { get; set; } = "";
+}
+
+/// <summary>Options of <c>canon lift</c> and <c>canon lower</c>.</summary>
+internal readonly record struct CanonicalOptions(
+    bool IsUtf8,
+    CoreExport? Memory,
+    CoreExport? Realloc,
+    CoreExport? PostReturn
+);
+
+internal sealed record LiftedFunction(
+    CoreExport Core,
+    CanonicalOptions Options,
+    GuestSignature Signature
+);
+
+/// <summary>A core function that calls an imported or a lifted function.</summary>
+internal sealed record LoweredFunction(object Target, CanonicalOptions Options);
+
+/// <summary>The core function <c>resource.drop</c>, <c>resource.new</c> or <c>resource.rep</c>.</summary>
+internal sealed record ResourceFunction(GuestResource Resource, ResourceOperation Operation);
+
+internal enum ResourceOperation
+{
+    New = 2,
+    Drop = 3,
+    Rep = 4,
+}
+
+/// <summary>An instance of a core module.</summary>
+internal sealed class CoreInstance(ReadOnlyMemory<byte> module, ItemSet arguments)
+{
+    internal ReadOnlyMemory<byte> Module => module;
+
+    /// <summary>Returns an export of an instance or an <see cref="ItemSet"/>. Null if it is missing.</summary>
+    internal static object? ExportOf(object? instance, string name) =>
+        instance is CoreInstance core
+            ? new CoreExport(core, name)
+            : (instance as ItemSet)?.GetValueOrDefault(name);
+
+    internal object? FindImport(string space, string name) =>
+        ExportOf(arguments.GetValueOrDefault(space), name);
+}
+
+internal sealed record CoreExport(CoreInstance Instance, string Name);

@@ -1,0 +1,331 @@
+using Waverless.Wasm.Binary;
+using Waverless.Wasm.Modules;
+
+namespace Waverless.Wasm.Components.Parsing;
+
+/// <summary>Reads a component and follows its instantiation, without running any code.</summary>
+/// <remarks>
+/// The parser also protects Wasmtime, which ends the process on some features that its C API lacks, and
+/// expands nested components without a bound. Wasmtime therefore gets only bytes that were accepted here.
+/// </remarks>
+internal sealed class ComponentParser
+{
+    /// <summary>Maximum nesting of components and of types.</summary>
+    internal const int DepthMax = 32;
+
+    /// <summary>Maximum number of definitions, counted for each instance of a nested component.</summary>
+    internal const int DefinitionsMax = 500_000;
+
+    /// <summary>Maximum number of instances of core modules.</summary>
+    internal const int CoreInstancesMax = 256;
+
+    /// <summary>Maximum length of the name of an import or export.</summary>
+    internal const int NameCharsMax = 512;
+
+    internal const byte ModuleSection = 1;
+    internal const byte ComponentSection = 4;
+
+    private readonly ComponentGraph _graph = new();
+    private readonly HashSet<ReadOnlyMemory<byte>> _defined = [];
+    private readonly HashSet<ReadOnlyMemory<byte>> _instantiated = [];
+    private long _definitions;
+    private long _bytes;
+
+    private ComponentParser() { }
+
+    internal static ReadOnlySpan<byte> Header => "\0asm\r\0\u0001\0"u8;
+
+    /// <exception cref="InvalidDataException">The component is malformed.</exception>
+    /// <exception cref="NotSupportedException">The component exceeds a limit, or WASI 0.2.</exception>
+    internal static ComponentGraph Parse(ReadOnlyMemory<byte> component)
+    {
+        var parser = new ComponentParser();
+        parser._graph.Exports = parser.Instantiate(new Definition(component, null), null, 0);
+        return parser._defined.IsSubsetOf(parser._instantiated) ? parser._graph : throw OpenParts();
+    }
+
+    internal static void Limit(long count, int limit, string what)
+    {
+        if (count > limit)
+        {
+            throw new NotSupportedException($"it has more than {limit} {what}.");
+        }
+    }
+
+    internal static void Expect(ref WasmReader reader, byte expected, string what)
+    {
+        if (reader.ReadByte() is var code && code != expected)
+        {
+            throw Unknown(what, code);
+        }
+    }
+
+    internal static InvalidDataException Unknown(string what, int code) =>
+        new($"unknown {what} 0x{code:x2}");
+
+    internal static NotSupportedException Async() =>
+        new(
+            "it uses WASI 0.3 (async functions, streams or futures), but the node runs WASI 0.2. Build it "
+                + "for wasm32-wasip2 and a 0.2 world, or pass --sync to componentize-qjs."
+        );
+
+    internal static NotSupportedException OpenParts() =>
+        new(
+            "it declares modules or components that it does not instantiate itself, as a WIT package or an "
+                + "unfinished composition does. Deploy a complete component."
+        );
+
+    internal int ReadCount(ref WasmReader reader)
+    {
+        var count = reader.ReadU32();
+        Count(count);
+        return (int)count;
+    }
+
+    internal void Add(ItemSet items, string name, object item)
+    {
+        Count(1);
+        if (!items.TryAdd(name, item))
+        {
+            throw new InvalidDataException("two imports, exports or arguments have the same name");
+        }
+    }
+
+    /// <summary>Adds a function or type to an interface.</summary>
+    internal void AddMember(ItemSet items, string name, object item) =>
+        Add(
+            items,
+            name,
+            item is ItemSet or InstanceType
+                ? throw new NotSupportedException(
+                    "it nests interfaces, which WASI 0.2 does not allow."
+                )
+                : item
+        );
+
+    private void Count(long count) => Limit(_definitions += count, DefinitionsMax, "definitions");
+
+    private void CountBytes(int count) =>
+        Limit(_bytes += count, WasmBinary.BytesMax, "bytes when its instances are expanded");
+
+    private ItemSet Instantiate(Definition component, ItemSet? arguments, int depth)
+    {
+        Limit(depth, DepthMax, "levels of nesting");
+        _instantiated.Add(component.Bytes);
+        var reader = new WasmReader(component.Bytes.Span);
+        if (!reader.ReadBytes(8).SequenceEqual(Header))
+        {
+            throw new InvalidDataException("its binary format is not version 13");
+        }
+
+        var frame = new Frame(new IndexSpaces(component.Outer), arguments, [], depth);
+        while (!reader.IsAtEnd)
+        {
+            Count(1);
+            var id = reader.ReadByte();
+            var length = reader.ReadSized().Length;
+            var bytes = component.Bytes.Slice(reader.Position - length, length);
+            if (id is ModuleSection or ComponentSection)
+            {
+                frame.Scope.Add(
+                    id == ModuleSection ? Sort.CoreModule : Sort.Component,
+                    new Definition(bytes, frame.Scope)
+                );
+                _defined.Add(id == ComponentSection ? bytes : component.Bytes);
+            }
+            else if (id != 0)
+            {
+                ReadSection(id, bytes.Span, frame);
+            }
+        }
+
+        return frame.Exports;
+    }
+
+    private void ReadSection(byte id, ReadOnlySpan<byte> bytes, Frame frame)
+    {
+        if (id is not (2 or (>= 5 and <= 8) or 10 or 11))
+        {
+            throw id == 3 ? OpenParts() : Unknown("section", id);
+        }
+
+        CountBytes(bytes.Length);
+        var reader = new WasmReader(bytes);
+        var types = new TypeParser(this, frame.Scope, 0);
+        for (var count = ReadCount(ref reader); count > 0; count--)
+        {
+            switch (id)
+            {
+                case 2:
+                    frame.Scope.Add(Sort.CoreInstance, ReadCoreInstance(ref reader, frame.Scope));
+                    break;
+                case 5:
+                    frame.Scope.Add(Sort.Instance, ReadInstance(ref reader, frame));
+                    break;
+                case 6:
+                    frame.Scope.ReadAlias(ref reader);
+                    break;
+                case 7:
+                    frame.Scope.Add(Sort.Type, types.ReadDefinition(ref reader));
+                    break;
+                case 8:
+                    ReadCanonical(ref reader, frame.Scope);
+                    break;
+                case 10:
+                    ReadImport(ref reader, frame, types);
+                    break;
+                default:
+                    ReadExport(ref reader, frame, types);
+                    break;
+            }
+        }
+
+        if (!reader.IsAtEnd)
+        {
+            throw new InvalidDataException($"section {id} is longer than its content");
+        }
+    }
+
+    private object ReadCoreInstance(ref WasmReader reader, IndexSpaces scope)
+    {
+        var module = TypeParser.ReadPresence(ref reader)
+            ? null
+            : scope.Get<Definition>(Sort.CoreModule, reader.ReadU32());
+        ItemSet items = [];
+        for (var count = ReadCount(ref reader); count > 0; count--)
+        {
+            Add(
+                items,
+                reader.ReadName(),
+                scope.Read(IndexSpaces.ReadCoreSort(ref reader), ref reader)
+            );
+        }
+
+        if (module is null)
+        {
+            return items;
+        }
+
+        CountBytes(module.Bytes.Length);
+        _graph.Instances.Add(new CoreInstance(module.Bytes, items));
+        Limit(_graph.Instances.Count, CoreInstancesMax, "core instances");
+        return _graph.Instances[^1];
+    }
+
+    private ItemSet ReadInstance(ref WasmReader reader, Frame frame)
+    {
+        var scope = frame.Scope;
+        var component = TypeParser.ReadPresence(ref reader)
+            ? null
+            : scope.Get<Definition>(Sort.Component, reader.ReadU32());
+        ItemSet items = [];
+        for (var count = ReadCount(ref reader); count > 0; count--)
+        {
+            var name = component is null
+                ? TypeParser.ReadExternName(ref reader)
+                : reader.ReadName();
+            var item = scope.Read(IndexSpaces.ReadSort(ref reader), ref reader);
+            if (component is null)
+            {
+                AddMember(items, name, item);
+            }
+            else
+            {
+                Add(items, name, item);
+            }
+        }
+
+        return component is null ? items : Instantiate(component, items, frame.Depth + 1);
+    }
+
+    private void ReadImport(ref WasmReader reader, Frame frame, TypeParser types)
+    {
+        var name = TypeParser.ReadExternName(ref reader);
+        var item = types.ReadExtern(ref reader, out var sort);
+        if (frame.Arguments is null)
+        {
+            Add(_graph.Imports, name, item);
+        }
+        else if (!frame.Arguments.TryGetValue(name, out item))
+        {
+            throw new InvalidDataException($"a nested component gets no argument '{name}'");
+        }
+
+        frame.Scope.Add(sort, item);
+    }
+
+    private void ReadExport(ref WasmReader reader, Frame frame, TypeParser types)
+    {
+        var name = TypeParser.ReadExternName(ref reader);
+        var sort = IndexSpaces.ReadSort(ref reader);
+        var item = sort is Sort.Function or Sort.Type or Sort.Instance
+            ? frame.Scope.Read(sort, ref reader)
+            : throw OpenParts();
+        if (TypeParser.ReadPresence(ref reader))
+        {
+            types.ReadExtern(ref reader, out _);
+        }
+
+        frame.Scope.Add(sort, item);
+        Add(frame.Exports, name, item);
+    }
+
+    private void ReadCanonical(ref WasmReader reader, IndexSpaces scope)
+    {
+        var code = reader.ReadByte();
+        if (code > 1)
+        {
+            var resource =
+                code <= 4 ? scope.Get<GuestResource>(Sort.Type, reader.ReadU32()) : throw Async();
+            scope.Add(Sort.CoreFunction, new ResourceFunction(resource, (ResourceOperation)code));
+            return;
+        }
+
+        Expect(ref reader, 0, "canonical function");
+        var target =
+            code == 0
+                ? scope.ReadCore(Sort.CoreFunction, ref reader)
+                : scope.Read(Sort.Function, ref reader);
+        var options = ReadOptions(ref reader, scope);
+        if (code == 0)
+        {
+            var signature = scope.Get<GuestSignature>(Sort.Type, reader.ReadU32());
+            scope.Add(Sort.Function, new LiftedFunction((CoreExport)target, options, signature));
+            return;
+        }
+
+        if (target is ImportedFunction imported)
+        {
+            imported.IsUsed = true;
+        }
+
+        _graph.Lowered.Add(new LoweredFunction(target, options));
+        scope.Add(Sort.CoreFunction, _graph.Lowered[^1]);
+    }
+
+    private CanonicalOptions ReadOptions(ref WasmReader reader, IndexSpaces scope)
+    {
+        var options = new CanonicalOptions { IsUtf8 = true };
+        for (var count = ReadCount(ref reader); count > 0; count--)
+        {
+            options = reader.ReadByte() switch
+            {
+                0 => options,
+                1 or 2 => options with { IsUtf8 = false },
+                3 => options with { Memory = scope.ReadCore(Sort.CoreMemory, ref reader) },
+                4 => options with { Realloc = scope.ReadCore(Sort.CoreFunction, ref reader) },
+                5 => options with { PostReturn = scope.ReadCore(Sort.CoreFunction, ref reader) },
+                6 or 7 => throw Async(),
+                var code => throw Unknown("canonical option", code),
+            };
+        }
+
+        return options;
+    }
+
+    /// <summary>A module or a component, with the scope that its outer aliases refer to.</summary>
+    private sealed record Definition(ReadOnlyMemory<byte> Bytes, IndexSpaces? Outer);
+
+    /// <summary>A component during its instantiation. The outermost has no arguments.</summary>
+    private sealed record Frame(IndexSpaces Scope, ItemSet? Arguments, ItemSet Exports, int Depth);
+}

@@ -1,0 +1,59 @@
+using Waverless.Wasm.Components.Model;
+
+namespace Waverless.Wasm.Components.Parsing;
+
+/// <summary>A value type as a component declares it.</summary>
+internal sealed class GuestType
+{
+    /// <summary>Maximum number of parts of a type when all its references are expanded.</summary>
+    internal const int PartsMax = 20_000;
+
+    private const int NameCharsPerPart = 32;
+
+    private readonly WitKind _kind;
+    private readonly string[] _names;
+    private readonly GuestType?[] _items;
+    private readonly GuestResource? _resource;
+    private readonly int _depth;
+    private readonly long _parts;
+
+    internal GuestType(
+        WitKind kind,
+        string[] names,
+        GuestType?[] items,
+        GuestResource? resource = null
+    )
+    {
+        (_kind, _names, _items, _resource) = (kind, names, items, resource);
+        _parts = 1 + names.Sum(name => 1L + (name.Length / NameCharsPerPart));
+        HasPointers = kind is WitKind.String or WitKind.List;
+        foreach (var item in items.OfType<GuestType>())
+        {
+            _parts += item._parts;
+            _depth = Math.Max(_depth, item._depth + 1);
+            HasPointers |= item.HasPointers;
+        }
+
+        ComponentParser.Limit(_parts, PartsMax, "parts in one type");
+        ComponentParser.Limit(_depth, ComponentParser.DepthMax, "levels of nesting");
+    }
+
+    /// <summary>Whether the type contains a string or a list.</summary>
+    internal bool HasPointers { get; }
+
+    internal static bool Matches(GuestType? guest, WitType? host) =>
+        guest is null || host is null
+            ? guest is null && host is null
+            : guest._kind == host.Kind
+                && guest._resource?.Host == host.Resource
+                && guest._names.SequenceEqual(host.Names)
+                && guest._items.Length == host.Items.Length
+                && guest._items.Zip(host.Items, Matches).All(isEqual => isEqual);
+}
+
+/// <summary>A function type as a component declares it. The parameters are a tuple.</summary>
+internal sealed record GuestSignature(GuestType Parameters, GuestType? Result)
+{
+    internal bool Matches(WitSignature host) =>
+        GuestType.Matches(Parameters, host.Parameters) && GuestType.Matches(Result, host.Result);
+}
