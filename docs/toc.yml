@@ -83,6 +83,7 @@
     - { name: "Command line", href: reference/cli.md }
     - { name: "Metrics", href: reference/metrics.md }
     - { name: "Process protocol", href: reference/process-protocol.md }
+    - { name: "WebAssembly imports", href: reference/wasm-imports.md }
     - { name: "Guarantees", href: reference/guarantees.md }
     - { name: "Limits", href: reference/limits.md }
 - name: Internals

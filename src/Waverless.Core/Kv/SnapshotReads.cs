@@ -15,10 +15,12 @@ internal static class SnapshotReads
     /// that partition.
     /// </param>
     /// <param name="ct">Cancels the operation.</param>
+    /// <param name="onRead">Called with the length of each value. Can throw to stop the reads.</param>
     public static async ValueTask<KvEntry?[]> ReadAsync(
         IStorageEngine engine,
         IReadOnlyList<(KvKey Key, PartitionId Partition, KvKey Local)> places,
-        CancellationToken ct
+        CancellationToken ct,
+        Action<int>? onRead = null
     )
     {
         var entries = new KvEntry?[places.Count];
@@ -31,7 +33,8 @@ internal static class SnapshotReads
                 var (key, _, local) = places[index];
                 entries[index] = await ReadAsync(
                     key,
-                    into => snapshot.GetAsync(local, KeyArea.Data, into, ct)
+                    into => snapshot.GetAsync(local, KeyArea.Data, into, ct),
+                    onRead
                 );
             }
         }
@@ -42,14 +45,15 @@ internal static class SnapshotReads
     /// <summary>Reads the keys one after the other.</summary>
     public static async ValueTask<IReadOnlyList<KvEntry?>> ReadEachAsync(
         IReadOnlyCollection<KvKey> keys,
-        Func<KvKey, IBufferWriter<byte>, ValueTask<KvRead>> read
+        Func<KvKey, IBufferWriter<byte>, ValueTask<KvRead>> read,
+        Action<int>? onRead = null
     )
     {
         ArgumentNullException.ThrowIfNull(keys);
         var entries = new List<KvEntry?>(keys.Count);
         foreach (var key in keys)
         {
-            entries.Add(await ReadAsync(key, into => read(key, into)));
+            entries.Add(await ReadAsync(key, into => read(key, into), onRead));
         }
 
         return entries;
@@ -57,11 +61,13 @@ internal static class SnapshotReads
 
     private static async ValueTask<KvEntry?> ReadAsync(
         KvKey key,
-        Func<IBufferWriter<byte>, ValueTask<KvRead>> read
+        Func<IBufferWriter<byte>, ValueTask<KvRead>> read,
+        Action<int>? onRead
     )
     {
         var into = new ArrayBufferWriter<byte>();
         var found = await read(into);
+        onRead?.Invoke(found.Length);
         return found.Found
             ? new KvEntry(key, into.WrittenMemory, found.Number, found.DeadlineMs)
             : null;

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
-using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -35,32 +34,14 @@ public static class FunctionContextWorkflowExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        var host =
-            (context.Host as INodeHost)?.Workflows
-            ?? throw new NotSupportedException("This host does not support workflows.");
-        var id = options?.Id ?? host.Records.NewKey();
-        var json = JsonCodec.WritePayload(input, type);
-        var restarts = options?.RestartIfEnded == true;
-        var start =
-            options?.Delay > TimeSpan.Zero
-                ? WorkflowMessage.StartOf(host.Records.Now) with
-                {
-                    Name = WorkflowMessage.Announced,
-                }
-            : restarts ? WorkflowMessage.Restart
-            : new(WorkflowInputKind.Start);
-        return StartAsync(
-            context,
-            WorkflowMessage.Bind(
-                WorkflowMessage.Create(function, id, start, json, options?.Delay ?? default),
-                options,
-                host.Catalog,
-                host.Records,
-                context.Call
-            ),
-            createdMs: start.Step,
-            restarts
+        var batch = new KvBatch();
+        var id = new WorkflowSender(context.Host, context.Call).AddStart(
+            batch,
+            function,
+            JsonCodec.WritePayload(input, type),
+            options
         );
+        return StartAsync(context, batch, id);
     }
 
     /// <inheritdoc
@@ -154,82 +135,24 @@ public static class FunctionContextWorkflowExtensions
 
     private static async ValueTask<string> StartAsync(
         FunctionContext context,
-        Message message,
-        long createdMs,
-        bool restarts
+        KvBatch batch,
+        string id
     )
     {
-        var id = message.Options.OrderingKey!;
-        var batch = new KvBatch();
-        if (message.Options.Delay > TimeSpan.Zero)
-        {
-            // The workflow must accept events and cancellations during the delay, and needs a
-            // status record to do so. Send an extra message that creates the record immediately.
-            var announce = WorkflowMessage.Announce(
-                createdMs,
-                restarts ? message.Options.Delay : null
-            );
-            batch.Add(
-                message with
-                {
-                    Payload = restarts ? message.Payload : default,
-                    Options = message.Options with { Delay = TimeSpan.Zero },
-                    Request = announce.Encode(),
-                }
-            );
-        }
-
-        await CommitAsync(context, message, batch);
+        await CommitAsync(context, batch);
         return id;
     }
 
-    /// <summary>
-    /// Gives a message the key of its workflow if the sender's key is paused. Otherwise, the message would
-    /// hold back a workflow of another key.
-    /// </summary>
-    private static async ValueTask<Message> WithoutPausedKeyAsync(
-        FunctionContext context,
-        Message message
-    )
+    private static async ValueTask CommitAsync(FunctionContext context, Message message)
     {
-        var target = message.Resolve(context.Address.App);
-        if (
-            (FairnessScope.NamedKey ?? context.FairnessKey) is not { } key
-            || context.Host is not INodeHost { Workflows: var host }
-            || !host.Rules.IsPaused(target, key)
-            || !host.Catalog.Apps.TryGetValue(target.App, out var app)
-        )
-        {
-            return message;
-        }
-
-        try
-        {
-            var location = new WorkflowLocation(
-                host.Engine,
-                app.Partitions,
-                target,
-                message.Options.OrderingKey!
-            );
-            await location.ReadAsync(context.CancellationToken);
-            return location.Status is { } workflow
-                ? WorkflowMessage.InFlowOf(workflow, message)
-                : message;
-        }
-        catch (StorageException failure)
-        {
-            throw host.ToException(failure);
-        }
+        var sender = new WorkflowSender(context.Host, context.Call);
+        var batch = new KvBatch();
+        batch.Add(await sender.WithoutPausedKeyAsync(message, () => context.CancellationToken));
+        await CommitAsync(context, batch);
     }
 
-    private static async ValueTask CommitAsync(
-        FunctionContext context,
-        Message message,
-        KvBatch? batch = null
-    )
+    private static async ValueTask CommitAsync(FunctionContext context, KvBatch batch)
     {
-        batch ??= new KvBatch();
-        batch.Add(message.TakesKey ? message : await WithoutPausedKeyAsync(context, message));
         var result = await context.CommitAsync(batch);
         if (!result.IsCommitted)
         {

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Diagnostics;
 using Google.Protobuf;
 using Waverless.Events;
 using Waverless.Invocations;
@@ -13,7 +12,7 @@ internal static class CallFrames
 {
     public static Frame Of(ulong id, Invocation call, Payload payload, TimeSpan left)
     {
-        var trace = SpanOf(call);
+        var trace = call.Trace.OrCurrentSpan();
         var request = call.HttpRequest;
         var frame = new Call
         {
@@ -22,7 +21,7 @@ internal static class CallFrames
             Trigger = TriggerOf(call.Trigger),
             Attempt = (uint)call.Attempt,
             TimeoutMs = (uint)Math.Clamp(Math.Ceiling(left.TotalMilliseconds), 1, uint.MaxValue),
-            Traceparent = TraceParent(trace),
+            Traceparent = trace.ToTraceParent() ?? "",
             Tracestate = trace.State ?? "",
             Invocation = call.Id,
             FairnessKey = call.FairnessKey ?? "",
@@ -112,24 +111,4 @@ internal static class CallFrames
             TriggerKind.Timer => Trigger.Timer,
             _ => Trigger.Unknown,
         };
-
-    /// <summary>
-    /// Returns the span of the invocation, so that the spans of the process become its children.
-    /// Returns the caller's span if the invocation has none.
-    /// </summary>
-    private static TraceRef SpanOf(Invocation call)
-    {
-        var current = TraceRef.From(Activity.Current?.Context ?? default);
-        var isSameTrace =
-            (current.TraceHigh, current.TraceLow) == (call.Trace.TraceHigh, call.Trace.TraceLow);
-        return isSameTrace || !call.Trace.IsPresent ? current : call.Trace;
-    }
-
-    /// <summary>
-    /// Formats the <c>traceparent</c> header of W3C Trace Context. Empty if there is no trace.
-    /// </summary>
-    private static string TraceParent(TraceRef trace) =>
-        trace.IsPresent
-            ? $"00-{trace.TraceHigh:x16}{trace.TraceLow:x16}-{trace.Span:x16}-{trace.Flags:x2}"
-            : "";
 }

@@ -1,6 +1,7 @@
 using Waverless.Wasm.Components.Interfaces;
 using Waverless.Wasm.Components.Interfaces.Io;
 using Waverless.Wasm.Components.Model;
+using Waverless.Wasm.Wit;
 
 namespace Waverless.Wasm.Components;
 
@@ -22,6 +23,7 @@ internal static class HostWorld
         CliInterfaces.AddTo(world);
         RandomInterfaces.AddTo(world);
         SocketInterfaces.AddTo(world);
+        PlatformWorld.AddTo(world);
         return world;
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
@@ -23,8 +24,7 @@ internal static unsafe class HostEntry
         GuestContext? guest = null;
         try
         {
-            var context = InstanceNative.CallerContext(caller);
-            guest = GuestContext.From(StoreNative.State(context));
+            guest = GuestOf(caller, out var context);
             guest.EnterHost(caller, context);
             HostFunctions.All[(int)function].Call(guest, new Span<RawValue>(values, (int)count));
             return 0;
@@ -76,6 +76,14 @@ internal static unsafe class HostEntry
         {
             guest?.FailWithoutReason();
         }
+    }
+
+    // The JIT does not inline native calls in a try block. Here they are plain calls without a transition.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static GuestContext GuestOf(nint caller, out nint context)
+    {
+        context = InstanceNative.CallerContext(caller);
+        return GuestContext.From(StoreNative.State(context));
     }
 
     internal static nint NewTrap()

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using Waverless.Wasm.Imports;
 using Waverless.Wasm.Original;
 using Waverless.Wasm.Wasi;
 
@@ -19,6 +20,7 @@ internal static class HostFunctions
             .. ProgressFunction.All,
             .. AssemblyScriptFunctions.All,
             .. WasiFunctions.All,
+            .. ImportModule.All,
         ];
         Indexes = All.Select((function, index) => (function, index))
             .ToFrozenDictionary(

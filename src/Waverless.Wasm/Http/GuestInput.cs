@@ -44,14 +44,18 @@ internal sealed class GuestInput : IGuestState
     /// <inheritdoc cref="ArrivingBody.Reading"/>
     internal Task? Reading => _body?.Reading;
 
+    /// <summary>Returns the payload, without the stored user with which a queued request begins.</summary>
+    internal static Payload PayloadOf(Invocation call) =>
+        call.Event?.Flags.HasFlag(EventFlags.Values) == true
+            ? RequestInput.PayloadOf(call)
+            : call.Payload;
+
     internal static GuestInput Of(GuestContext guest)
     {
         var input = guest.States.Get<GuestInput>();
         if (input._guest is null)
         {
-            // A queued request begins with its stored user.
-            var hasUser = guest.Call.Event?.Flags.HasFlag(EventFlags.Values) == true;
-            var payload = hasUser ? RequestInput.PayloadOf(guest.Call) : guest.Call.Payload;
+            var payload = PayloadOf(guest.Call);
             (input._guest, input._unread, input.Length) = (
                 guest,
                 payload.Bytes,

@@ -4,6 +4,7 @@ using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Wasm.Instances;
+using Waverless.Wasm.Platform;
 
 namespace Waverless.Wasm.Http;
 
@@ -64,7 +65,8 @@ internal sealed class GuestResponse : IGuestState
         try
         {
             guest.States.Find<TransferFailure>()?.Throw();
-            return guest.States.Find<GuestResponse>()?.Complete()
+            return GuestFailures.FindAtEnd(guest)
+                ?? guest.States.Find<GuestResponse>()?.Complete()
                 ?? InvocationResult.Completed(guest.Output.TakeResult());
         }
         catch (Exception e)

@@ -149,11 +149,16 @@ internal sealed unsafe class GuestContext : IDisposable
     internal void EnterHost(nint caller, nint context)
     {
         _context = context;
-        if (_hasMemory)
+        if (!_hasMemory)
         {
-            return;
+            FindMemory(caller, context);
         }
+    }
 
+    // Not inlined, because the native call would add a transition frame to every host call.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void FindMemory(nint caller, nint context)
+    {
         ExternHandle export;
         fixed (byte* name = MemoryName)
         {

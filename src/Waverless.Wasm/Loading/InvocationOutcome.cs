@@ -3,6 +3,7 @@ using Waverless.Invocations;
 using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Native;
+using Waverless.Wasm.Platform;
 
 namespace Waverless.Wasm.Loading;
 
@@ -26,6 +27,11 @@ internal static class InvocationOutcome
         in NativeFailure failure
     )
     {
+        if (GuestFailures.FindRetry(guest) is { } retry)
+        {
+            return retry;
+        }
+
         if (guest.ExitCode == 0)
         {
             return GuestResponse.Complete(guest);

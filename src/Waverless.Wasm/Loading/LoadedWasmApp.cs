@@ -9,6 +9,7 @@ using Waverless.Wasm.Components.Canonical;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Files;
 using Waverless.Wasm.Http;
+using Waverless.Wasm.Imports;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Modules;
 using Waverless.Wasm.Native;
@@ -88,6 +89,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
                 || (binding.Abi == GuestAbi.Command && import.Name == "environ_get")
             ),
         };
+        Traits = ImportModule.AddTraits(Traits, module.Shape);
         Traits = Traits.WithHttp(version.Package.Manifest, module.Shape, binding);
         Traits = Component?.AddTraits(Traits, version.Package.Manifest) ?? Traits;
         _initializer = binding.Initializer is { } name ? Encoding.UTF8.GetBytes(name) : null;
@@ -288,7 +290,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
             if (
                 isReady
                 && Component is null
-                && instance.Run(function, guest.Call.Payload, out failure)
+                && instance.Run(function, GuestInput.PayloadOf(guest.Call), out failure)
             )
             {
                 return GuestResponse.Complete(guest);

@@ -44,12 +44,15 @@ internal static unsafe partial class InstanceNative
     );
 
     [LibraryImport(Library, EntryPoint = "wasmtime_memory_data")]
+    [SuppressGCTransition]
     internal static partial byte* MemoryBytes(nint context, MemoryHandle* memory);
 
     [LibraryImport(Library, EntryPoint = "wasmtime_memory_data_size")]
+    [SuppressGCTransition]
     internal static partial nuint MemoryLength(nint context, MemoryHandle* memory);
 
     [LibraryImport(Library, EntryPoint = "wasmtime_caller_context")]
+    [SuppressGCTransition]
     internal static partial nint CallerContext(nint caller);
 
     [LibraryImport(Library, EntryPoint = "wasmtime_caller_export_get")]

@@ -27,6 +27,7 @@ internal static unsafe partial class StoreNative
     );
 
     [LibraryImport(Library, EntryPoint = "wasmtime_context_get_data")]
+    [SuppressGCTransition]
     internal static partial nint State(nint context);
 
     [LibraryImport(Library, EntryPoint = "wasmtime_context_set_epoch_deadline")]

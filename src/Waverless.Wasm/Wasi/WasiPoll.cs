@@ -140,7 +140,7 @@ internal static class WasiPoll
     }
 
     /// <summary>Waits for input, a duration or the deadline. The wait can end early.</summary>
-    private static void Wait(GuestContext guest, Task? input, TimeSpan duration)
+    internal static void Wait(GuestContext guest, Task? input, TimeSpan duration)
     {
         GuestResponse.BeforeWait(guest);
         var time = guest.App.Time;

@@ -67,6 +67,13 @@ internal static class GuestSettings
 
         if (reasons.Count > 0)
         {
+            if (traits.IsSandboxed)
+            {
+                reasons[^1] +=
+                    " To use such settings, a guest must import 'waverless', and 'event_next' for "
+                    + "'batch' and 'value': see docs/reference/wasm-imports.md.";
+            }
+
             throw new AppRejectedException(
                 package.Manifest.Name,
                 AppRejectionCode.ManifestInvalid,

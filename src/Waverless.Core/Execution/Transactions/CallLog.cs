@@ -17,6 +17,10 @@ internal sealed class CallLog(Invocation caller)
 {
     private static ReadOnlySpan<byte> KeyPrefix => "call/"u8;
 
+    // Creating the native state takes longer than hashing a small payload.
+    [ThreadStatic]
+    private static IncrementalHash? _idleHash;
+
     private readonly Lock _lock = new();
     private readonly SortedDictionary<int, RecordedCall> _calls = [];
     private int _next;
@@ -129,7 +133,8 @@ internal sealed class CallLog(Invocation caller)
         string? partitionKey = null
     )
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var hash = _idleHash ?? IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        _idleHash = null;
         if (partitionKey is not null)
         {
             hash.AppendData(Encoding.UTF8.GetBytes($"{partitionKey.Length}:{partitionKey}"));
@@ -142,6 +147,8 @@ internal sealed class CallLog(Invocation caller)
             hash.AppendData(part.Span);
         }
 
-        return hash.GetHashAndReset();
+        var result = hash.GetHashAndReset();
+        _idleHash = hash;
+        return result;
     }
 }

@@ -8,7 +8,7 @@ using Waverless.Kv.Logs;
 
 namespace Waverless.Runtime;
 
-/// <summary>Services of a node that only the runtime of .NET methods uses.</summary>
+/// <summary>Services of a node that only the built-in runtimes use.</summary>
 internal interface INodeHost : IInvocationHost
 {
     /// <summary>Deployed apps.</summary>
@@ -76,4 +76,11 @@ internal interface INodeHost : IInvocationHost
 
     /// <summary>Collects the lines of loggers in all later invocations of the function.</summary>
     void ExpectLogs();
+
+    /// <summary>Reads several keys, and reports each value's length to a callback that can throw.</summary>
+    ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
+        IReadOnlyCollection<KvKey> keys,
+        Action<int>? onRead,
+        CancellationToken ct
+    );
 }

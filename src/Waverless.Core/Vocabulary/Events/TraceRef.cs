@@ -175,6 +175,19 @@ public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Sp
             }
             : this;
 
+    /// <summary>Returns the current span, unless that span belongs to another trace.</summary>
+    internal TraceRef OrCurrentSpan()
+    {
+        var current = From(Activity.Current?.Context ?? default);
+        return !IsPresent || (current.TraceHigh, current.TraceLow) == (TraceHigh, TraceLow)
+            ? current
+            : this;
+    }
+
+    /// <summary>Formats the W3C header <c>traceparent</c>. Null if there is no trace.</summary>
+    internal string? ToTraceParent() =>
+        IsPresent ? $"00-{TraceHigh:x16}{TraceLow:x16}-{Span:x16}-{Flags:x2}" : null;
+
     private static object? Pack(string? text, string? key) =>
         text is null ? key : new TextAndKey(text, key);
 

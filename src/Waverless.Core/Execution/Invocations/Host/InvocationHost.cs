@@ -58,7 +58,13 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     public ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
         IReadOnlyCollection<KvKey> keys,
         CancellationToken ct
-    ) => new InvocationReads(run).GetManyAsync(keys, ct);
+    ) => GetManyAsync(keys, null, ct);
+
+    public ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
+        IReadOnlyCollection<KvKey> keys,
+        Action<int>? onRead,
+        CancellationToken ct
+    ) => new InvocationReads(run).GetManyAsync(keys, onRead, ct);
 
     public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct) =>
         new InvocationReads(run).ScanAsync(range, ct);

@@ -123,6 +123,7 @@ internal readonly struct InvocationReads(InvocationRun run)
 
     public async ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
         IReadOnlyCollection<KvKey> keys,
+        Action<int>? onRead,
         CancellationToken ct
     )
     {
@@ -134,7 +135,8 @@ internal readonly struct InvocationReads(InvocationRun run)
             var reads = this;
             return await SnapshotReads.ReadEachAsync(
                 keys,
-                (key, into) => reads.GetAsync(key, into, ct)
+                (key, into) => reads.GetAsync(key, into, ct),
+                onRead
             );
         }
 
@@ -153,7 +155,7 @@ internal readonly struct InvocationReads(InvocationRun run)
         var began = commits.Metrics.Begin();
         try
         {
-            var entries = await SnapshotReads.ReadAsync(commits.Engine, places, ct);
+            var entries = await SnapshotReads.ReadAsync(commits.Engine, places, ct, onRead);
             var found = new KvPage([.. entries.OfType<KvEntry>()], null);
             commits.Metrics.RecordScan(app, began, found);
             run.Traffic.RecordRead(found);

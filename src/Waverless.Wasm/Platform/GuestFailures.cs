@@ -1,0 +1,123 @@
+using Waverless.Invocations;
+using Waverless.Wasm.Instances;
+
+namespace Waverless.Wasm.Platform;
+
+/// <summary>What a guest may no longer do while it has not handled an error.</summary>
+internal enum FailureImpact
+{
+    None,
+
+    /// <summary>A read has failed, so a write could be based on a missing value.</summary>
+    BlocksWrites,
+
+    /// <summary>An effect is missing, so the invocation cannot succeed.</summary>
+    BlocksSuccess,
+}
+
+/// <summary>The errors that a guest has received, and the failure that it reports.</summary>
+internal sealed class GuestFailures : IGuestState
+{
+    private (PlatformFailure Failure, FailureImpact Impact, string Function)? _unhandled;
+    private InvocationResult? _retry;
+
+    /// <summary>Null if the guest has received no error.</summary>
+    internal PlatformFailure? Latest { get; private set; }
+
+    internal static GuestFailures Of(GuestContext guest) => guest.States.Get<GuestFailures>();
+
+    /// <summary>Returns why a guest that ended normally must not commit. Null if it can commit.</summary>
+    internal static InvocationResult? FindAtEnd(GuestContext guest) =>
+        guest.States.Find<GuestFailures>()
+            is { _unhandled.Impact: FailureImpact.BlocksSuccess } failures
+        && failures.Unhandled() is var fault
+            ? InvocationResult.Fail(fault.Status, fault.Message)
+            : GuestEvents.FindSkipped(guest);
+
+    /// <summary>Returns the later retry that a guest has asked for. Null if there is none.</summary>
+    internal static InvocationResult? FindRetry(GuestContext guest) =>
+        guest.States.Find<GuestFailures>()?._retry;
+
+    /// <summary>Ends the invocation if the guest has ignored a failed read or write.</summary>
+    internal static void ThrowIfUnhandled(GuestContext guest)
+    {
+        if (guest.States.Find<GuestFailures>() is { _unhandled: not null } failures)
+        {
+            throw failures.Unhandled();
+        }
+    }
+
+    internal void Record(PlatformFailure failure)
+    {
+        // The guest could no longer read the earlier error.
+        Latest = _unhandled is { Impact: FailureImpact.BlocksSuccess }
+            ? throw Unhandled()
+            : failure;
+    }
+
+    internal void Record(PlatformFailure failure, FailureImpact impact, string function)
+    {
+        Record(failure);
+        if (impact > (_unhandled?.Impact ?? FailureImpact.None))
+        {
+            _unhandled = (failure, impact, function);
+        }
+    }
+
+    internal void MarkLatestHandled()
+    {
+        if (ReferenceEquals(_unhandled?.Failure, Latest))
+        {
+            _unhandled = null;
+        }
+    }
+
+    /// <summary>Returns the result for a failure that the guest reports.</summary>
+    /// <remarks>
+    /// A guest cannot choose a status such as <c>Unavailable</c>, with which an event is retried without
+    /// using up an attempt.
+    /// </remarks>
+    internal InvocationResult ToResult(PlatformError error, string message, long retryAfterMs)
+    {
+        message = message.Length > 0 ? message : "The function failed without a message.";
+        var status = new PlatformFailure(error, message).Status;
+        if (status == InvocationStatus.Throttled)
+        {
+            var throttle =
+                Latest?.Throttle is { } received
+                && (retryAfterMs <= 0 || retryAfterMs == received.DelayMs)
+                    ? received
+                    : Throttle.FromMs(retryAfterMs > 0 ? retryAfterMs : null, isRequested: true);
+            return throttle.ToResult(message);
+        }
+
+        var isAllowed =
+            status
+                is InvocationStatus.NotFound
+                    or InvocationStatus.BadPayload
+                    or InvocationStatus.PayloadTooLarge
+                    or InvocationStatus.PermissionDenied
+                    or InvocationStatus.TooLarge
+            || (Latest is { IsRefusal: true } && Latest.Error == error);
+        return InvocationResult.Fail(isAllowed ? status : InvocationStatus.Failed, message);
+    }
+
+    /// <summary>Returns the exception that ends the invocation with a reported failure.</summary>
+    internal GuestFaultException Stop(in InvocationResult result)
+    {
+        _retry = result.Throttle is null ? null : result;
+        return new GuestFaultException(result.Status, result.Error!);
+    }
+
+    public void Clear() => (_unhandled, _retry, Latest) = (null, null, null);
+
+    private GuestFaultException Unhandled()
+    {
+        var (failure, _, function) = _unhandled!.Value;
+        return new(
+            failure.Status,
+            $"{function}: {failure.Message} The guest did not handle this error. To continue after an "
+                + "error, call error_read."
+        );
+    }
+}
