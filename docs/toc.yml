@@ -41,6 +41,7 @@
     - name: Use other languages
       items:
         - { name: "WebAssembly", href: guides/webassembly.md }
+        - { name: "WASI programs", href: guides/wasi.md }
         - { name: "Processes", href: guides/processes.md }
         - { name: "Faster starts", href: guides/checkpoints.md }
         - { name: "C", href: ../sdk/c/README.md }

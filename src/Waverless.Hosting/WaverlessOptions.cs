@@ -170,6 +170,14 @@ public sealed class WaverlessOptions
     public int EventThreadsMax { get; set; } = 1_024;
 
     /// <summary>
+    /// Maximum size in bytes of the temporary files of running WebAssembly functions, which are in memory.
+    /// </summary>
+    /// <value>
+    /// 0 or more. Default: null, which allows an eighth of the memory of the container or machine.
+    /// </value>
+    public long? WasmTempBytesMax { get; set; }
+
+    /// <summary>
     /// Maximum number of WebAssembly instances. The node reserves address space for all of them.
     /// </summary>
     /// <value>Default: 1,000. From 1 to 10,000.</value>

@@ -57,6 +57,7 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
         CheckQuota(defects, nameof(options.AppKeysMax), options.AppKeysMax);
         CheckQuota(defects, nameof(options.BufferedBytesMax), options.BufferedBytesMax);
         CheckQuota(defects, nameof(options.WarmBytesMax), options.WarmBytesMax);
+        CheckQuota(defects, nameof(options.WasmTempBytesMax), options.WasmTempBytesMax);
         if (options.DrainTimeout < TimeSpan.Zero || options.DrainTimeout > DrainTimeoutMax)
         {
             const string Range = "00:00:00 to 01:00:00";

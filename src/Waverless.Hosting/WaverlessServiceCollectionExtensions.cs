@@ -294,6 +294,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<IFunctionRuntime>(provider => new WasmFunctionRuntime(
             new WasmOptions
             {
+                TempBytesMax = Options(provider).WasmTempBytesMax,
                 CacheFolder = provider.GetRequiredService<NodeFolders>().CompiledCode,
                 InstancesMax = Options(provider).WasmInstancesMax,
             },

@@ -42,9 +42,8 @@ public sealed class WasmOptions
     /// Maximum number of bytes in the temporary files of all running invocations of the host. The files are
     /// in memory. An invocation that needs more fails as overloaded.
     /// </summary>
-    /// <value>Default: 1 GiB.</value>
-    [Range(0, 1L << 40)]
-    public long TempBytesMax { get; set; } = 1L << 30;
+    /// <value>Default: null, which allows an eighth of the memory of the container or machine.</value>
+    public long? TempBytesMax { get; set; }
 
     /// <summary>Features that guests must not use. The host rejects an app that uses one of them.</summary>
     /// <value>Default: <see cref="WasmFeatures.None"/>.</value>

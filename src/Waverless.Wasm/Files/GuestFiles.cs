@@ -52,7 +52,7 @@ internal sealed class GuestFiles : IGuestState
     {
         var setting =
             quota.BytesMax == guest.App.TempSpace.BytesMax
-                ? "Waverless:Wasm:TempBytesMax"
+                ? "Waverless:WasmTempBytesMax"
                 : "'wasi: temp' in the manifest";
         var text = $"The function's files would exceed {quota.BytesMax} bytes. Raise {setting}.\n";
         guest.Output.AppendLog(guest.Host, Encoding.UTF8.GetBytes(text), isError: true);

@@ -10,7 +10,8 @@ namespace Waverless.Wasm.Files;
 /// <summary>
 /// Reads the app's files for one invocation. No other part of the file system uses the disk.
 /// </summary>
-internal sealed class PackageFiles(FilesFolder? folder) : IDisposable
+internal sealed class PackageFiles(FilesFolder? folder, int namesMax = PackageFiles.NamesMax)
+    : IDisposable
 {
     /// <summary>Maximum number of entries in the folders that one invocation lists.</summary>
     internal const int NamesMax = 100_000;
@@ -47,7 +48,7 @@ internal sealed class PackageFiles(FilesFolder? folder) : IDisposable
                 foreach (var info in new DirectoryInfo(path).EnumerateFileSystemInfos())
                 {
                     throwIfInterrupted();
-                    if (_names + children.Count == NamesMax)
+                    if (_names + children.Count == namesMax)
                     {
                         return WasiErrno.Overflow;
                     }

@@ -4,17 +4,19 @@ using Waverless.Wasm.Instances;
 namespace Waverless.Wasm.Files;
 
 /// <summary>Counts the bytes in the temporary files of all invocations of a node. Thread-safe.</summary>
-internal sealed class TempSpace(long bytesMax)
+/// <param name="bytesMax">Null for an eighth of the available memory.</param>
+internal sealed class TempSpace(long? bytesMax)
 {
     private long _bytes;
 
-    internal long BytesMax => bytesMax;
+    internal long BytesMax { get; } =
+        bytesMax ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8;
 
     internal long Bytes => Volatile.Read(ref _bytes);
 
     internal bool TryReserve(long bytes)
     {
-        for (var used = Bytes; bytes <= bytesMax - used; used = Bytes)
+        for (var used = Bytes; bytes <= BytesMax - used; used = Bytes)
         {
             if (Interlocked.CompareExchange(ref _bytes, used + bytes, used) == used)
             {
@@ -63,7 +65,7 @@ internal sealed class TempQuota(TempSpace space, long bytesMax)
             throw new GuestFaultException(
                 InvocationStatus.Overloaded,
                 $"The temporary files of the node's invocations would exceed {space.BytesMax} bytes. "
-                    + "Try again later, or raise Waverless:Wasm:TempBytesMax."
+                    + "Try again later, or raise Waverless:WasmTempBytesMax."
             );
         }
 

@@ -1,5 +1,6 @@
 using Waverless.Invocations;
 using Waverless.Wasm.Loading;
+using Waverless.Wasm.Wasi;
 
 namespace Waverless.Wasm.Files;
 
@@ -168,6 +169,16 @@ public sealed class TempFolderTests : IDisposable
             "open 0 tmp/a/ wc = -31; open 0 tmp/a wc; open 1 tmp/a/ r = -54",
             "rename tmp/a tmp/b/ = -54; mkdir tmp/c/; rename tmp/c/ tmp/d/"
         );
+    }
+
+    [Fact]
+    public void Listing_too_many_names_of_the_package_fails()
+    {
+        _guest.Add("more/a", "");
+        using var package = new PackageFiles(new(_guest.Folder), namesMax: 2);
+
+        Assert.Equal(WasiErrno.Success, package.Load(new() { Source = "" }, () => { }));
+        Assert.Equal(WasiErrno.Overflow, package.Load(new() { Source = "more" }, () => { }));
     }
 
     [Fact]
