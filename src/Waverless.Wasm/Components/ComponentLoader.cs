@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Wasm.Components.Canonical;
 using Waverless.Wasm.Components.Fusing;
+using Waverless.Wasm.Components.Interfaces.Http;
 using Waverless.Wasm.Components.Parsing;
 using Waverless.Wasm.Loading;
 using Waverless.Wasm.Modules;
@@ -34,7 +35,10 @@ internal static partial class ComponentLoader
                 LogUnserved(logger, manifest.Name, ComponentPlan.Abbreviate(plan.Unserved));
             }
 
-            var component = new PooledComponent(plan, out var module);
+            var component = new PooledComponent(plan, out var module)
+            {
+                IsForSpin = SpinHeaders.AreExpectedBy(bytes.Span),
+            };
             bytes = module;
             return component;
         }

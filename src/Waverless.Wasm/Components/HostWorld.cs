@@ -1,5 +1,7 @@
 using Waverless.Wasm.Components.Interfaces;
+using Waverless.Wasm.Components.Interfaces.Http;
 using Waverless.Wasm.Components.Interfaces.Io;
+using Waverless.Wasm.Components.Interfaces.KeyValue;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Wit;
 
@@ -18,6 +20,17 @@ internal static class HostWorld
         world.Add("wasi:io/streams@0.2", StreamsInterface.Declare);
         world.Add("wasi:clocks/monotonic-clock@0.2", MonotonicClockInterface.Declare);
         world.Add("wasi:clocks/wall-clock@0.2", WallClockInterface.Declare);
+        world.Add("wasi:http/types@0.2", HttpTypesInterface.Declare);
+        world.Add("wasi:http/incoming-handler@0.2", IncomingHandler.Declare);
+        world.Add("wasi:http/outgoing-handler@0.2", OutgoingRequest.DeclareHandler);
+        world.Add("wasi:keyvalue/store@0.2", KeyValueInterfaces.DeclareStore);
+        world.Add("wasi:keyvalue/atomics@0.2", KeyValueInterfaces.DeclareAtomics);
+        world.Add("wasi:keyvalue/batch@0.2", KeyValueInterfaces.DeclareBatch);
+        world.Add("wasi:config/store@0.2", ConfigInterface.Declare);
+        world.Add("wasi:config/runtime@0.2", ConfigInterface.Declare);
+        world.Add("wasi:logging/logging@0.1", LoggingInterface.Declare);
+        world.Add("fermyon:spin/key-value@2", KeyValueInterfaces.DeclareSpin);
+        world.Add("fermyon:spin/variables@2", ConfigInterface.DeclareSpin);
         world.Add("wasi:filesystem/types@0.2", FilesystemInterface.DeclareTypes);
         world.Add("wasi:filesystem/preopens@0.2", FilesystemInterface.DeclarePreopens);
         CliInterfaces.AddTo(world);

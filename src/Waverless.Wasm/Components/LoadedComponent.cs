@@ -17,8 +17,8 @@ internal abstract class LoadedComponent(ComponentPlan plan)
 
     internal ComponentPlan Plan => plan;
 
-    /// <summary>Whether the component imports one of Spin's own interfaces.</summary>
-    internal bool IsForSpin { get; } = plan.Graph.Imports.Keys.Any(ComponentPlan.IsOfSpin);
+    /// <summary>Whether the component expects Spin's request headers.</summary>
+    internal bool IsForSpin { get; init; }
 
     internal AppTraits AddTraits(AppTraits traits, AppManifest manifest)
     {

@@ -15,9 +15,6 @@ internal sealed class IoState : IGuestState
     /// <summary>Changes when an invocation ends. Resources can be disposed after that.</summary>
     internal long Generation { get; private set; }
 
-    /// <summary>Sources that start their work when polled, and must start before the guest waits.</summary>
-    internal HashSet<IPollSource> Deferred { get; } = [];
-
     internal static IoState Of(GuestContext guest) => guest.States.Get<IoState>();
 
     /// <summary>Returns a buffer for one read. The next read overwrites it.</summary>
@@ -42,19 +39,8 @@ internal sealed class IoState : IGuestState
         _heldBytes += bytes;
     }
 
-    internal void StartDeferred(GuestContext guest)
-    {
-        foreach (var source in Deferred)
-        {
-            _ = source.WhenReadyAsync(guest);
-        }
-
-        Deferred.Clear();
-    }
-
     public void Clear()
     {
-        Deferred.Clear();
         _heldBytes = 0;
         Generation++;
     }

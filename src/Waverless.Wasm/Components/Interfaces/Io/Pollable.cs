@@ -7,11 +7,10 @@ namespace Waverless.Wasm.Components.Interfaces.Io;
 /// <summary>A stream or future for which a guest can wait.</summary>
 internal interface IPollSource
 {
-    /// <summary>
-    /// Returns a task that completes, in any way, when the source may be ready. The source is ready if the
-    /// task has already completed. Never waits.
-    /// </summary>
+    /// <summary>Returns a task that completes, in any way, when the source may be ready.</summary>
     Task WhenReadyAsync(GuestContext guest);
+
+    bool IsReady(GuestContext guest) => WhenReadyAsync(guest).IsCompleted;
 }
 
 /// <summary>Implements <c>wasi:io/poll</c>. A pollable refers to a source or to an instant.</summary>
@@ -45,15 +44,14 @@ internal sealed class Pollable
     /// <summary>Waits until a source is ready. Throws at the deadline and on cancellation.</summary>
     internal static void Block(GuestContext guest, IPollSource source)
     {
-        if (!source.WhenReadyAsync(guest).IsCompleted)
+        if (!source.IsReady(guest))
         {
             new Pollable(source, 0).Block(guest);
         }
     }
 
     private bool IsReady(GuestContext guest) =>
-        _source?.WhenReadyAsync(guest).IsCompleted
-        ?? MonotonicClockInterface.Now(guest) >= _instant;
+        _source?.IsReady(guest) ?? MonotonicClockInterface.Now(guest) >= _instant;
 
     private WitValue Block(GuestContext guest)
     {
@@ -98,7 +96,6 @@ internal sealed class Pollable
     private static void Wait(GuestContext guest, ReadOnlySpan<WitValue> pollables)
     {
         guest.ThrowIfInterrupted();
-        guest.States.Find<IoState>()?.StartDeferred(guest);
         GuestResponse.BeforeWait(guest);
         HashSet<Task> tasks = [];
         var instant = ulong.MaxValue;

@@ -58,13 +58,13 @@ internal abstract class InputStream : WasiStream
     internal abstract int Read(GuestContext guest, Span<byte> into);
 }
 
-/// <summary>The resource <c>output-stream</c>. Writes are passed on at once, so flushing does nothing.</summary>
+/// <summary>The resource <c>output-stream</c>. Writes are passed on without a flush.</summary>
 internal abstract class OutputStream : WasiStream
 {
     /// <summary>Maximum number of bytes that <c>check-write</c> permits.</summary>
     internal const int WriteBytesMax = 1 << 20;
 
-    /// <summary>Returns the room for the next write, which only writes reduce. May close the stream.</summary>
+    /// <summary>Returns the free room, which only writes reduce. May close the stream.</summary>
     internal virtual int CheckWrite(GuestContext guest) => WriteBytesMax;
 
     /// <summary>Writes all bytes, or closes the stream.</summary>

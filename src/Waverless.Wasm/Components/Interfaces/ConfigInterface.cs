@@ -1,0 +1,76 @@
+using Waverless.Wasm.Components.Model;
+using Waverless.Wasm.Instances;
+using Waverless.Wasm.Platform;
+using Waverless.Wasm.Settings;
+
+namespace Waverless.Wasm.Components.Interfaces;
+
+/// <summary>Implements <c>wasi:config</c> and Spin's variables with config and secrets.</summary>
+internal static class ConfigInterface
+{
+    private const int Upstream = 0;
+    private const int Undefined = 1;
+    private const int Provider = 2;
+
+    internal static void Declare(WitInterface wit)
+    {
+        wit.Type("error", "variant { upstream(string), io(string) }");
+        wit.Function(
+            "get",
+            "(string) -> result<option<string>, error>",
+            (guest, arguments) => Get(guest, arguments[0], Upstream)
+        );
+        wit.Function(
+            "get-all",
+            "() -> result<list<tuple<string, string>>, error>",
+            (guest, _) => GetAll(guest)
+        );
+    }
+
+    internal static void DeclareSpin(WitInterface wit)
+    {
+        wit.Type(
+            "error",
+            "variant { invalid-name(string), undefined(string), provider(string), other(string) }"
+        );
+        wit.Function("get", "(string) -> result<string, error>", GetVariable);
+    }
+
+    private static WitValue Get(GuestContext guest, WitValue key, int missingSecret)
+    {
+        var name = GuestArguments.Excerpt(key.Span);
+        try
+        {
+            return WitValue.Ok(
+                WitValue.Option(GuestConfig.GetSecret(guest, name) ?? GuestConfig.Get(guest, name))
+            );
+        }
+        catch (MissingSecretException missing)
+        {
+            return WitValue.Error(WitValue.Variant(missingSecret, missing.Message));
+        }
+    }
+
+    private static WitValue GetAll(GuestContext guest)
+    {
+        var pairs = GuestConfig.All(guest).Select(pair => WitValue.Record(pair.Key, pair.Value));
+        return WitValue.Ok(WitValue.List([.. pairs]));
+    }
+
+    private static WitValue GetVariable(GuestContext guest, ReadOnlySpan<WitValue> arguments)
+    {
+        var result = Get(guest, arguments[0], Provider);
+        if (result is not { IsOk: true, Payload.IsSome: false })
+        {
+            return result.IsOk ? WitValue.Ok(result.Payload.Payload) : result;
+        }
+
+        var name = GuestArguments.Excerpt(arguments[0].Span);
+        return WitValue.Error(
+            WitValue.Variant(
+                Undefined,
+                $"'{name}' is not under 'config' or 'secrets' in the manifest."
+            )
+        );
+    }
+}

@@ -1,0 +1,43 @@
+using Waverless.Wasm.Components.Model;
+
+namespace Waverless.Wasm.Components.Interfaces.Http;
+
+/// <summary>The resource <c>request-options</c>.</summary>
+internal sealed class RequestOptions
+{
+    private readonly WitValue[] _timeouts = [WitValue.None, WitValue.None, WitValue.None];
+
+    internal TimeSpan? ConnectTimeout => Get(0);
+
+    internal TimeSpan? FirstByteTimeout => Get(1);
+
+    internal TimeSpan? BetweenBytesTimeout => Get(2);
+
+    internal static void Declare(WitInterface wit)
+    {
+        var options = wit.Resource<RequestOptions>("request-options")
+            .Constructor("()", (_, _) => WitValue.Own(new RequestOptions()));
+        foreach (var (index, name) in "connect first-byte between-bytes".Split().Index())
+        {
+            options.Method(
+                $"{name}-timeout",
+                "() -> option<u64>",
+                (_, self, _) => self._timeouts[index]
+            );
+            options.Method(
+                $"set-{name}-timeout",
+                "(option<u64>) -> result",
+                (_, self, arguments) =>
+                {
+                    self._timeouts[index] = arguments[0];
+                    return WitValue.Ok();
+                }
+            );
+        }
+    }
+
+    private TimeSpan? Get(int index) =>
+        _timeouts[index].IsSome
+            ? TimeSpan.FromTicks((long)(_timeouts[index].Payload.U64 / TimeSpan.NanosecondsPerTick))
+            : null;
+}

@@ -1,0 +1,200 @@
+using System.Globalization;
+using System.Text;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Wasm.Components.Model;
+using Waverless.Wasm.Instances;
+using Waverless.Wasm.Platform;
+
+namespace Waverless.Wasm.Components.Interfaces.KeyValue;
+
+/// <summary>The keys of the app that begin with a prefix.</summary>
+internal sealed class Bucket(byte[] prefix)
+{
+    /// <summary>Maximum length of a bucket's name in bytes.</summary>
+    internal const int NameBytesMax = 256;
+
+    internal byte[] Prefix => prefix;
+
+    /// <summary>Returns null if the name is too long, or would put the bucket inside another one.</summary>
+    internal static Bucket? Open(ReadOnlySpan<byte> name) =>
+        name.IsEmpty || name.SequenceEqual("default"u8) ? new([])
+        : name.Length > NameBytesMax || name.Contains((byte)'/') ? null
+        : new([.. name, (byte)'/']);
+
+    /// <summary>Reads a key of the store. The value is valid until the next read.</summary>
+    internal static KvRead Read(GuestContext guest, ReadOnlySpan<byte> key, out WitValue value)
+    {
+        var buffers = guest.States.Get<Buffers>();
+        buffers.Value.Truncate(0);
+        var read = GuestKeys.Get(guest, key, buffers.Value);
+        value = WitValue.Bytes(buffers, 0, read.Length);
+        return read;
+    }
+
+    /// <summary>Writes a key of the store unless it has changed since a read. Keeps its expiry.</summary>
+    internal static bool TryReplace(
+        GuestContext guest,
+        KvKey key,
+        in KvRead read,
+        ReadOnlySpan<byte> value
+    )
+    {
+        CheckSize(value.Length);
+        var batch = NewBatch(guest);
+
+        // A transaction's own write has no revision yet, and no other writer can change it.
+        if (read.Number != 0)
+        {
+            batch.RequireRevision(key, read.Number);
+        }
+        else if (!read.Found)
+        {
+            batch.RequireAbsent(key);
+        }
+
+        return Commit(
+            guest,
+            read.DeadlineMs == 0
+                ? batch.Set(key, value)
+                : batch.Set(key, value, DateTimeOffset.FromUnixTimeMilliseconds(read.DeadlineMs))
+        );
+    }
+
+    /// <summary>Returns the key of the store for a key of the bucket.</summary>
+    internal ReadOnlySpan<byte> Locate(WitValue key)
+    {
+        var name = GuestArguments.Bounded(key.Span, "key");
+        return prefix.Length == 0 ? name : (byte[])[.. prefix, .. name];
+    }
+
+    internal WitValue Get(GuestContext guest, WitValue key) =>
+        Read(guest, Locate(key), out var value).Found ? WitValue.Some(value) : WitValue.None;
+
+    internal IReadOnlyList<KvEntry?> GetMany(GuestContext guest, ReadOnlySpan<WitValue> keys)
+    {
+        List<KvKey> located = [];
+        long bytes = 0;
+        foreach (var key in keys)
+        {
+            CheckSize(bytes += key.Span.Length);
+            GuestKeys.Collect(located, Locate(key));
+        }
+
+        return GuestKeys.GetMany(guest, located);
+    }
+
+    internal WitValue Set(GuestContext guest, ReadOnlySpan<WitValue> pairs)
+    {
+        var batch = NewBatch(guest);
+        foreach (var pair in pairs)
+        {
+            CheckSize((long)batch.Commit.EncodedBytes + pair[1].Span.Length);
+            batch.Set(Locate(pair[0]), pair[1].Span);
+        }
+
+        Commit(guest, batch);
+        return default;
+    }
+
+    internal WitValue Delete(GuestContext guest, ReadOnlySpan<WitValue> keys)
+    {
+        var batch = NewBatch(guest);
+        foreach (var key in keys)
+        {
+            CheckSize(batch.Commit.EncodedBytes);
+            batch.Delete(Locate(key));
+        }
+
+        Commit(guest, batch);
+        return default;
+    }
+
+    /// <summary>Adds to a counter, which is stored as decimal text.</summary>
+    internal Int128 Increment(
+        GuestContext guest,
+        WitValue name,
+        Int128 delta,
+        long least,
+        ulong most
+    )
+    {
+        var key = GuestArguments.Key(Locate(name));
+        var culture = CultureInfo.InvariantCulture;
+        while (true)
+        {
+            var read = Read(guest, key.Span, out var value);
+            Int128 count = 0;
+            if (
+                read.Found && !Int128.TryParse(value.Span, NumberStyles.Integer, culture, out count)
+            )
+            {
+                throw PlatformException.InvalidState(
+                    $"The key '{key}' is not a counter; expected a whole number as decimal text."
+                );
+            }
+
+            if (count < least - delta || count > most - delta)
+            {
+                throw PlatformException.InvalidState(
+                    $"The counter '{key}' would leave the range {least} to {most}."
+                );
+            }
+
+            count += delta;
+            if (TryReplace(guest, key, read, Encoding.ASCII.GetBytes(count.ToString(culture))))
+            {
+                return count;
+            }
+
+            guest.ThrowIfInterrupted();
+        }
+    }
+
+    private static void CheckSize(long bytes)
+    {
+        if (bytes > PlatformLimits.PendingBytesMax)
+        {
+            throw PlatformException.TooLarge(
+                $"The keys and values have more than {PlatformLimits.PendingBytesMax} bytes."
+            );
+        }
+    }
+
+    private static KvBatch NewBatch(GuestContext guest)
+    {
+        var batch = guest.States.Get<Buffers>().Batch ??= new();
+        batch.Clear();
+        return batch;
+    }
+
+    /// <summary>Returns false if a condition is not met.</summary>
+    private static bool Commit(GuestContext guest, KvBatch batch) =>
+        batch.Count == 0
+        || HostWait.For(guest, guest.Host.CommitAsync(batch, guest.Cancellation)) switch
+        {
+            { Status: CommitStatus.Committed } => true,
+            { Status: CommitStatus.ConditionFailed } => false,
+            var failed => throw new GuestFaultException(
+                InvocationStatus.StorageFailed,
+                $"A write to a bucket was not committed: {failed.Reason ?? failed.Status.ToString()}"
+            ),
+        };
+
+    private sealed class Buffers : IGuestState, IByteSource
+    {
+        internal ByteBuffer Value { get; } =
+            new(PlatformLimits.ResultBytesMax, GuestKeys.ResultTooLarge);
+
+        internal KvBatch? Batch { get; set; }
+
+        public ReadOnlySpan<byte> Slice(uint offset, int length) =>
+            Value.Written.Slice((int)offset, length);
+
+        public void Clear()
+        {
+            Value.Clear();
+            Batch = null;
+        }
+    }
+}

@@ -1,0 +1,104 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Waverless.EndToEnd.Hosts;
+using Waverless.Kv;
+
+namespace Waverless.EndToEnd.Components;
+
+/// <summary>A node with the guest <c>wasi_interfaces</c>, and a server that the guest may call.</summary>
+[CollectionDefinition(nameof(ComponentNode))]
+public sealed class ComponentNode : IAsyncLifetime, ICollectionFixture<ComponentNode>
+{
+    private readonly TaskCompletionSource _met = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private WebApplication _server = null!;
+    private int _arrived;
+
+    internal LiveNode Node { get; private set; } = null!;
+
+    /// <summary>Authority of the server.</summary>
+    internal string Server => new Uri(_server.Urls.Single()).Authority;
+
+    internal IKvStore Store => Node.Services.GetRequiredKeyedService<IKvStore>("wasi");
+
+    public async ValueTask InitializeAsync()
+    {
+        NodeLog.Expect(LogId.FunctionOutput);
+        await StartServerAsync();
+        Node = await LiveNode.StartAsync();
+        Node.Services.GetRequiredService<IConfiguration>()["Waverless:Secrets:wasi:token"] =
+            "opensesame";
+        var manifest = $$"""
+            fns:
+              web:
+                http.any: {}
+                http_out: ["http://{{Server}}"]
+                config: {color: green}
+                secrets: [token]
+                kvs: {"web{*}": [get, set, delete]}
+              immediate:
+                http.any: {}
+                commit: immediate
+                kvs: {"immediate{*}": [get, set, delete]}
+              narrow:
+                http.any: {}
+                kvs: {"n_{}": [get], "n_1{*}": [get], "m/{*}": [get], "o_{}": [set]}
+              brief:
+                http.any: {}
+                limits: {timeout: 50ms}
+            """;
+        await Node.DeployAsync("wasi", Zip.App(manifest, TestApps.Wasm("wasi_interfaces")));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Node.DisposeAsync();
+        await _server.DisposeAsync();
+    }
+
+    private Task StartServerAsync()
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        _server = builder.Build();
+        _server.Run(RespondAsync);
+        return _server.StartAsync();
+    }
+
+    private async Task RespondAsync(HttpContext http)
+    {
+        var (request, response) = (http.Request, http.Response);
+        using var body = new MemoryStream();
+        await request.Body.CopyToAsync(body);
+        switch (request.Path.Value)
+        {
+            case "/meet" when Interlocked.Increment(ref _arrived) == 2:
+                _met.SetResult();
+                break;
+            case "/meet":
+                await _met.Task;
+                break;
+            case "/redirect":
+                response.Redirect("/");
+                break;
+            case "/stall":
+                await response.Body.FlushAsync();
+                goto case "/silent";
+            case "/silent":
+                await Task.Delay(Timeout.Infinite, http.RequestAborted);
+                break;
+            default:
+                response.Headers["X-Reply"] =
+                    $"{request.Method}{request.QueryString}{request.Headers.TransferEncoding}";
+                await response.Body.WriteAsync(body.ToArray());
+                break;
+        }
+    }
+}

@@ -1,0 +1,88 @@
+using System.Buffers;
+using Waverless.EndToEnd.Hosts;
+using Waverless.Kv;
+
+namespace Waverless.EndToEnd.Components;
+
+/// <summary>The query names the bucket, in which the guest uses the key "a".</summary>
+[Collection(nameof(ComponentNode))]
+public sealed class KeyValueTests(ComponentNode fixture)
+{
+    private LiveNode Node => fixture.Node;
+
+    [Theory]
+    [InlineData("web", "keys", "swapped")]
+    [InlineData("immediate", "keys", "swapped")]
+    [InlineData("web", "afterwards", "late")]
+    public async Task A_component_writes_below_the_name_of_its_bucket(
+        string function,
+        string check,
+        string stored
+    )
+    {
+        await Node.TextAsync($"wasi/{function}/{check}?{function}-{check}");
+
+        Assert.Equal(stored, await fixture.Store.GetTextAsync($"{function}-{check}/a"));
+    }
+
+    [Theory]
+    [InlineData("web", null)]
+    [InlineData("immediate", "written")]
+    public async Task A_failure_undoes_only_the_writes_of_a_transaction(
+        string function,
+        string? stored
+    )
+    {
+        using var response = await Node.CallAsync(
+            $"wasi/{function}/write-and-fail?{function}-fail"
+        );
+
+        Assert.False(response.IsSuccessStatusCode);
+        Assert.Equal(stored, await fixture.Store.GetTextAsync($"{function}-fail/a"));
+    }
+
+    [Theory]
+    [InlineData("web")]
+    [InlineData("immediate")]
+    public async Task Concurrent_increments_return_each_number_once_and_keep_the_expiry(
+        string function
+    )
+    {
+        var (key, expiry) = ($"{function}-count/a", DateTimeOffset.UtcNow.AddDays(1));
+        await fixture.Store.CommitAsync(new KvBatch().Set(key, "99"u8, expiry));
+        var expected = Enumerable.Range(100, 100).Select(number => $"{number} ").ToArray();
+
+        var counts = await Task.WhenAll(
+            expected.Select(_ => Node.TextAsync($"wasi/{function}/count?{function}-count"))
+        );
+
+        Assert.Equal(expected, counts.Order(StringComparer.Ordinal));
+        var value = new ArrayBufferWriter<byte>();
+        Assert.Equal(
+            expiry.ToUnixTimeMilliseconds(),
+            (await fixture.Store.GetAsync(key, value)).DeadlineMs
+        );
+        Assert.Equal("199"u8, value.WrittenSpan);
+    }
+
+    [Fact]
+    public async Task Listing_returns_each_readable_key_once_across_patterns_and_pages()
+    {
+        string[] readable =
+        [
+            "m/x",
+            .. Enumerable.Range(1000, 3200).Select(number => $"n_{number}"),
+        ];
+        var batch = new KvBatch();
+        foreach (var key in readable.Concat(["n_2.hidden", "o_1"]))
+        {
+            batch.Set(key, "1"u8);
+        }
+
+        await fixture.Store.CommitAsync(batch);
+
+        var once = string.Join(' ', readable) + " ";
+        Assert.Equal(once + once + once, await Node.TextAsync("wasi/narrow/list?default"));
+        Assert.Equal("x x x ", await Node.TextAsync("wasi/narrow/list?m"));
+    }
+}

@@ -1,0 +1,22 @@
+#!/bin/sh
+# Rebuilds the test components. Needs clang, lld, rustc with wasm32-unknown-unknown, and jco 1.42.
+set -eu
+cd "$(dirname -- "$0")"
+work=$(mktemp -d)
+trap 'rm -r "$work"' EXIT
+mkdir "$work/wit"
+cp -r "$(dirname "$(realpath "$(command -v jco)")")/../lib/wit/builtin/0.2.12" "$work/wit/deps"
+
+component() {
+  cp "$1/world.wit" "$work/wit"
+  jco embed "$work/core.wasm" --wit "$work/wit" -o "$work/embedded.wasm"
+  jco new "$work/embedded.wasm" -o "$1/app.wasm"
+}
+
+rustc --edition 2021 --target wasm32-unknown-unknown --crate-type cdylib -O -C panic=abort -C lto \
+  -C strip=symbols -C link-arg=-zstack-size=16384 -o "$work/core.wasm" http_component/http_component.rs
+component http_component
+
+"${CLANG:-clang-19}" --target=wasm32 -nostdlib -ffreestanding -Oz -Wall -Wextra -Werror -Wno-unused-value \
+  -fno-ident -Wl,--no-entry,--strip-all -o "$work/core.wasm" wasi_interfaces/wasi_interfaces.c
+component wasi_interfaces
