@@ -16,9 +16,8 @@ static uint8_t *put_letters(uint8_t *to, const uint8_t *letters, uint32_t len) {
 }
 
 static uint8_t *put_shorts(uint8_t *to, const tally *words) {
-  for (uint32_t i = 0; i < words->short_slots; i++) {
+  for (uint32_t i = 0; i < words->short_used; i++) {
     short_word word = words->shorts[i];
-    if (!word.low) continue;
     uint32_t len = short_len(word);
     *to++ = (uint8_t)len;
     // Always copies 16 bytes. The next write overwrites the surplus.

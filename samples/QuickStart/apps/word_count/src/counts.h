@@ -24,6 +24,12 @@ typedef struct {
   const uint8_t *end;
 } counts_reader;
 
+// Upper bound of the bytes that write_counts touches. A number takes at most 5 bytes.
+static inline uint32_t counts_bytes_of(slice_head head, const tally *words) {
+  return 6 + head.head_len + words->short_used * (SHORT_LETTERS + 6) + words->long_used * 10 +
+         (uint32_t)words->long_letters;
+}
+
 // Maximum size of the counts of a slice with this many bytes.
 static inline uint32_t counts_bytes_max(uint32_t slice_bytes) {
   return slice_bytes + slice_bytes / 2 + 256;

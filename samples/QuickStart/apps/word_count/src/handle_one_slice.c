@@ -30,7 +30,7 @@ static void count(wv_key slice, wv_key counts, uint8_t *text, uint32_t len, uint
   slice_head head = take_head(text, len, continues);
   tally_begin(&words, 1, 0);
   tally_count(&words, text + head.head_len, len - head.head_len);
-  uint8_t *value = wv_alloc(counts_bytes_max(len) + TEXT_SLACK);
+  uint8_t *value = wv_alloc(counts_bytes_of(head, &words));
   uint32_t value_len = write_counts(value, head, &words);
   wv_set(&batch, counts, value, value_len);
   wv_delete(&batch, slice);

@@ -82,7 +82,7 @@ static uint32_t add_part(const run_record *run, tally *words) {
 }
 
 static void add_totals(const tally *words, totals *sum) {
-  for (uint32_t i = 0; i < words->short_slots; i++) sum->words += words->short_counts[i];
+  for (uint32_t i = 0; i < words->short_used; i++) sum->words += words->short_counts[i];
   for (uint32_t i = 0; i < words->long_slots; i++) sum->words += words->longs[i].count;
   sum->distinct += words->short_used + words->long_used;
 }

@@ -4,8 +4,10 @@
 
 #include "text.h"
 
-#define SHORT_SLOTS_MIN 16384u
+#define SHORT_SLOTS_MIN 32768u
 #define LONG_SLOTS_MIN 256u
+// The word boundaries of this many bytes are found before the words are counted.
+#define CHUNK_BYTES 1024u
 
 static inline uint64_t mix(uint64_t low, uint64_t high) {
   return low * 0x9E3779B97F4A7C15u + high * 0xD6E8FEB86659FD93u;
@@ -17,85 +19,57 @@ static inline int wanted(const tally *words, uint64_t hash) {
   return ((hash >> 32) & (words->parts - 1)) == words->part;
 }
 
-void tally_begin(tally *words, uint32_t parts, uint32_t part) {
-  *words = (tally){.short_slots = SHORT_SLOTS_MIN, .parts = parts, .part = part};
-  words->shorts = wv_alloc(SHORT_SLOTS_MIN * sizeof(short_word));
-  words->short_counts = wv_alloc(SHORT_SLOTS_MIN * sizeof(uint32_t));
+// ---- Short words ---------------------------------------------------------------------------
+static void allocate_shorts(tally *words, uint32_t slots) {
+  words->short_slots = slots;
+  words->short_used = 0;
+  words->short_index = wv_alloc(slots * sizeof(uint32_t));
+  words->shorts = wv_alloc(slots / 2 * sizeof(short_word));
+  words->short_counts = wv_alloc(slots / 2 * sizeof(uint32_t));
 }
 
-// ---- Short words ---------------------------------------------------------------------------
-// Location of the table. A local copy stays in registers while a text is counted.
-typedef struct {
-  short_word *words;
-  uint32_t *counts;
-  uint32_t mask;
-} short_table;
-
-static inline short_table table_of(const tally *words) {
-  return (short_table){words->shorts, words->short_counts, words->short_slots - 1};
+void tally_begin(tally *words, uint32_t parts, uint32_t part) {
+  *words = (tally){.parts = parts, .part = part};
+  allocate_shorts(words, SHORT_SLOTS_MIN);
 }
 
 static inline int same(short_word left, short_word right) {
   return ((left.low ^ right.low) | (left.high ^ right.high)) == 0;
 }
 
-// Returns the slot of a word, or the free slot for it. Sets `known` if the word exists.
-static inline uint32_t short_slot(short_table table, short_word word, uint64_t hash, int *known) {
-  uint32_t slot = slot_of(hash) & table.mask;
-  for (;; slot = (slot + 1) & table.mask) {
-    short_word found = table.words[slot];
-    *known = same(found, word);
-    if (*known || found.low == 0) return slot;
+// Returns the position of a word, and adds the word if it is new. The table must have room.
+static inline uint32_t find_short(tally *words, short_word word) {
+  for (uint32_t slot = slot_of(mix(word.low, word.high));; slot++) {
+    uint32_t *entry = words->short_index + (slot & (words->short_slots - 1));
+    if (!*entry) {
+      words->shorts[words->short_used] = word;
+      *entry = words->short_used + 1;
+      return words->short_used++;
+    }
+    if (same(words->shorts[*entry - 1], word)) return *entry - 1;
   }
 }
 
-static void put_short(tally *words, short_word word, uint64_t hash, uint32_t count) {
-  int known;
-  uint32_t slot = short_slot(table_of(words), word, hash, &known);
-  words->shorts[slot] = word;
-  words->short_counts[slot] = count;
+static inline void add_short(tally *words, short_word word, uint32_t count) {
+  words->short_counts[find_short(words, word)] += count;
 }
 
-// Doubles the table to keep it at most 5/8 full. Returns 0 if the maximum size is reached.
-static int grow_shorts(tally *words) {
-  tally old = *words;
-  if (old.short_slots == TALLY_SHORT_SLOTS_MAX) return 0;
-  words->short_slots = old.short_slots * 2;
-  words->shorts = wv_alloc(words->short_slots * sizeof(short_word));
-  words->short_counts = wv_alloc(words->short_slots * sizeof(uint32_t));
-  for (uint32_t i = 0; i < old.short_slots; i++) {
-    short_word word = old.shorts[i];
-    if (!word.low) continue;
-    put_short(words, word, mix(word.low, word.high), old.short_counts[i]);
-  }
-  return 1;
-}
-
-static __attribute__((noinline)) void new_short(tally *words, short_word word, uint64_t hash,
-                                                uint32_t count) {
-  if (words->short_used >= words->short_slots / 8 * 5 && !grow_shorts(words)) {
+// Doubles the table if more words could fill over half of it. Returns 0 at the maximum size.
+static int make_room_for_shorts(tally *words, uint32_t more) {
+  if (words->short_used + more <= words->short_slots / 2) return 1;
+  if (words->short_slots == TALLY_SHORT_SLOTS_MAX) {
     words->full = 1;
-    return;
+    return 0;
   }
-  put_short(words, word, hash, count);
-  words->short_used++;
+  tally old = *words;
+  allocate_shorts(words, old.short_slots * 2);
+  for (uint32_t i = 0; i < old.short_used; i++) add_short(words, old.shorts[i], old.short_counts[i]);
+  return 1;
 }
 
 static inline short_word short_of(v128_t letters) {
   return (short_word){(uint64_t)wasm_i64x2_extract_lane(letters, 0),
                       (uint64_t)wasm_i64x2_extract_lane(letters, 1)};
-}
-
-static inline void add_short(tally *words, short_table *table, short_word word, uint64_t hash,
-                             uint32_t count) {
-  int known;
-  uint32_t slot = short_slot(*table, word, hash, &known);
-  if (known) {
-    table->counts[slot] += count;
-  } else {
-    new_short(words, word, hash, count);
-    *table = table_of(words);
-  }
 }
 
 // Returns the first `len` of 16 bytes, followed by zeros.
@@ -175,12 +149,6 @@ static void add_long(tally *words, const uint8_t *text, uint32_t len, uint32_t c
   words->long_letters += len;
 }
 
-static uint32_t lower_long(uint8_t *text, uint32_t len) {
-  uint32_t at = 0;
-  for (; at < len && is_letter(text[at]); at++) text[at] |= 0x20;
-  return at;
-}
-
 // ---- Texts ---------------------------------------------------------------------------------
 static inline v128_t lower_16(const uint8_t *text) {
   return wasm_v128_or(wasm_v128_load(text), wasm_i8x16_splat(0x20));
@@ -197,46 +165,85 @@ static inline uint64_t letters_of_64(const uint8_t *text) {
          letters_of_16(text + 48) << 48;
 }
 
-static uint32_t count_long(tally *words, uint8_t *text, uint32_t len) {
-  uint32_t letters = lower_long(text, len);
-  add_long(words, text, letters, 1, 0);
-  return letters;
+static __attribute__((noinline)) void count_long(tally *words, uint8_t *text, uint32_t len) {
+  for (uint32_t at = 0; at < len; at++) text[at] |= 0x20;
+  add_long(words, text, len, 1, 0);
 }
 
-// Counts the words that end in the 64 bytes at `at`. Returns where to continue.
-static inline uint32_t count_block(tally *words, short_table *table, uint8_t *text, uint32_t at,
-                                   uint32_t len) {
-  uint64_t letters = letters_of_64(text + at);
-  while (letters) {
-    uint32_t begin = (uint32_t)__builtin_ctzll(letters);
-    uint64_t others = ~(letters | ((1ull << begin) - 1));
-    uint32_t end = others ? (uint32_t)__builtin_ctzll(others) : 64;
-    if (end == 64 && begin > 0) return at + begin;
-    if (end - begin > SHORT_LETTERS) {
-      end = begin + count_long(words, text + at + begin, len - at - begin);
-      if (end >= 64) return at + end;
-    } else {
-      short_word word = short_of(first(lower_16(text + at + begin), end - begin));
-      add_short(words, table, word, mix(word.low, word.high), 1);
+// Appends the positions of the set bits. Writing a fixed number of positions, some of which the
+// next call overwrites, avoids a mispredicted branch for each block.
+static inline uint32_t *put_edges(uint32_t *to, uint32_t at, uint64_t bits) {
+  uint32_t *end = to + __builtin_popcountll(bits);
+  do {
+#pragma clang loop unroll(full)
+    for (int i = 0; i < 24; i++) {
+      to[i] = at + (uint32_t)(bits ? __builtin_ctzll(bits) : 64);
+      bits &= bits - 1;
     }
-    letters &= ~0ull << end;
+    to += 24;
+  } while (bits);
+  return end;
+}
+
+// Counts the words between pairs of edges. Each step is a loop of its own, so that the processor
+// can overlap the memory accesses of many words.
+static __attribute__((noinline)) void count_words(tally *words, uint8_t *text,
+                                                  const uint32_t *edges, uint32_t count) {
+  static short_word found[CHUNK_BYTES / 2];
+  static uint32_t entries[CHUNK_BYTES / 2], misses[CHUNK_BYTES / 2];
+  if (!make_room_for_shorts(words, count)) return;
+  // A local copy stays in registers.
+  tally table = *words;
+  uint32_t shorts = 0, missed = 0;
+  for (; count > 0; count--, edges += 2) {
+    uint32_t len = edges[1] - edges[0];
+    if (len > SHORT_LETTERS) {
+      count_long(words, text + edges[0], len);
+      continue;
+    }
+    wasm_v128_store(found + shorts++, first(lower_16(text + edges[0]), len));
   }
-  return at + 64;
+  for (uint32_t i = 0; i < shorts; i++) {
+    uint32_t slot = slot_of(mix(found[i].low, found[i].high)) & (table.short_slots - 1);
+    entries[i] = table.short_index[slot];
+  }
+  for (uint32_t i = 0; i < shorts; i++) {
+    entries[i] -= entries[i] != 0;
+    misses[i] = !same(table.shorts[entries[i]], found[i]);
+  }
+  for (uint32_t i = 0; i < shorts; i++) {
+    uint32_t is_miss = misses[i];
+    misses[missed] = i;
+    missed += is_miss;
+  }
+  for (uint32_t i = 0; i < missed; i++) entries[misses[i]] = find_short(&table, found[misses[i]]);
+  for (uint32_t i = 0; i < shorts; i++) table.short_counts[entries[i]]++;
+  words->short_used = table.short_used;
 }
 
 void tally_count(tally *words, uint8_t *text, uint32_t len) {
+  // Positions at which words begin and end, in turn.
+  static uint32_t edges[CHUNK_BYTES + 64];
   // Ends the last word at the end of the text, whatever bytes follow.
   __builtin_memset(text + len, 0, TEXT_SLACK);
-  short_table table = table_of(words);
-  for (uint32_t at = 0; at < len;) at = count_block(words, &table, text, at, len);
+  uint64_t in_word = 0;
+  for (uint32_t at = 0; at <= len;) {
+    uint32_t *end = edges + in_word;
+    for (uint32_t stop = at + CHUNK_BYTES; at < stop && at <= len; at += 64) {
+      uint64_t letters = letters_of_64(text + at);
+      end = put_edges(end, at, letters ^ (letters << 1 | in_word));
+      in_word = letters >> 63;
+    }
+    count_words(words, text, edges, (uint32_t)(end - edges) / 2);
+    if (in_word) edges[0] = end[-1];
+  }
 }
 
 void tally_add(tally *words, const uint8_t *text, uint32_t len, uint32_t count) {
   if (len <= SHORT_LETTERS) {
     short_word word = short_of(first(wasm_v128_load(text), len));
     uint64_t hash = mix(word.low, word.high);
-    short_table table = table_of(words);
-    if (wanted(words, hash)) add_short(words, &table, word, hash, count);
+    if (wanted(words, hash) && make_room_for_shorts(words, 1)) add_short(words, word, count);
   } else {
     add_long(words, text, len, count, 1);
   }

@@ -10,7 +10,7 @@
 // include them.
 #define TEXT_SLACK 96u
 
-// Letters in memory order, padded with zeros. A free slot has no letters.
+// Letters in memory order, padded with zeros.
 typedef struct {
   uint64_t low;
   uint64_t high;
@@ -24,9 +24,11 @@ typedef struct {
 } long_word;
 
 typedef struct {
+  // Words and counts are in the order of their first occurrence, so frequent words share cache lines.
   short_word *shorts;
   uint32_t *short_counts;
-  uint32_t short_slots;  // a power of two, like long_slots
+  uint32_t *short_index;  // position of a word, plus 1. 0: free slot
+  uint32_t short_slots;   // a power of two, like long_slots
   uint32_t short_used;
   long_word *longs;
   uint32_t long_slots;

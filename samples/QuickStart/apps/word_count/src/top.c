@@ -44,9 +44,8 @@ static void offer(top_words *top, top_word word) {
 }
 
 void top_offer(top_words *top, const tally *words) {
-  for (uint32_t i = 0; i < words->short_slots; i++) {
+  for (uint32_t i = 0; i < words->short_used; i++) {
     const short_word *word = words->shorts + i;
-    if (!word->low) continue;
     offer(top, (top_word){(const uint8_t *)word, short_len(*word), words->short_counts[i]});
   }
   for (uint32_t i = 0; i < words->long_slots; i++) {

@@ -1,11 +1,5 @@
-# split_file cuts a text into slices and writes each to a key. Each slice triggers handle_one_slice,
-# which counts its words. result adds up the counts of the current run.
-#
-# wordcount_run             number of the current run and of its slices, and the remains of the
-# previous run
-# wordcount_slice_{run}-{i} text of a slice. With the suffix -c, its first word began in the slice
-# before
-# wordcount_{run}-{i}       word counts of a slice
+# The module is built from samples/QuickStart/apps/word_count, whose manifest describes the keys.
+# As in the original experiment, the cascade only splits and counts. result adds up the counts.
 fns:
   split_file:
     http.get: {call: indirect}   # counts files/random_words.txt
@@ -13,18 +7,20 @@ fns:
     kvs:
       wordcount_slice_{}: [set]
       wordcount_run: [get, set]
-      wordcount_{}: [delete]
+      wordcount_counts_{}_{}: [delete]
+      wordcount_slices_{}: [set, delete]
     limits: {memory: 256MiB, body: 64MiB, timeout: 60s}
   handle_one_slice:
     condition: {kv_set: 0}
     kvs:
       wordcount_slice_{}: [get, delete]
       wordcount_run: [get]
-      wordcount_{}: [set, delete]
+      wordcount_counts_{}_{}: [set, delete]
     limits: {memory: 64MiB, timeout: 60s}
   result:
     http.get: {call: indirect}   # ?top=20
     kvs:
       wordcount_run: [get]
-      wordcount_{}: [get]
+      wordcount_counts_{}_{}: [get]
+      wordcount_total: [get]
     limits: {memory: 256MiB, timeout: 60s}
