@@ -14,6 +14,7 @@ internal sealed class GuestInput : IGuestState
     private GuestContext? _guest;
     private ArrivingBody? _body;
     private ReadOnlySequence<byte> _unread;
+    private bool _isAwaited;
 
     /// <summary>Length of the whole input. Null if it is not known in advance.</summary>
     internal long? Length { get; private set; }
@@ -26,6 +27,7 @@ internal sealed class GuestInput : IGuestState
             if (_unread.IsEmpty && _body is not null)
             {
                 _unread = _body.Next();
+                _isAwaited = _unread.IsEmpty;
             }
 
             return (int)Math.Min(_unread.Length, int.MaxValue);
@@ -41,8 +43,10 @@ internal sealed class GuestInput : IGuestState
     /// <summary>Whether the client has more to send.</summary>
     internal bool IsArriving => _body is { HasArrived: false };
 
-    /// <inheritdoc cref="ArrivingBody.Reading"/>
-    internal Task? Reading => _body?.Reading;
+    /// <summary>The read that the guest has asked for in vain. Null if there is none.</summary>
+    internal Task? Awaited => _isAwaited ? Reading : null;
+
+    private Task? Reading => _body?.Reading;
 
     /// <summary>Returns the payload, without the stored user with which a queued request begins.</summary>
     internal static Payload PayloadOf(Invocation call) =>
@@ -99,6 +103,7 @@ internal sealed class GuestInput : IGuestState
             _unread = part.Length == _unread.Length ? default : _unread.Slice(part.End);
         }
 
+        _isAwaited &= total == 0;
         return total;
     }
 

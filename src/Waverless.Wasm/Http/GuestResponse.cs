@@ -179,7 +179,7 @@ internal sealed class GuestResponse : IGuestState
 
     /// <summary>Waits briefly for input, because a gap between two packets is no wish to stream.</summary>
     private bool ReceivesInputSoon() =>
-        Guest.States.Find<GuestInput>()?.Reading is { } reading
+        Guest.States.Find<GuestInput>()?.Awaited is { } reading
         && DelayLeft() is { Ticks: > 0 } left
         && Trigger?.Stream != StreamMode.Duplex
         && ClientWait.Briefly(Guest, reading, left);
