@@ -38,7 +38,7 @@ internal static class RequestTarget
     /// paths differ if the URL was rewritten or dot segments were removed. The routed path may need
     /// decoding too, because servers do not decode <c>%2F</c>.
     /// </summary>
-    public static bool MatchesPath(string written, string path)
+    private static bool MatchesPath(string written, string path)
     {
         if (written == path)
         {

@@ -78,7 +78,6 @@ internal static class FunctionPaths
 
         bool Matches(PathString routed) =>
             RequestTarget.IsValid(written)
-            && RequestTarget.MatchesPath(written, routed.Value ?? "")
-            && written.AsSpan().Count('/') == routed.Value.AsSpan().Count('/');
+            && (written == routed.Value || HttpTarget.Decode(written) == routed.Value);
     }
 }

@@ -22,7 +22,10 @@ internal sealed record HttpTarget(string Scheme, string BasePath, string Path)
 
     /// <summary>Decodes a path. As in ASP.NET Core, <c>%2F</c> stays, because it is no separator.</summary>
     public static string Decode(string path) =>
-        Uri.UnescapeDataString(path.Replace("%2F", "%252F", StringComparison.OrdinalIgnoreCase));
+        Uri.UnescapeDataString(
+            path.Replace("%2F", "%252F", StringComparison.Ordinal)
+                .Replace("%2f", "%252f", StringComparison.Ordinal)
+        );
 
     /// <summary>Returns the text that must match when an idempotency key is used again.</summary>
     public string Identify(string? method, string query) => $"{method} {Path}?{query}";

@@ -72,7 +72,7 @@ public sealed class GuestPathTests
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddWaverless(node => node.UseMemory());
         await using var app = builder.Build();
-        app.UsePathBase("/base");
+        app.UsePathBase("/base").UseRouting();
         app.MapGroup("/api").MapWaverless(options => options.LoopbackRole = ManagementRole.Deploy);
         app.MapGet("/api/app/web/own", () => "own");
         app.MapFallback(() => "fallback");
@@ -139,6 +139,7 @@ public sealed class GuestPathTests
     [InlineData("paths: true", "cannot read the path")]
     [InlineData("stream: true", "needs a WASI command")]
     [InlineData("call: direct, paths: true", "has no effect")]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task Settings_that_a_runtime_cannot_apply_are_rejected(
         string setting,
         string reason

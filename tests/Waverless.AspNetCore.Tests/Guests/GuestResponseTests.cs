@@ -139,8 +139,7 @@ public sealed class GuestResponseTests
                 "test/change",
                 async () =>
                     await node
-                        .Services.GetRequiredService<IKvStoreProvider>()
-                        .ForApp("app")
+                        .Services.GetRequiredKeyedService<IKvStore>("app")
                         .SetAsync("a", Encoding.ASCII.GetBytes($"{++changes}")),
                 f => f.Rpc()
             )

@@ -22,7 +22,7 @@ public sealed class GuestStreamTests
     public async Task A_client_that_uploads_everything_first_gets_its_whole_echo()
     {
         await using var node = await WebGuest.StartAsync(Manifest);
-        var body = RandomBytes(40 << 20);
+        var body = RandomBytes(FullRun.Choose(20, 60) << 20);
 
         using var response = await node.Client.CallAsync("POST /app/web?echo", body);
 
@@ -69,7 +69,7 @@ public sealed class GuestStreamTests
         await using var cluster = await WebCluster.StartAsync(2);
         var client = cluster.Clients[0];
         await client.DeployAsync(Manifest);
-        var body = RandomBytes(40 << 20);
+        var body = RandomBytes(FullRun.Choose(20, 60) << 20);
 
         Assert.Equal("/a;", await client.AskAsync("POST /app/old/a?variable=PATH_INFO"));
         await ConverseAsync(client.BaseAddress!, "/app/web?echo");
