@@ -11,7 +11,7 @@ public sealed class ProcessRequestTests
 
     private const string Manifest = """
         fns:
-          request: {http.get: {call: indirect}, http.post: {call: indirect}}
+          request: {http.get: {paths: true}, http.post: {call: indirect}}
           echo: {http.post: {call: indirect, answer: cgi}}
         """;
 
@@ -69,6 +69,13 @@ public sealed class ProcessRequestTests
         );
 
         await AskAsync(cluster.Clients[0], HttpMethod.Post);
+        using var below = Request(HttpMethod.Get);
+        below.RequestUri = new Uri(
+            below.RequestUri!.OriginalString.Replace("?", "/7?", StringComparison.Ordinal),
+            UriKind.Relative
+        );
+        using var response = await cluster.Clients[0].SendAsync(below);
+        Assert.Equal("GET /tested/request/7 grün acme", await response.Content.ReadAsStringAsync());
     }
 
     private static async Task AskAsync(HttpClient client, HttpMethod method)
