@@ -99,9 +99,17 @@ internal static class ImportModule
         return traits;
     }
 
-    // Linkers remove unused imports, so a module need not use what 'sends' and 'config' offer.
     private static RuntimeSettings SettingsOf(string function) =>
-        function == "event_next"
-            ? RuntimeSettings.All
-            : RuntimeSettings.Sends | RuntimeSettings.Config;
+        function switch
+        {
+            "config_get" => RuntimeSettings.Config,
+            "event_next" => RuntimeSettings.Batch | RuntimeSettings.ValueAtEvent,
+            "field_get" => RuntimeSettings.ValueAtEvent,
+            "message_send"
+            or "job_enqueue"
+            or "workflow_start"
+            or "workflow_signal"
+            or "workflow_cancel" => RuntimeSettings.Sends,
+            _ => RuntimeSettings.None,
+        };
 }

@@ -261,7 +261,9 @@ internal sealed unsafe class GuestContext : IDisposable
     internal bool TryResetForRetry(in NativeFailure failure)
     {
         var hasTrapped = !_failed && failure.Code is not (TrapCode.None or TrapCode.Interrupt);
-        if (ExitCode is null && !hasTrapped)
+
+        // A new instance would commit the writes of the failed one.
+        if ((ExitCode is null && !hasTrapped) || Platform.GuestBatch.HasWritten(this))
         {
             return false;
         }

@@ -34,6 +34,9 @@ internal sealed class GuestBatch(GuestContext guest)
         return batch;
     }
 
+    internal static bool HasWritten(GuestContext guest) =>
+        guest.States.Find<PendingWrites>() is not null;
+
     internal static PlatformFailure ConditionFailed(in CommitResult result) =>
         new(
             PlatformError.ConditionFailed,

@@ -1,4 +1,5 @@
 using Waverless.Invocations;
+using Waverless.Runtime;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Platform;
@@ -10,6 +11,12 @@ internal static class ContextInterface
 {
     internal static void Declare(WitInterface wit)
     {
+        wit.AddTraits = traits =>
+            traits with
+            {
+                ReadsUser = true,
+                SupportedSettings = traits.SupportedSettings | RuntimeSettings.ValueAtEvent,
+            };
         wit.Use(PlatformWorld.Types, "event", "failure", "priority", "trigger");
         wit.Type(
             "invocation",
@@ -52,13 +59,26 @@ internal static class ContextInterface
             call.Attempt,
             WitValue.Variant(GuestFacts.PriorityOf(guest)),
             (long)GuestFacts.Remaining(guest).TotalMilliseconds,
-            WitValue.Option(CallKey.TextOf(call)),
+            WitValue.Option(PartitionKeyOf(call)),
             WitValue.Option(call.FairnessKey),
             WitValue.Option(trace.ToTraceParent()),
             WitValue.Option(trace.State),
             WitValue.Option(GuestFacts.UserOf(guest)),
             PlatformValues.Pairs(GuestFacts.ClaimsOf(guest) ?? [])
         );
+    }
+
+    private static string? PartitionKeyOf(Invocation call)
+    {
+        try
+        {
+            return CallKey.TextOf(call);
+        }
+        catch (InvocationRefusedException)
+        {
+            // Only the hash of a long key is known. The guest may need just the other fields.
+            return call.PartitionKey;
+        }
     }
 
     private static WitValue ReportProgress(GuestContext guest, ReadOnlySpan<WitValue> arguments)

@@ -10,6 +10,7 @@ internal static class MessagesInterface
 {
     internal static void Declare(WitInterface wit)
     {
+        wit.AddTraits = PlatformWorld.AllowSends;
         wit.Use(PlatformWorld.Types, "failure", "priority");
         wit.Use(PlatformWorld.Store, "batch");
         wit.Type("debounce", "record { key: string, quiet: u64, delay-max: u64 }");

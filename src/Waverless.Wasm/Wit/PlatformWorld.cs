@@ -23,19 +23,9 @@ internal static class PlatformWorld
         world.Add(Package + "calls@1", CallsInterface.Declare);
     }
 
-    /// <summary>Adds what a component can observe through an interface that it imports.</summary>
-    internal static AppTraits AddTraits(AppTraits traits, string import) =>
-        import switch
+    internal static AppTraits AllowSends(AppTraits traits) =>
+        traits with
         {
-            Package + "messages" or Package + "workflows" => traits with
-            {
-                SupportedSettings = traits.SupportedSettings | RuntimeSettings.Sends,
-            },
-            Package + "context" => traits with
-            {
-                ReadsUser = true,
-                SupportedSettings = traits.SupportedSettings | RuntimeSettings.ValueAtEvent,
-            },
-            _ => traits,
+            SupportedSettings = traits.SupportedSettings | RuntimeSettings.Sends,
         };
 }

@@ -9,6 +9,7 @@ internal static class WorkflowsInterface
 {
     internal static void Declare(WitInterface wit)
     {
+        wit.AddTraits = PlatformWorld.AllowSends;
         wit.Use(PlatformWorld.Types, "failure");
         wit.Use(PlatformWorld.Store, "batch");
         wit.Type(
