@@ -47,4 +47,10 @@ internal static partial class Log
             + "deployments with it are rejected."
     )]
     internal static partial void CommandNotReused(ILogger logger, string app, string function);
+
+    [LoggerMessage(5050, LogLevel.Warning, "App '{App}': {Warning}")]
+    internal static partial void DeploymentWarning(ILogger logger, string app, string warning);
+
+    [LoggerMessage(5051, LogLevel.Information, "Initialization of app '{App}': {Line}")]
+    internal static partial void InitializationOutput(ILogger logger, string app, string line);
 }

@@ -71,7 +71,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         ?? await Compilations.RunAsync(
             version.App,
             version.Package.Files[Artifact].Length,
-            () => Load(version, canCompile: false) ?? Load(version, canCompile: true)!,
+            () => Load(version, canCompile: true)!,
             ct
         );
 
@@ -112,7 +112,6 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
 
         var cache = EnsureEngine(version);
         var engine = WasmEngine.Acquire(_options);
-        CompiledModule? module = null;
         try
         {
             var package = version.Package;
@@ -120,46 +119,43 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
             var binding = component is not null
                 ? ComponentLoader.Bind(package.Manifest, source.Shape, component)
                 : ModuleInspector.Inspect(package.Manifest, source.Shape, package.IsRestored);
-            var hash = System.Security.Cryptography.SHA256.HashData(wasm);
-            module = canCompile
-                ? CompiledModule.Compile(engine, wasm, source.Shape)
-                : cache.Find(hash, source.Shape);
-            if (module is null)
+            var loaded = new ModuleLoader(package, source, binding)
             {
-                engine.Release();
-                return null;
+                Engine = engine,
+                Cache = cache,
+                DisabledFeatures = _options.DisabledFeatures,
+                Time = _time,
+                Logger = _logger,
+                CreateApp = (module, bound) =>
+                    new(engine, module, bound, version, _options, _time)
+                    {
+                        Services = Services,
+                        TempSpace = _tempSpace,
+                    },
+            }.Load(canCompile);
+            if (loaded is not null)
+            {
+                WarnOfReuse(package.Manifest, binding);
             }
 
-            if (canCompile)
-            {
-                cache.Add(hash, module);
-            }
-
-            WarnOfReuse(package.Manifest, binding);
-            return new LoadedWasmApp(engine, module, binding, version, _options, _time)
-            {
-                Services = Services,
-                TempSpace = _tempSpace,
-            };
+            return loaded;
         }
-        catch (Exception e)
+        catch (NotSupportedException e)
         {
-            module?.Dispose();
+            throw Invalid(version, e.Message, e);
+        }
+        catch (Exception e) when (e is NativeWasmException or InvalidDataException)
+        {
+            var cause = (e as NativeWasmException)?.Failure.Cause ?? e.Message;
+            throw Invalid(
+                version,
+                UnsupportedFeature.Explain(cause) ?? $"it is not valid WebAssembly: {cause}.",
+                e
+            );
+        }
+        finally
+        {
             engine.Release();
-            if (e is NotSupportedException)
-            {
-                throw Invalid(version, e.Message, e);
-            }
-
-            if (e is NativeWasmException or InvalidDataException)
-            {
-                var cause = (e as NativeWasmException)?.Failure.Cause ?? e.Message;
-                var reason =
-                    DisabledFeature.Explain(cause) ?? $"it is not valid WebAssembly: {cause}.";
-                throw Invalid(version, reason, e);
-            }
-
-            throw;
         }
     }
 

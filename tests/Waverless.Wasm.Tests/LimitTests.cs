@@ -88,7 +88,7 @@ public sealed class LimitTests
         await using var large = await WasmApp.LoadAsync(wasm, [WasmApp.Function("touch", limits)]);
         await using var small = await WasmApp.LoadAsync(wasm, [WasmApp.Function("touch")]);
         Assert.True((await large.InvokeAsync("touch")).IsCompleted);
-        Assert.Equal(InvocationStatus.Trapped, (await small.InvokeAsync("touch")).Status);
+        Assert.Equal(InvocationStatus.OutOfMemory, (await small.InvokeAsync("touch")).Status);
     }
 
     [Fact]

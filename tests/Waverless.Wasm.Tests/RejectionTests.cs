@@ -67,7 +67,7 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public async Task An_unknown_import_is_rejected_with_the_list_of_available_imports()
+    public async Task An_unknown_import_is_rejected_with_its_name_and_kind()
     {
         var e = await RefuseTextAsync(
             """
@@ -78,12 +78,11 @@ public sealed class RejectionTests
         );
         Assert.Equal(AppRejectionCode.ImportMissing, e.Code);
         Assert.Contains(
-            "the function env.kv_scan (i32, vector or reference) -> i64, which the host does not "
-                + "provide; expected one of: env.kv_batch_ope, env.kv_batch_res, env.open_file",
+            "env.kv_scan, the table env.table, which the host does not provide.",
             e.Message,
             StringComparison.Ordinal
         );
-        Assert.Contains("wasi_snapshot_preview1", e.Message, StringComparison.Ordinal);
+        Assert.Contains("before WASI preview 1", e.Message, StringComparison.Ordinal);
         Assert.Contains("the global wasi_unstable.x", e.Message, StringComparison.Ordinal);
     }
 
@@ -184,11 +183,12 @@ public sealed class RejectionTests
     }
 
     [Theory]
-    [InlineData("(memory (export \"memory\") i64 1)", "64-bit memory")]
     [InlineData("(memory (export \"memory\") 1 2 shared)", "threads")]
-    [InlineData("(memory (export \"memory\") 1) (memory 1)", "more than one memory")]
-    [InlineData("(memory (export \"memory\") 1) (type $s (struct))", "garbage-collected types")]
-    [InlineData("(memory (export \"memory\") 1) (tag $e)", "exceptions")]
+    [InlineData("(memory (export \"memory\") 1) (func atomic.fence)", "threads")]
+    [InlineData(
+        "(memory (export \"memory\") 1) (func try catch_all end)",
+        "the legacy encoding of exceptions"
+    )]
     public async Task A_module_that_uses_an_unsupported_feature_is_rejected_with_the_feature_name(
         string module,
         string feature
@@ -203,7 +203,7 @@ public sealed class RejectionTests
     public async Task A_table_larger_than_the_pool_allows_is_rejected()
     {
         var e = await RefuseTextAsync(
-            "(module (memory (export \"memory\") 1) (table 30000 funcref) (func (export \"f\")))"
+            "(module (memory (export \"memory\") 1) (table 200001 funcref) (func (export \"f\")))"
         );
         Assert.Contains("its table is larger", e.Message, StringComparison.Ordinal);
     }

@@ -55,12 +55,19 @@ internal sealed record SizeLimits(ulong Minimum, ulong? Maximum, bool Is64Bit)
     }
 }
 
-/// <summary>A table, with its element type as it is encoded.</summary>
-internal sealed record WasmTable(ReadOnlyMemory<byte> Type, SizeLimits Limits);
+/// <summary>A table, with its encoded element type and its optional initial value.</summary>
+internal sealed record WasmTable(
+    ReadOnlyMemory<byte> Type,
+    SizeLimits Limits,
+    ReadOnlyMemory<byte> Value = default
+);
 
 /// <summary>A global, with its encoded type and initial value. The value of an import is empty.</summary>
 internal sealed record WasmGlobal(
     ReadOnlyMemory<byte> Type,
     bool IsMutable,
     ReadOnlyMemory<byte> Value
-);
+)
+{
+    internal bool IsReference => Type.Span[0] < 0x7b;
+}

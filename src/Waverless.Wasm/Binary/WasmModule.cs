@@ -45,9 +45,19 @@ internal sealed class WasmModule
             ReadSection(Sections[^1]);
         }
 
+        var memory = _exports.Find(export =>
+            export is { Name: "memory", Kind: ExternTypeKind.Memory }
+        );
+        var heap =
+            Types.Exists(type => type is null) ? HeapUse.Objects
+            : TagCount > 0 ? HeapUse.Exceptions
+            : HeapUse.None;
         Shape = new([.. _imports], [.. _exports])
         {
-            MemoryBytes = Memories.Sum(memory => memory.MinimumBytes),
+            MemoryBytes = Memories.Sum(limits => limits.MinimumBytes),
+            Is64Bit = memory is not null && Memories[memory.Index].Is64Bit,
+            Heap = heap,
+            IsStartedByHost = Start is not null || Memories.Count > 1 || heap == HeapUse.Exceptions,
         };
     }
 
@@ -88,6 +98,11 @@ internal sealed class WasmModule
     /// <summary>Returns a reader of a section. A missing section reads as an empty list.</summary>
     internal WasmReader Open(SectionId id) =>
         Sections.Find(section => section.Id == id) is { } found ? Open(found) : new("\0"u8);
+
+    internal WasmSection? FindCustom(string name) =>
+        Sections.Find(section =>
+            section.Id == SectionId.Custom && Open(section).ReadName() == name
+        );
 
     private static int ReadIndex(ref WasmReader reader, int count) =>
         reader.ReadU32() is var index && index < count
@@ -143,8 +158,13 @@ internal sealed class WasmModule
                 break;
             case SectionId.Table:
                 var hasValue = reader.TryRead(0x40) && reader.TryRead(0);
-                Tables.Add(new(ReadType(ref reader), SizeLimits.Read(ref reader)));
-                _ = hasValue ? ReadExpression(ref reader) : default;
+                Tables.Add(
+                    new(
+                        ReadType(ref reader),
+                        SizeLimits.Read(ref reader),
+                        hasValue ? ReadExpression(ref reader) : default
+                    )
+                );
                 break;
             case SectionId.Memory:
                 Memories.Add(

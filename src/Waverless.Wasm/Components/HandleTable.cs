@@ -21,6 +21,23 @@ internal sealed class HandleTable : IGuestState
 
     internal int Count { get; private set; }
 
+    /// <summary>The object of a handle that has outlived its resource in a snapshot.</summary>
+    internal static object Expired { get; } = new();
+
+    /// <summary>Lists the open handles in ascending order.</summary>
+    internal IEnumerable<(uint Handle, WitResource Type, object Value)> List() =>
+        _slots
+            .Select((slot, handle) => (Handle: (uint)handle, Type: slot.Type!, slot.Value))
+            .Where(entry => entry.Type is not null);
+
+    /// <summary>Adds a handle of a snapshot, which must be above all handles in the table.</summary>
+    internal void Restore(uint handle, WitResource type, object value)
+    {
+        Array.Resize(ref _slots, Math.Max(_slots.Length, (int)handle));
+        _last = handle - 1;
+        Add(type, value);
+    }
+
     internal uint Add(WitResource type, object value)
     {
         ArgumentNullException.ThrowIfNull(value);
@@ -49,6 +66,13 @@ internal sealed class HandleTable : IGuestState
     /// <summary>Returns the object of an argument, and removes the handle if the argument owns it.</summary>
     internal WitValue Lift(WitType type, uint handle)
     {
+        if (Find(type.Resource!, handle).Value == Expired)
+        {
+            throw new AbiException(
+                $"handle {handle} was opened before the snapshot and can only be dropped"
+            );
+        }
+
         if (type.Kind == WitKind.Borrow)
         {
             ref var slot = ref Find(type.Resource!, handle);
@@ -77,7 +101,10 @@ internal sealed class HandleTable : IGuestState
         var value = Remove(type, handle);
         using (value as IDisposable)
         {
-            type.OnDrop(guest, value);
+            if (value != Expired)
+            {
+                type.OnDrop(guest, value);
+            }
         }
     }
 

@@ -35,6 +35,18 @@ internal sealed class OpenFile(string? source, OpenOptions options)
 
     internal static OpenFile OfRoot() => new("", OpenOptions.Read);
 
+    /// <summary>Reads a descriptor that <see cref="Save"/> has written.</summary>
+    internal static OpenFile Load(BinaryReader reader) =>
+        new(reader.ReadString(), (OpenOptions)reader.ReadInt32()) { Position = reader.ReadInt64() };
+
+    /// <summary>Writes a durable descriptor for a snapshot.</summary>
+    internal void Save(BinaryWriter writer)
+    {
+        writer.Write(Source!);
+        writer.Write((int)options);
+        writer.Write(Position);
+    }
+
     /// <summary>Returns false if the file was discarded at the end of an earlier invocation.</summary>
     internal bool TryResume(GuestFileSystem files)
     {

@@ -26,7 +26,7 @@ internal static unsafe class HostEntry
         {
             guest = GuestOf(caller, out var context);
             guest.EnterHost(caller, context);
-            HostFunctions.All[(int)function].Call(guest, new Span<RawValue>(values, (int)count));
+            HostFunctions.All[(int)function].Run(guest, new Span<RawValue>(values, (int)count));
             return 0;
         }
         catch (Exception e)

@@ -1,6 +1,7 @@
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Modules;
 using Waverless.Wasm.Native;
+using Waverless.Wasm.Snapshots;
 
 namespace Waverless.Wasm.Host;
 
@@ -22,6 +23,12 @@ internal sealed record HostFunction(
         string signature,
         HostCall call
     ) => new(module, name, FunctionSignature.Parse(signature), call);
+
+    internal void Run(GuestContext guest, Span<RawValue> values)
+    {
+        guest.States.Find<InitializationCalls>()?.Observe(guest, Module + "." + Name, values);
+        Call(guest, values);
+    }
 }
 
 /// <summary>

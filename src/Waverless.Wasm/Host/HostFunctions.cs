@@ -32,20 +32,6 @@ internal static class HostFunctions
     /// <summary>The functions. Native code identifies them by their index.</summary>
     internal static ImmutableArray<HostFunction> All { get; }
 
-    /// <summary>
-    /// Names of the host functions, separated by commas. Used in error messages about unknown
-    /// imports.
-    /// </summary>
-    internal static string Provided { get; } =
-        string.Join(
-            ", ",
-            OriginalFunctions
-                .All.Concat(VariableFunction.All)
-                .Concat(ProgressFunction.All)
-                .Concat(AssemblyScriptFunctions.All)
-                .Select(function => $"{function.Module}.{function.Name}")
-        ) + $" and the functions of {WasiFunctions.Module}";
-
     /// <summary>Returns the index of a function. Null if the function does not exist.</summary>
     internal static int? Find(string module, string name) =>
         Indexes.TryGetValue((module, name), out var index) ? index : null;

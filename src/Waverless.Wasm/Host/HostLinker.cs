@@ -19,9 +19,11 @@ internal sealed unsafe class HostLinker : SafeHandleZeroOrMinusOneIsInvalid
 
     internal nint Pointer => handle;
 
+    internal static HostLinker CreateEmpty(nint engine) => new(LinkerNative.New(engine));
+
     internal static HostLinker Create(nint engine)
     {
-        var linker = new HostLinker(LinkerNative.New(engine));
+        var linker = CreateEmpty(engine);
         for (var index = 0; index < HostFunctions.All.Length; index++)
         {
             var (module, name, signature, _) = HostFunctions.All[index];
@@ -71,7 +73,7 @@ internal sealed unsafe class HostLinker : SafeHandleZeroOrMinusOneIsInvalid
         NativeWasmException.ThrowIfError(error);
     }
 
-    private static nint NewType(FunctionSignature signature)
+    internal static nint NewType(FunctionSignature signature)
     {
         PointerVector parameters;
         PointerVector results;

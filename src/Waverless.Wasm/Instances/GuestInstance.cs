@@ -2,6 +2,7 @@ using System.Buffers;
 using Waverless.Invocations;
 using Waverless.Wasm.Host;
 using Waverless.Wasm.Loading;
+using Waverless.Wasm.Modules;
 using Waverless.Wasm.Native;
 
 namespace Waverless.Wasm.Instances;
@@ -15,12 +16,6 @@ namespace Waverless.Wasm.Instances;
 /// </remarks>
 internal unsafe struct GuestInstance
 {
-    private const int TableElementsMax = 20_000;
-    private const int TablesMax = 4;
-
-    /// <summary>Size of a WebAssembly memory page in bytes.</summary>
-    internal const long PageBytes = 64 << 10;
-
     private static readonly byte[] MemoryName = "memory"u8.ToArray();
     private static readonly byte[] AllocateName = "allocate"u8.ToArray();
 
@@ -29,8 +24,16 @@ internal unsafe struct GuestInstance
     private InstanceHandle _instance;
     private Native.MemoryHandle _memory;
     private bool _hasMemory;
+    private long _memoryBytesMax;
+    private ModuleShape? _shape;
+    private ExternHandle _refusals;
 
     internal readonly nint Context => _context;
+
+    internal readonly nint Store => _store;
+
+    internal readonly MemoryBudget Budget =>
+        MemoryBudget.Of(_shape?.Heap ?? HeapUse.None, _memoryBytesMax);
 
     /// <summary>
     /// Creates the Wasmtime store, with its limits and a callback that checks the invocation's
@@ -40,7 +43,8 @@ internal unsafe struct GuestInstance
     {
         _store = StoreNative.New(engine, guest.State, 0);
         _context = StoreNative.Context(_store);
-        StoreNative.Limit(_store, memoryBytesMax, TableElementsMax, 1, TablesMax, 1);
+        _memoryBytesMax = memoryBytesMax;
+        InstanceLimits.Set(_store, memoryBytesMax);
         StoreNative.OnEpochDeadline(_store, &HostEntry.OnEpoch, guest.State, 0);
         StoreNative.SetEpochDeadline(_context, 1);
     }
@@ -51,7 +55,7 @@ internal unsafe struct GuestInstance
         if (_store != 0)
         {
             StoreNative.Delete(_store);
-            _store = 0;
+            this = default;
         }
     }
 
@@ -59,8 +63,29 @@ internal unsafe struct GuestInstance
     /// Creates the instance. Returns false with the reason in <paramref name="failure"/> if that
     /// fails.
     /// </summary>
-    internal bool Instantiate(PrelinkedModule module, GuestContext guest, out NativeFailure failure)
+    internal bool Instantiate(
+        PrelinkedModule module,
+        GuestContext guest,
+        out NativeFailure failure
+    ) => Create(module, guest, out failure) && Start(out failure);
+
+    /// <summary>Runs the start function of an instance that <see cref="Create"/> has returned.</summary>
+    internal readonly bool Start(out NativeFailure failure)
     {
+        failure = default;
+        return !_shape!.IsStartedByHost
+            || InstanceLimits.Start(this, _shape.Heap, Budget, out failure);
+    }
+
+    /// <summary>Creates the instance without running any of its functions.</summary>
+    internal bool Create(PrelinkedModule module, GuestContext guest, out NativeFailure failure)
+    {
+        _shape = module.Shape;
+        if (_shape.Heap != HeapUse.None)
+        {
+            InstanceLimits.Set(_store, Budget.MemoryBytes);
+        }
+
         nint trap = 0;
         nint error;
         fixed (InstanceHandle* instance = &_instance)
@@ -95,7 +120,22 @@ internal unsafe struct GuestInstance
     /// Restarts the periodic deadline checks (Wasmtime epochs) for the next invocation of a reused
     /// instance.
     /// </summary>
-    internal readonly void Rearm() => StoreNative.SetEpochDeadline(_context, 1);
+    internal void Rearm()
+    {
+        StoreNative.SetEpochDeadline(_context, 1);
+        if (_refusals.Kind != ExternKind.Global)
+        {
+            _refusals = InstanceLimits.FindRefusals(this);
+        }
+
+        InstanceLimits.TakeRefusal(_context, _refusals);
+    }
+
+    /// <summary>Returns the pages of the invocation's last refused growth. 0 if none was refused.</summary>
+    internal readonly ulong TakeRefusal() =>
+        _instance.StoreId == 0
+            ? 0
+            : InstanceLimits.TakeRefusal(_context, InstanceLimits.FindRefusals(this));
 
     /// <summary>Copies the payload to the guest's memory and calls the function.</summary>
     /// <exception cref="GuestFaultException">
@@ -165,7 +205,7 @@ internal unsafe struct GuestInstance
     /// <summary>
     /// Calls an export. The first element of <paramref name="values"/> receives the first result.
     /// </summary>
-    private readonly bool Call(
+    internal readonly bool Call(
         byte[] export,
         int slotCount,
         Span<RawValue> values,

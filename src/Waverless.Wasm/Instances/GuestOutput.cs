@@ -20,17 +20,13 @@ internal sealed class GuestOutput
 
     private const int ExcerptMax = 512;
 
-    /// <summary>
-    /// Maximum number of lines from standard error that an error message contains.
-    /// </summary>
-    private const int LastLinesMax = 5;
-
-    private readonly Queue<string> _lastErrors = new(LastLinesMax);
+    private readonly ErrorExcerpt _errors = new();
     private readonly ByteBuffer _streamed = new(ResultBytesMax, ResultTooLarge);
     private readonly ByteBuffer _standardLine = new(LineBytesMax, LineTooLong);
     private readonly ByteBuffer _errorLine = new(LineBytesMax, LineTooLong);
     private byte[]? _result;
     private int _loggedBytes;
+    private bool _isLogFull;
 
     /// <summary>Returns the current result. Later output does not change the returned bytes.</summary>
     internal ReadOnlyMemory<byte> TakeResult()
@@ -61,27 +57,6 @@ internal sealed class GuestOutput
     internal string ResultExcerpt =>
         Encoding.UTF8.GetString((_result ?? _streamed.Written)[..Math.Min(Length, ExcerptMax)]);
 
-    /// <summary>
-    /// Last lines on standard error, where programs usually report why they fail. Null if there are
-    /// none.
-    /// </summary>
-    internal string? LastErrors
-    {
-        get
-        {
-            var lines = _lastErrors.AsEnumerable();
-            if (_errorLine.Length > 0)
-            {
-                lines = lines.Append(Encoding.UTF8.GetString(_errorLine.Written));
-            }
-
-            var text = string.Join('\n', lines.TakeLast(LastLinesMax)).Trim();
-            return text.Length == 0 ? null
-                : text.Length <= ExcerptMax ? text
-                : "..." + text[^ExcerptMax..];
-        }
-    }
-
     private int Length => _result?.Length ?? _streamed.Length;
 
     /// <summary>The appended data that has not been sent.</summary>
@@ -93,13 +68,38 @@ internal sealed class GuestOutput
     /// <summary>Appends text for the log. Complete lines are logged immediately.</summary>
     internal void AppendLog(IInvocationHost host, ReadOnlySpan<byte> text, bool isError)
     {
-        var room = LogBytesMax - _loggedBytes;
-        if (text.Length > room)
+        var logged = Math.Min(text.Length, LogBytesMax - _loggedBytes);
+        _loggedBytes += logged;
+        AppendLines(host, text[..logged], isError);
+        if (logged == text.Length)
         {
-            text = text[..room];
+            return;
         }
 
-        _loggedBytes += text.Length;
+        if (!_isLogFull)
+        {
+            FlushLog(host);
+            _isLogFull = true;
+        }
+
+        // The reason for a failure can come after the log is full.
+        if (isError)
+        {
+            AppendLines(host, text[Math.Max(logged, text.Length - LineBytesMax)..], isError);
+        }
+    }
+
+    /// <summary>
+    /// Returns the excerpt of standard error after the guest has ended. Null if it is empty.
+    /// </summary>
+    internal string? ReadErrors(IInvocationHost host)
+    {
+        FlushLog(host);
+        return _errors.Format();
+    }
+
+    private void AppendLines(IInvocationHost host, ReadOnlySpan<byte> text, bool isError)
+    {
         var line = isError ? _errorLine : _standardLine;
         while (!text.IsEmpty)
         {
@@ -134,7 +134,8 @@ internal sealed class GuestOutput
     {
         _result = null;
         _loggedBytes = 0;
-        _lastErrors.Clear();
+        _isLogFull = false;
+        _errors.Clear();
         _streamed.Clear();
         _standardLine.Clear();
         _errorLine.Clear();
@@ -147,15 +148,13 @@ internal sealed class GuestOutput
         line.Clear();
         if (isError)
         {
-            if (_lastErrors.Count == LastLinesMax)
-            {
-                _lastErrors.Dequeue();
-            }
-
-            _lastErrors.Enqueue(text.Length <= ExcerptMax ? text : text[..ExcerptMax]);
+            _errors.Add(text);
         }
 
-        host.Log(level, text);
+        if (!_isLogFull)
+        {
+            host.Log(level, text);
+        }
     }
 
     private static GuestFaultException ResultTooLarge() =>

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Invocations;
+using Waverless.Wasm.Binary;
 using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Native;
@@ -10,11 +11,10 @@ namespace Waverless.Wasm.Loading;
 /// <summary>Creates the result of an invocation after its guest has ended.</summary>
 internal static class InvocationOutcome
 {
-    // Wasmtime's C API reports an exhausted instance pool only through its error message. A test
-    // checks that the message has not changed.
+    // Wasmtime's C API reports these failures only through their messages. Tests check the wording.
     private const string PoolExhausted = "maximum concurrent";
-
-    private const int MemoryHeadroomDivisor = 4;
+    private const string HeapExhausted = "GC heap out of memory";
+    private const string Uncaught = "thrown Wasm exception";
 
     // EX_TEMPFAIL in sysexits.h.
     private const int TemporaryFailure = 75;
@@ -47,14 +47,69 @@ internal static class InvocationOutcome
             return Throttle.Parse(value, guest.App.Time.GetUtcNow()).ToResult();
         }
 
-        if (guest.TryGetFailure(out var status, out var message))
+        var result = guest.TryGetFailure(out var status, out var message)
+            ? InvocationResult.Fail(status, message)
+            : Describe(guest, instance, function, failure);
+        return Explain(guest, instance, function, result);
+    }
+
+    /// <summary>Adds a refused growth and standard error to a failure that the guest has caused.</summary>
+    internal static InvocationResult Explain(
+        GuestContext guest,
+        in GuestInstance instance,
+        FunctionBinding function,
+        in InvocationResult result
+    )
+    {
+        var (status, message) = (result.Status, result.Error!);
+        var isOwn =
+            status
+            is InvocationStatus.Failed
+                or InvocationStatus.Trapped
+                or InvocationStatus.OutOfMemory;
+        if (!isOwn && status is not (InvocationStatus.StackExhausted or InvocationStatus.TimedOut))
         {
-            return guest.ExitCode is null
-                ? InvocationResult.Fail(status, message)
-                : Exited(guest, message, instance.MemoryLength, function.MemoryBytesMax);
+            return result;
         }
 
-        var address = guest.Call.Address;
+        if (isOwn && instance.TakeRefusal() is > 0 and var pages)
+        {
+            var heap = instance.Budget.HeapBytes;
+            status = InvocationStatus.OutOfMemory;
+            message +=
+                $" The function's memory had grown to {instance.MemoryLength} of "
+                + $"{function.MemoryBytesMax} bytes (limits: memory), "
+                + $"and {(decimal)pages * SizeLimits.PageBytes} "
+                + "more were refused."
+                + (
+                    heap == 0
+                        ? ""
+                        : $" {heap} bytes of the limit are reserved for objects and exceptions."
+                );
+        }
+
+        if (
+            guest.Output.ReadErrors(guest.Host) is { } errors
+            && !message.Contains(errors, StringComparison.Ordinal)
+        )
+        {
+            message += $" Standard error: {errors}";
+        }
+
+        return InvocationResult.Fail(status, message) with
+        {
+            StackTrace = result.StackTrace,
+        };
+    }
+
+    private static InvocationResult Describe(
+        GuestContext guest,
+        in GuestInstance instance,
+        FunctionBinding function,
+        in NativeFailure failure
+    )
+    {
+        var (address, cause) = (guest.Call.Address, failure.Cause);
         if (failure.Code == TrapCode.StackOverflow)
         {
             return InvocationResult.Fail(
@@ -63,66 +118,37 @@ internal static class InvocationOutcome
             );
         }
 
-        if (failure.Code == TrapCode.None)
+        if (
+            failure.Code == TrapCode.AllocationTooLarge
+            || cause.Contains(HeapExhausted, StringComparison.Ordinal)
+        )
+        {
+            return InvocationResult.Fail(
+                InvocationStatus.OutOfMemory,
+                $"{address} needs a larger heap for its objects and exceptions. The heap can use "
+                    + $"{instance.Budget.HeapBytes} of {function.MemoryBytesMax} bytes (limits: memory)."
+            );
+        }
+
+        var isUncaught = cause.Contains(Uncaught, StringComparison.Ordinal);
+        if (failure.Code == TrapCode.None && !isUncaught)
         {
             return failure.Message.Contains(PoolExhausted, StringComparison.Ordinal)
                 ? InvocationResult.Fail(
                     InvocationStatus.Overloaded,
-                    $"There is no free instance slot for {address}: {failure.Cause}"
+                    $"There is no free instance slot for {address}: {cause}"
                 )
                 : InvocationResult.Fail(
                     InvocationStatus.Failed,
-                    $"{address} could not run: {failure.Cause}"
+                    $"{address} could not run: {cause}"
                 );
         }
 
         guest.Host.Log(LogLevel.Error, failure.Message);
-        return Trapped(guest, failure, instance.MemoryLength, function.MemoryBytesMax);
-    }
-
-    /// <summary>
-    /// Creates the result of a guest that exited with an error code. Runtimes such as Go's print
-    /// the reason to standard error first.
-    /// </summary>
-    private static InvocationResult Exited(GuestContext guest, string message, long used, long most)
-    {
-        var said = guest.Output.LastErrors;
-        var isExhausted =
-            IsExhausted(used, most)
-            && said?.Contains("memory", StringComparison.OrdinalIgnoreCase) == true;
+        var output = guest.Output.ResultExcerpt is { Length: > 0 } words ? $" Output: {words}" : "";
         return InvocationResult.Fail(
-            isExhausted ? InvocationStatus.OutOfMemory : InvocationStatus.Failed,
-            message
-                + (isExhausted ? $" {DescribeMemory(used, most)}" : "")
-                + (said is null ? "" : $" Standard error: {said}")
-        );
-    }
-
-    private static bool IsExhausted(long used, long most) =>
-        used >= most - (most / MemoryHeadroomDivisor);
-
-    private static string DescribeMemory(long used, long most) =>
-        $"The function's memory had grown to {used} of {most} bytes (limits: memory).";
-
-    /// <summary>
-    /// Creates the result of a guest that trapped. WebAssembly has no out-of-memory trap code: a
-    /// guest usually aborts itself when its memory cannot grow. A trap therefore counts as out of
-    /// memory if the guest's memory is almost full.
-    /// </summary>
-    private static InvocationResult Trapped(
-        GuestContext guest,
-        in NativeFailure failure,
-        long used,
-        long most
-    )
-    {
-        var isExhausted = IsExhausted(used, most);
-        var words = guest.Output.ResultExcerpt;
-        var said = words.Length == 0 ? "" : $" Output: {words}";
-        said += guest.Output.LastErrors is { } errors ? $" Standard error: {errors}" : "";
-        return InvocationResult.Fail(
-            isExhausted ? InvocationStatus.OutOfMemory : InvocationStatus.Trapped,
-            $"{guest.Call.Address} trapped: {failure.Cause}. {DescribeMemory(used, most)}{said}"
+            InvocationStatus.Trapped,
+            $"{address} trapped: {(isUncaught ? "uncaught exception" : cause)}.{output}"
         ) with
         {
             StackTrace = failure.Message,

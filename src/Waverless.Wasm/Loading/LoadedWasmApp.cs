@@ -84,6 +84,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
         _memoryBytesMax = binding.Functions.Max(function => function.MemoryBytesMax);
         Traits = OwnedTraits with
         {
+            Warnings = binding.Warnings,
             ReadsRequests = module.Shape.Imports.Any(import =>
                 import.Name == VariableFunction.Name
                 || (binding.Abi == GuestAbi.Command && import.Name == "environ_get")
@@ -103,6 +104,10 @@ internal sealed class LoadedWasmApp : ILoadedApp
 
     /// <summary>Null if the artifact is a core module.</summary>
     internal LoadedComponent? Component => _binding.Component;
+
+    internal Snapshots.SnapshotState? Snapshot => _binding.Snapshot;
+
+    internal PrelinkedModule Prelinked => _prelinked;
 
     internal FilesFolder? Files { get; }
 
@@ -191,6 +196,12 @@ internal sealed class LoadedWasmApp : ILoadedApp
     public async ValueTask DisposeAsync()
     {
         await _inFlight.CloseAsync(CancellationToken.None);
+        Free();
+    }
+
+    /// <summary>Frees the app at once. No invocation may be running.</summary>
+    internal void Free()
+    {
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
         {
             return;
@@ -284,7 +295,9 @@ internal sealed class LoadedWasmApp : ILoadedApp
             var isReady = Prepare(guest, ref instance, function, isNew, out failure);
             if (isReady && Component?.Run(guest, instance, out failure) is { } result)
             {
-                return result;
+                return result.IsCompleted
+                    ? result
+                    : InvocationOutcome.Explain(guest, instance, function, result);
             }
 
             if (
@@ -318,6 +331,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
     {
         if (isNew)
         {
+            Snapshot?.Restore(guest);
             instance.Open(_engine.Pointer, guest, function.MemoryBytesMax);
             if (
                 !instance.Instantiate(_prelinked, guest, out failure)
@@ -383,7 +397,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
                 var guest = guests[index] = _engine.Contexts.Rent();
                 _engine.Ticker.Enter(guest.Activity);
                 instances[index].Open(_engine.Pointer, guest, _memoryBytesMax);
-                if (!instances[index].Instantiate(_prelinked, guest, out _))
+                if (!instances[index].Create(_prelinked, guest, out _))
                 {
                     break;
                 }

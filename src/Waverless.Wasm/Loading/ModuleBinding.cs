@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Wasm.Components;
+using Waverless.Wasm.Snapshots;
 
 namespace Waverless.Wasm.Loading;
 
@@ -17,4 +18,10 @@ internal sealed record ModuleBinding(
 {
     /// <summary>Null if the artifact is a core module.</summary>
     internal LoadedComponent? Component { get; init; }
+
+    /// <summary>Null if instances do not start from a snapshot.</summary>
+    internal SnapshotState? Snapshot { get; init; }
+
+    /// <summary>Probable mistakes, for the user who deploys the app.</summary>
+    internal ImmutableArray<string> Warnings { get; init; } = [];
 }

@@ -58,11 +58,32 @@ internal sealed class ModuleInspector
             : binding;
     }
 
+    /// <summary>Checks that the initial memories of a module or fused component fit every function.</summary>
+    /// <exception cref="AppRejectedException">A function's limit is too small.</exception>
+    internal static void CheckMemory(AppManifest manifest, ModuleShape shape)
+    {
+        var function = manifest.Functions.MinBy(function => function.Limits.Memory)!;
+        var (memory, heap) = MemoryBudget.Of(shape.Heap, function.Limits.Memory);
+        if (shape.MemoryBytes > memory)
+        {
+            var reason =
+                $"Its memory starts with {shape.MemoryBytes} bytes, but the function "
+                + $"'{function.Name}' is limited to {function.Limits.Memory} bytes (limits: memory)"
+                + (heap == 0 ? "." : $", of which {heap} are reserved for objects and exceptions.");
+            throw new AppRejectedException(manifest.Name, AppRejectionCode.LimitExceeded, [reason]);
+        }
+    }
+
     private ModuleBinding Inspect()
     {
-        foreach (var import in _shape.Imports)
+        // The exports of a module for another host would only add more reasons.
+        if (ImportCheck.FindProblems(_shape) is [_, ..] problems)
         {
-            InspectImport(import);
+            throw new AppRejectedException(
+                _manifest.Name,
+                AppRejectionCode.ImportMissing,
+                problems
+            );
         }
 
         var abi = FindAbi();
@@ -109,33 +130,6 @@ internal sealed class ModuleInspector
             !hasMain && _shape.FindFunction(StartExport)?.Signature?.Equals(VoidSignature) == true
             ? StartExport
             : null;
-    }
-
-    private void InspectImport(ModuleImport import)
-    {
-        if (HostFunctions.Find(import.Module, import.Name) is not { } index)
-        {
-            var what = import.Signature is { } signature
-                ? $"the function {import} {signature}"
-                : $"the {import.Kind.ToString().ToLowerInvariant()} {import}";
-            Reject(
-                AppRejectionCode.ImportMissing,
-                $"It imports {what}, which the host does not provide; expected one of: "
-                    + $"{HostFunctions.Provided}."
-            );
-            return;
-        }
-
-        var provided = HostFunctions.All[index];
-        if (!provided.Signature.Equals(import.Signature))
-        {
-            Reject(
-                AppRejectionCode.ImportMissing,
-                $"It imports {import} as "
-                    + $"{import.Signature?.ToString() ?? import.Kind.ToString()}; the host "
-                    + $"provides the function {provided.Signature}."
-            );
-        }
     }
 
     /// <summary>
@@ -201,9 +195,14 @@ internal sealed class ModuleInspector
             return null;
         }
 
-        var takesPayload = signature
-            .Parameters.AsSpan()
-            .SequenceEqual(PayloadSignature.Parameters.AsSpan());
+        var takesPayload = WideImports.Fits(
+            _shape,
+            signature with
+            {
+                Results = [],
+            },
+            PayloadSignature
+        );
         if (!takesPayload && !signature.Parameters.IsEmpty)
         {
             Reject(
@@ -233,35 +232,18 @@ internal sealed class ModuleInspector
     private IEnumerable<string> ExportedFunctions() =>
         _shape
             .Exports.Where(export => export.Kind == ExternTypeKind.Function)
-            .Select(export => export.Name)
+            .Select(export => ImportCheck.Shorten(export.Name))
             .Take(32);
 
     private void InspectMemory(bool mustExport)
     {
-        if (_shape.FindMemory(MemoryExport) is null)
+        if (_shape.FindMemory(MemoryExport) is null && (mustExport || _shape.Imports.Length > 0))
         {
-            if (mustExport || _shape.Imports.Length > 0)
-            {
-                Reject(
-                    AppRejectionCode.ExportMissing,
-                    $"It does not export a memory named '{MemoryExport}', which is needed to pass "
-                        + "payloads and results."
-                );
-            }
-
-            return;
-        }
-
-        foreach (var function in _manifest.Functions)
-        {
-            if (_shape.MemoryBytes > function.Limits.Memory)
-            {
-                Reject(
-                    AppRejectionCode.LimitExceeded,
-                    $"Its memory starts with {_shape.MemoryBytes} bytes, but the function "
-                        + $"'{function.Name}' is limited to {function.Limits.Memory} bytes (limits: memory)."
-                );
-            }
+            Reject(
+                AppRejectionCode.ExportMissing,
+                $"It does not export a memory named '{MemoryExport}', which is needed to pass "
+                    + "payloads and results."
+            );
         }
     }
 
@@ -275,7 +257,7 @@ internal sealed class ModuleInspector
                 $"It does not export the function '{name}' {expected}; {reason}."
             );
         }
-        else if (!found.Equals(expected))
+        else if (!WideImports.Fits(_shape, found, expected))
         {
             Reject(
                 AppRejectionCode.ArtifactInvalid,

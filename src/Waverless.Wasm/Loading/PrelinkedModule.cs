@@ -1,6 +1,7 @@
 using Microsoft.Win32.SafeHandles;
 using Waverless.Wasm.Components.Canonical;
 using Waverless.Wasm.Engine;
+using Waverless.Wasm.Host;
 using Waverless.Wasm.Modules;
 using Waverless.Wasm.Native;
 
@@ -11,13 +12,16 @@ namespace Waverless.Wasm.Loading;
 /// </summary>
 internal sealed unsafe class PrelinkedModule : SafeHandleZeroOrMinusOneIsInvalid
 {
-    private PrelinkedModule(nint prelinked)
+    private PrelinkedModule(nint prelinked, ModuleShape shape)
         : base(ownsHandle: true)
     {
         SetHandle(prelinked);
+        Shape = shape;
     }
 
     internal nint Pointer => handle;
+
+    internal ModuleShape Shape { get; }
 
     /// <summary>Resolves the imports of a module that has already been validated.</summary>
     internal static PrelinkedModule Link(
@@ -26,12 +30,16 @@ internal sealed unsafe class PrelinkedModule : SafeHandleZeroOrMinusOneIsInvalid
         PooledComponent? component = null
     )
     {
-        using var own = component?.CreateLinker(engine.Pointer);
+        using var own =
+            component?.CreateLinker(engine.Pointer)
+            ?? (
+                module.Shape.Is64Bit ? WideImports.CreateLinker(engine.Pointer, module.Shape) : null
+            );
         nint prelinked = 0;
         NativeWasmException.ThrowIfError(
             LinkerNative.Prelink((own ?? engine.Linker).Pointer, module.Pointer, &prelinked)
         );
-        return new PrelinkedModule(prelinked);
+        return new PrelinkedModule(prelinked, module.Shape);
     }
 
     protected override bool ReleaseHandle()

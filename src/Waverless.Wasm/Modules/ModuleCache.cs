@@ -88,6 +88,7 @@ internal sealed class ModuleCache
         }
 
         Log.CacheEntryUnusable(_logger, from.FileOf(name), refusal);
+        Try(() => File.Delete(from.FileOf(name)));
         return null;
     }
 

@@ -12,6 +12,14 @@ internal sealed record ModuleShape(
     /// <summary>Initial size of all memories in bytes.</summary>
     internal long MemoryBytes { get; init; }
 
+    /// <summary>Whether the memory that host functions use has 64-bit addresses.</summary>
+    internal bool Is64Bit { get; init; }
+
+    internal HeapUse Heap { get; init; }
+
+    /// <summary>Whether a new instance needs a call of <see cref="GrowthGuard.StartExport"/>.</summary>
+    internal bool IsStartedByHost { get; init; }
+
     internal ModuleExport? Find(string name) =>
         Exports.FirstOrDefault(export => export.Name == name);
 

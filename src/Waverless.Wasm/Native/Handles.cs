@@ -44,6 +44,29 @@ internal struct ExternHandle
 
     [FieldOffset(8)]
     internal MemoryHandle Memory;
+
+    [FieldOffset(8)]
+    internal GlobalHandle Global;
+}
+
+/// <summary><c>wasmtime_global_t</c>: a global of one store.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal struct GlobalHandle
+{
+    internal ulong StoreId;
+    internal ulong Private1;
+    internal ulong Private2;
+}
+
+/// <summary><c>wasmtime_val_t</c>: a value with its kind.</summary>
+[StructLayout(LayoutKind.Explicit, Size = 32)]
+internal struct TypedValue
+{
+    [FieldOffset(0)]
+    internal byte Kind;
+
+    [FieldOffset(8)]
+    internal long I64;
 }
 
 /// <summary><c>wasmtime_val_raw_t</c>: an argument or a result of an unchecked call.</summary>

@@ -62,4 +62,23 @@ internal static unsafe partial class InstanceNative
         nuint nameLength,
         ExternHandle* export
     );
+
+    [LibraryImport(Library, EntryPoint = "wasmtime_global_get")]
+    internal static partial void GetGlobal(nint context, GlobalHandle* global, TypedValue* value);
+
+    [LibraryImport(Library, EntryPoint = "wasmtime_global_set")]
+    internal static partial nint SetGlobal(nint context, GlobalHandle* global, TypedValue* value);
+
+    [LibraryImport(Library, EntryPoint = "wasmtime_func_new_unchecked")]
+    internal static partial void NewFunction(
+        nint context,
+        nint type,
+        delegate* unmanaged<nint, nint, RawValue*, nuint, nint> callback,
+        nint state,
+        nint finalizer,
+        FunctionHandle* function
+    );
+
+    [LibraryImport(Library, EntryPoint = "wasmtime_func_to_raw")]
+    internal static partial nint FunctionToRaw(nint context, FunctionHandle* function);
 }

@@ -11,6 +11,8 @@ internal readonly record struct NativeFailure(TrapCode Code, string Message)
     /// </summary>
     internal const int MessageBytesMax = 2_048;
 
+    private const int CauseBytesMax = 256;
+
     /// <summary>Reads and frees an error or a trap. One of the two pointers must be null.</summary>
     internal static unsafe NativeFailure Take(nint error, nint trap)
     {
@@ -34,6 +36,14 @@ internal readonly record struct NativeFailure(TrapCode Code, string Message)
         }
 
         var message = text.ToText(MessageBytesMax);
+        if (text.Span.Length > MessageBytesMax)
+        {
+            // The cause follows the backtrace.
+            var end = text.Span[^CauseBytesMax..].TrimEnd("\0\n"u8);
+            message +=
+                $"\n{System.Text.Encoding.UTF8.GetString(end[(end.LastIndexOf((byte)'\n') + 1)..])}";
+        }
+
         ByteVector.Delete(&text);
         return new NativeFailure(code, message);
     }
@@ -81,6 +91,8 @@ internal readonly record struct NativeFailure(TrapCode Code, string Message)
             TrapCode.UnreachableCodeReached => "unreachable instruction (abort, panic or assert)",
             TrapCode.Interrupt => "interrupted",
             TrapCode.NullReference => "null reference",
+            TrapCode.ArrayOutOfBounds => "out of bounds array access",
+            TrapCode.CastFailure => "failed cast",
             TrapCode.AllocationTooLarge => "allocation too large",
             _ => $"trap {code}",
         };

@@ -19,6 +19,7 @@ internal enum TrapCode : byte
     NullReference = 13,
     ArrayOutOfBounds = 14,
     AllocationTooLarge = 15,
+    CastFailure = 16,
 
     /// <summary>No instruction trapped. The message describes the error.</summary>
     None = byte.MaxValue,

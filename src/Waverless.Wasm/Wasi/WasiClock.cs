@@ -28,7 +28,9 @@ internal static class WasiClock
         return clock switch
         {
             Realtime => (ulong)(time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100,
-            Monotonic => (ulong)time.GetElapsedTime(0).Ticks * 100,
+            Monotonic => (ulong)(
+                time.GetElapsedTime(0).Ticks + (guest.App.Snapshot?.ClockOffsetTicks ?? 0)
+            ) * 100,
             _ => null,
         };
     }

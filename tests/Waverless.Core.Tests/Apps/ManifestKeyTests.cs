@@ -40,6 +40,8 @@ public sealed class ManifestKeyTests
         ["App.shares"] = "fns: {f: }«\nshares: {b: {k: [get]}}»",
         ["App.partition"] = "fns: {f: }«\npartition: 2»",
         ["App.quota"] = "fns: {f: }«\nquota: {keys: 1}»",
+        ["App.snapshot"] = "fns: {f: }«\nsnapshot: true»",
+        ["Snapshot.warm_up"] = "fns: {f: }\nsnapshot: {«warm_up: /»}",
         ["App.scheduler"] = "fns: {f: }«\nscheduler: random»",
         ["Http.http.get"] = "fns: {f: {«http.get: {call: indirect}»}}",
         ["Http.http.post"] = "fns: {f: {«http.post: {call: indirect}»}}",

@@ -21,6 +21,7 @@ public sealed class SchemaTests
             { "limits", [.. ManifestKeys.Limits] },
             { "namedLimit", [.. ManifestKeys.NamedLimit] },
             { "limitValues", [.. ManifestKeys.LimitValues] },
+            { "snapshot", [.. ManifestKeys.Snapshot] },
             { "circuitBreaker", [.. ManifestKeys.CircuitBreaker] },
             { "partitionHome", [.. ManifestKeys.PartitionHome] },
             { "timer", [.. ManifestKeys.Timer] },

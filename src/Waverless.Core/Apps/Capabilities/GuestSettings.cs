@@ -36,6 +36,13 @@ internal static class GuestSettings
 
         if (!traits.IsSandboxed)
         {
+            if (package.Manifest.Snapshot is not null)
+            {
+                reasons.Add(
+                    "The app has 'snapshot', which applies only to WebAssembly. Remove the setting."
+                );
+            }
+
             reasons.AddRange(
                 functions
                     .Where(function => function.Wasi is not null || !function.Secrets.IsEmpty)

@@ -54,6 +54,9 @@ public sealed record AppManifest
     /// <summary>Limits that the app declares for its own functions.</summary>
     internal ImmutableArray<AppLimit> NamedLimits { get; init; } = [];
 
+    /// <summary>Null if each instance of a WebAssembly app runs its own initialization.</summary>
+    internal SnapshotSettings? Snapshot { get; init; }
+
     /// <summary>Storage quota of the app. Null if only the node's limits apply.</summary>
     public AppQuota? Quota { get; init; }
 
@@ -77,3 +80,7 @@ public sealed record AppManifest
         return null;
     }
 }
+
+/// <summary>The manifest key <c>snapshot</c>.</summary>
+/// <param name="WarmUp">An export to call, or a path to request, before the snapshot. Null for none.</param>
+internal sealed record SnapshotSettings(string? WarmUp);

@@ -21,6 +21,11 @@ internal static class ManifestText
         var text = new StringBuilder();
         Line(text, $"app {manifest.Name} default {manifest.DefaultFunction}");
         Line(text, $"partitions {manifest.Partitions} limits {manifest.Limits}");
+        if (manifest.Snapshot is { } snapshot)
+        {
+            Line(text, $"snapshot {snapshot.WarmUp}");
+        }
+
         foreach (var share in manifest.Shares)
         {
             Line(text, $"share {share.App} {share.Pattern} {share.Operations}");

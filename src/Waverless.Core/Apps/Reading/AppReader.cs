@@ -56,7 +56,21 @@ internal sealed class AppReader
             Partitions = partitions ?? 1,
             Quota = QuotaReader.Read(_context, fields["quota"]),
             Scheduler = SchedulerReader.Read(_context, fields["scheduler"]),
+            Snapshot = ReadSnapshot(fields["snapshot"]),
         };
+    }
+
+    private SnapshotSettings? ReadSnapshot(YamlEntry? entry)
+    {
+        if (entry?.Value is not YamlMapping mapping)
+        {
+            return _context.Scalars.Word(entry, "false", "true") == 1 ? new(WarmUp: null) : null;
+        }
+
+        var fields = Fields.Of(mapping, ManifestKeys.Snapshot, "'snapshot'", _context.Errors);
+        return new(
+            _context.Scalars.Text(fields["warm_up"], "the name of an export, or a path such as /")
+        );
     }
 
     private ImmutableArray<FunctionManifest> ReadFunctions(

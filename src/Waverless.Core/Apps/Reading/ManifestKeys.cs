@@ -33,7 +33,17 @@ internal static class ManifestKeys
     ];
 
     public static ImmutableArray<string> App { get; } =
-    ["fns", "default", "shares", "partition", "quota", "scheduler", "named_limits", .. Settings];
+    [
+        "fns",
+        "default",
+        "shares",
+        "partition",
+        "quota",
+        "scheduler",
+        "named_limits",
+        "snapshot",
+        .. Settings,
+    ];
 
     public static ImmutableArray<string> Http { get; } =
     ["http.get", "http.post", "http.put", "http.delete", "http.patch"];
@@ -96,6 +106,8 @@ internal static class ManifestKeys
 
     public static ImmutableArray<string> Wasi { get; } =
     ["args", "clean_env", "temp", "writable_files"];
+
+    public static ImmutableArray<string> Snapshot { get; } = ["warm_up"];
 
     public static ImmutableArray<string> Quota { get; } = ["bytes", "keys"];
 

@@ -146,6 +146,9 @@ internal sealed unsafe class PooledComponent : LoadedComponent
             switch (target)
             {
                 case CanonicalFunction function:
+                    guest
+                        .States.Find<Snapshots.InitializationCalls>()
+                        ?.Observe(guest, function.Function.ToString(), []);
                     instance.CallHost(function, new Span<RawValue>(values, (int)count));
                     return 0;
                 case ImportedFunction unserved:

@@ -30,6 +30,8 @@ internal sealed class StandardInput : InputStream
 /// <summary>Standard output or error. A command's output is its response, and the rest is logged.</summary>
 internal sealed class StandardOutput(bool isError) : OutputStream
 {
+    internal bool IsError => isError;
+
     internal override void Write(GuestContext guest, ReadOnlySpan<byte> bytes)
     {
         if (!isError && CommandEntry.IsRunning(guest))

@@ -50,7 +50,7 @@ internal sealed class IncomingHandler()
             ? GuestResponse.Complete(guest)
             : InvocationResult.Fail(
                 InvocationStatus.Failed,
-                $"{guest.Call.Address} {fault}\n{guest.Output.LastErrors}".TrimEnd()
+                $"{guest.Call.Address} {fault}\n{guest.Output.ReadErrors(guest.Host)}".TrimEnd()
             );
     }
 }
