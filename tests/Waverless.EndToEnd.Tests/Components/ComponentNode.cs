@@ -38,7 +38,7 @@ public sealed class ComponentNode : IAsyncLifetime, ICollectionFixture<Component
             fns:
               web:
                 http.any: {}
-                http_out: ["http://{{Server}}"]
+                http_out: ["{{Server}}"]
                 config: {color: green}
                 secrets: [token]
                 kvs: {"web{*}": [get, set, delete]}

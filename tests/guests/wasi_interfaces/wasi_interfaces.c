@@ -185,6 +185,7 @@ static void keys(void) {
   int b = bucket(), draft = OK(draft_open(T(query), &r));
   Text names[] = {{S("a")}, {S("none")}, {S("b")}};
   FAILS(kv_open(S("a/b"), &r), 4, NO_STORE);
+  FAILS(kv_open(heap + sizeof heap - 257, 257, &r), 4, NO_STORE);
   FAILS(spin_open(S("a/b"), &r), 4, NO_STORE + 1);
   FAILS(kv_set(OK(kv_open(S("closed"), &r)), S("a"), S("1"), &r), 4, DENIED);
   OK(kv_get(b, S("a"), &r)), CHECK(!r.b[4]);

@@ -1,3 +1,4 @@
+using Waverless.Runtime;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Platform;
@@ -14,6 +15,7 @@ internal static class ConfigInterface
 
     internal static void Declare(WitInterface wit)
     {
+        wit.AddTraits = AllowConfig;
         wit.Type("error", "variant { upstream(string), io(string) }");
         wit.Function(
             "get",
@@ -29,12 +31,19 @@ internal static class ConfigInterface
 
     internal static void DeclareSpin(WitInterface wit)
     {
+        wit.AddTraits = AllowConfig;
         wit.Type(
             "error",
             "variant { invalid-name(string), undefined(string), provider(string), other(string) }"
         );
         wit.Function("get", "(string) -> result<string, error>", GetVariable);
     }
+
+    private static AppTraits AllowConfig(AppTraits traits) =>
+        traits with
+        {
+            SupportedSettings = traits.SupportedSettings | RuntimeSettings.Config,
+        };
 
     private static WitValue Get(GuestContext guest, WitValue key, int missingSecret)
     {
