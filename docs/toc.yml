@@ -85,6 +85,7 @@
     - { name: "Metrics", href: reference/metrics.md }
     - { name: "Process protocol", href: reference/process-protocol.md }
     - { name: "WebAssembly imports", href: reference/wasm-imports.md }
+    - { name: "WASI interfaces", href: reference/wasi-interfaces.md }
     - { name: "Guarantees", href: reference/guarantees.md }
     - { name: "Limits", href: reference/limits.md }
 - name: Internals

@@ -34,10 +34,7 @@ public sealed class OutgoingHandlerTests(ComponentNode fixture)
     [Theory]
     [InlineData(false, "200 POST ")]
     [InlineData(true, "200 POSTchunked ")]
-    public async Task A_body_larger_than_the_memory_passes_through_in_both_directions(
-        bool isChunked,
-        string head
-    )
+    public async Task A_large_body_passes_through_in_both_directions(bool isChunked, string head)
     {
         var text = string.Join(' ', Enumerable.Range(0, 500_000));
         using var request = new HttpRequestMessage(
