@@ -13,6 +13,9 @@ internal sealed class FileGuest : IDisposable
         "file-guest-cache"
     );
 
+    internal static string Module { get; } =
+        Path.Combine(AppContext.BaseDirectory, "guests", "files", "app.wasm");
+
     internal string Folder { get; } = Directory.CreateTempSubdirectory("waverless-files-").FullName;
 
     internal static async Task<string[]> RunAsync(WasmApp app, IEnumerable<string> commands)
@@ -46,12 +49,10 @@ internal sealed class FileGuest : IDisposable
     internal async Task<WasmApp> LoadAsync(
         WasiSettings? settings = null,
         long nodeBytes = 1 << 30,
-        string guest = "files"
+        string? path = null
     ) =>
         await WasmApp.LoadAsync(
-            await File.ReadAllBytesAsync(
-                Path.Combine(AppContext.BaseDirectory, "guests", guest, "app.wasm")
-            ),
+            await File.ReadAllBytesAsync(path ?? Module),
             [WasmApp.Function("run") with { Wasi = settings }],
             Folder,
             new WasmOptions { TempBytesMax = nodeBytes, CacheFolder = Cache }
