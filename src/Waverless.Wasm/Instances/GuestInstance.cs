@@ -168,7 +168,7 @@ internal unsafe struct GuestInstance
         }
 
         var address = slot.I32;
-        bytes.CopyTo(GetAllocation(address, length));
+        Engine.HugePages.Copy(bytes, GetAllocation(address, length));
         Span<RawValue> arguments = [slot, new RawValue { I32 = length }];
         return Call(function.ExportName, function.SlotCount, arguments, out failure);
     }
