@@ -1,0 +1,66 @@
+using Waverless.Invocations;
+using Waverless.Wasm.Instances;
+using Waverless.Wasm.Native;
+
+namespace Waverless.Wasm.Components.Api;
+
+/// <summary>Gives the errors of the component API, which are only text, the statuses of a module.</summary>
+internal sealed class ApiFailures
+{
+    private const string GuardPrefix = "waverless-guard-";
+
+    // Wasmtime's messages, in the order of the trap codes.
+    private static readonly string[] Traps =
+    [
+        "call stack exhausted",
+        "out of bounds memory access",
+        "unaligned atomic",
+        "undefined element: out of bounds table access",
+        "uninitialized element",
+        "indirect call type mismatch",
+        "integer overflow",
+        "integer divide by zero",
+        "invalid conversion to integer",
+        "wasm `unreachable` instruction executed",
+    ];
+
+    private readonly List<Func<GuestContext, Exception>> _guards = [];
+
+    /// <summary>Returns the name for a function whose trap stands for a failure.</summary>
+    internal string AddGuard(Func<GuestContext, Exception> failure)
+    {
+        _guards.Add(failure);
+        return $"{GuardPrefix}{_guards.Count - 1}";
+    }
+
+    /// <summary>Frees an error, and records its reason if no trap code describes the error.</summary>
+    internal unsafe NativeFailure Take(GuestContext guest, nint error, bool isOfCall)
+    {
+        // The cause follows the stack trace, so it is read before the message is truncated.
+        ByteVector bytes;
+        TrapNative.ErrorMessage(error, &bytes);
+        var text = bytes.ToText(int.MaxValue);
+        ByteVector.Delete(&bytes);
+        var failure = NativeFailure.Take(error, trap: 0);
+        var cause = (failure with { Message = text }).Cause;
+        var code = Array.FindIndex(Traps, trap => cause == $"wasm trap: {trap}");
+        if (
+            code == (int)TrapCode.UnreachableCodeReached
+            && text.Split(GuardPrefix, 2) is [_, var rest]
+            && uint.TryParse(rest.Split('\n')[0], out var guard)
+            && guard < _guards.Count
+        )
+        {
+            guest.Fail(_guards[(int)guard](guest));
+        }
+        else if (code < 0 && isOfCall)
+        {
+            cause = cause.Contains("fuel", StringComparison.Ordinal)
+                ? "one call passes too much data to the host; pass the data in parts of 2 MiB or less"
+                : cause;
+            guest.Fail(new GuestFaultException(InvocationStatus.Trapped, $"{guest.Call.Address} trapped: {cause}."));
+        }
+
+        return code < 0 ? failure : failure with { Code = (TrapCode)code };
+    }
+}

@@ -1,0 +1,91 @@
+using Waverless.Wasm.Binary;
+using Waverless.Wasm.Components.Parsing;
+using Waverless.Wasm.Engine;
+using Waverless.Wasm.Modules;
+using Waverless.Wasm.Native;
+
+namespace Waverless.Wasm.Components.Api;
+
+/// <summary>Divides a function's memory limit, because Wasmtime only limits each memory by itself.</summary>
+/// <param name="FixedBytes">Size of the memories that no code can grow.</param>
+/// <param name="Growing">Number of the other memories, including the heap for objects and exceptions.</param>
+/// <param name="LargestBytes">Largest initial size of a memory.</param>
+internal readonly record struct MemoryShares(long FixedBytes, int Growing, long LargestBytes)
+{
+    internal long RequiredBytes => FixedBytes + (Growing * LargestBytes);
+
+    internal long ShareOf(long limit) => Growing == 0 ? limit : (limit - FixedBytes) / Growing;
+}
+
+/// <summary>Validates and guards every core module that a component instantiates.</summary>
+internal sealed class ComponentGuard
+{
+    /// <summary>Maximum number of its own resources that a component creates in one invocation.</summary>
+    internal const int ResourcesMax = 1 << 21;
+
+    /// <summary>Maximum number of tables in all core instances.</summary>
+    internal const int TablesMax = 64;
+
+    private readonly Dictionary<ReadOnlyMemory<byte>, ModuleGuard> _guards = [];
+    private readonly Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> _guarded;
+
+    internal ComponentGuard(ComponentGraph graph, WasmFeatures disabled, ApiFailures failures)
+    {
+        foreach (var instances in graph.Instances.GroupBy(instance => instance.Module))
+        {
+            ModuleValidator.Validate(instances.Key.Span, disabled);
+            _guards[instances.Key] = new ModuleGuard(WasmModule.Read(instances.Key), [.. instances], failures);
+        }
+
+        var resources = ResourcesMax / Math.Max(1, _guards.Values.Sum(guard => guard.Creators));
+        _guarded = _guards.ToDictionary(pair => pair.Key, pair => pair.Value.Apply(resources));
+        var modules = graph.Instances.ConvertAll(instance => _guards[instance.Module].Module);
+        ComponentParser.Limit(modules.SelectMany(MemoriesOf).Count(), WasmEngine.MemoriesMax, "memories");
+        ComponentParser.Limit(modules.Sum(module => module.Tables.Count - module.CountImports(ExternTypeKind.Table)), TablesMax, "tables");
+        Shares = new(0, modules.Exists(module => module.Shape.Heap != HeapUse.None) ? 1 : 0, 0);
+
+        // Only the core instances of one component instance can share a memory.
+        foreach (var part in graph.Instances.GroupBy(core => core.Scope, core => _guards[core.Module]))
+        {
+            var canGrow = part.Any(guard => guard.CanGrow);
+            foreach (var memory in part.SelectMany(guard => MemoriesOf(guard.Module)))
+            {
+                Shares = new(
+                    Shares.FixedBytes + (canGrow ? 0 : memory.MinimumBytes),
+                    Shares.Growing + (canGrow ? 1 : 0),
+                    Math.Max(Shares.LargestBytes, memory.MinimumBytes)
+                );
+            }
+        }
+    }
+
+    internal MemoryShares Shares { get; }
+
+    /// <summary>Returns the parsed component with guarded modules and without custom sections.</summary>
+    internal ReadOnlyMemory<byte> Rewrite(ReadOnlyMemory<byte> component)
+    {
+        var reader = new WasmReader(component.Span);
+        var output = new WasmWriter(component.Length).Bytes(reader.ReadBytes(ComponentParser.Header.Length));
+        while (!reader.IsAtEnd)
+        {
+            var id = reader.ReadByte();
+            var length = reader.ReadSized().Length;
+            var content = component.Slice(reader.Position - length, length);
+            if (id != 0)
+            {
+                content = id switch
+                {
+                    ComponentParser.ComponentSection => Rewrite(content),
+                    ComponentParser.ModuleSection => _guarded.GetValueOrDefault(content, content),
+                    _ => content,
+                };
+                output.Bytes(id).Sized(content.Span);
+            }
+        }
+
+        return output.Memory;
+    }
+
+    private static IEnumerable<SizeLimits> MemoriesOf(WasmModule module) =>
+        module.Memories.Skip(module.CountImports(ExternTypeKind.Memory));
+}
