@@ -65,15 +65,19 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
 
     public bool Recognizes(AppPackage package) => package.Files.ContainsKey(Artifact);
 
-    public async ValueTask<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct) =>
+    public async ValueTask<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct)
+    {
+        CheckedGuest? guest = null;
+
         // A cached module is loaded on this thread, because loading is faster than a thread switch.
-        Load(version, canCompile: false)
-        ?? await Compilations.RunAsync(
-            version.App,
-            version.Package.Files[Artifact].Length,
-            () => Load(version, canCompile: true)!,
-            ct
-        );
+        return Load(version, ref guest, canCompile: false)
+            ?? await Compilations.RunAsync(
+                version.App,
+                version.Package.Files[Artifact].Length,
+                () => Load(version, ref guest, canCompile: true)!,
+                ct
+            );
+    }
 
     public void Dispose()
     {
@@ -88,7 +92,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     /// <summary>
     /// Loads an app. Returns null if the module is not cached and must not be compiled.
     /// </summary>
-    private LoadedWasmApp? Load(AppVersion version, bool canCompile)
+    private LoadedWasmApp? Load(AppVersion version, ref CheckedGuest? guest, bool canCompile)
     {
         if (!IsIncluded)
         {
@@ -101,11 +105,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         }
 
         var bytes = version.Package.Files[Artifact];
-        var component = ComponentLoader.IsComponent(bytes.Span)
-            ? ComponentLoader.Load(version.Package.Manifest, ref bytes, _logger)
-            : null;
-        var wasm = bytes.Span;
-        if (WasmBinary.Validate(wasm) is { } refusal)
+        if (WasmBinary.Validate(bytes.Span) is { } refusal)
         {
             throw Invalid(version, refusal, inner: null);
         }
@@ -115,11 +115,8 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         try
         {
             var package = version.Package;
-            var source = WasmModule.Read(bytes);
-            var binding = component is not null
-                ? ComponentLoader.Bind(package.Manifest, source.Shape, component)
-                : ModuleInspector.Inspect(package.Manifest, source.Shape, package.IsRestored);
-            var loaded = new ModuleLoader(package, source, binding)
+            guest ??= Check(package, bytes);
+            var loaded = new ModuleLoader(package, guest)
             {
                 Engine = engine,
                 Cache = cache,
@@ -135,7 +132,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
             }.Load(canCompile);
             if (loaded is not null)
             {
-                WarnOfReuse(package.Manifest, binding);
+                WarnOfReuse(package.Manifest, guest.Binding);
             }
 
             return loaded;
@@ -177,6 +174,20 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
                 Log.CommandNotReused(_logger, manifest.Name, function.Name);
             }
         }
+    }
+
+    private CheckedGuest Check(AppPackage package, ReadOnlyMemory<byte> bytes)
+    {
+        if (WasmBinary.IsComponent(bytes.Span))
+        {
+            return new ComponentLoader(package.Manifest, _options, _logger).Check(bytes);
+        }
+
+        var module = WasmModule.Read(bytes);
+        return new(
+            module,
+            ModuleInspector.Inspect(package.Manifest, module.Shape, package.IsRestored)
+        );
     }
 
     private ModuleCache EnsureEngine(AppVersion version)

@@ -67,4 +67,10 @@ public sealed class WasmOptions
     /// <value>Default: 1 GiB.</value>
     [Range(1L << 20, 1L << 40)]
     public long CacheBytesMax { get; set; } = 1L << 30;
+
+    /// <summary>Runs every component through Wasmtime's component API. For tests.</summary>
+    internal bool ForcesComponentApi { get; set; }
+
+    /// <summary>Replaces the interfaces of components. Null except in tests.</summary>
+    internal Components.Model.WitWorld? ComponentWorld { get; set; }
 }

@@ -20,10 +20,10 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public async Task A_component_is_rejected_with_a_hint_to_build_for_wasip1()
+    public async Task A_component_without_exports_is_rejected()
     {
         var e = await RefuseAsync([0, 0x61, 0x73, 0x6d, 0x0d, 0, 1, 0], "f");
-        Assert.Contains("build it for wasm32-wasip1", e.Message, StringComparison.Ordinal);
+        Assert.Contains("wasi:http/incoming-handler", e.Message, StringComparison.Ordinal);
     }
 
     [Fact]

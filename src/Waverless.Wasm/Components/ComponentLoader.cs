@@ -1,90 +1,94 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Wasm.Binary;
+using Waverless.Wasm.Components.Api;
 using Waverless.Wasm.Components.Canonical;
 using Waverless.Wasm.Components.Fusing;
 using Waverless.Wasm.Components.Interfaces.Http;
 using Waverless.Wasm.Components.Parsing;
 using Waverless.Wasm.Loading;
 using Waverless.Wasm.Modules;
+using Waverless.Wasm.Snapshots;
 
 namespace Waverless.Wasm.Components;
 
-/// <summary>Checks a component and prepares the bytes that are compiled for it.</summary>
-internal static partial class ComponentLoader
+/// <summary>Checks a component, chooses how it runs, and prepares the bytes that are compiled.</summary>
+internal sealed partial class ComponentLoader(
+    AppManifest manifest,
+    WasmOptions options,
+    ILogger logger
+)
 {
-    internal static bool IsComponent(ReadOnlySpan<byte> bytes) =>
-        bytes is [0, (byte)'a', (byte)'s', (byte)'m', _, _, 1, 0, ..]
-        && bytes.Length <= WasmBinary.BytesMax;
-
     /// <exception cref="AppRejectedException">The component cannot run the app.</exception>
-    internal static LoadedComponent Load(
-        AppManifest manifest,
-        ref ReadOnlyMemory<byte> bytes,
-        ILogger logger
-    )
+    /// <exception cref="InvalidDataException">The component is malformed.</exception>
+    /// <exception cref="NotSupportedException">The component exceeds a limit, or WASI 0.2.</exception>
+    internal CheckedGuest Check(ReadOnlyMemory<byte> bytes)
     {
+        var plan = ComponentPlan.Create(
+            manifest,
+            ComponentParser.Parse(bytes),
+            options.ComponentWorld ?? HostWorld.Interfaces
+        );
+        var isForSpin = SpinHeaders.AreExpectedBy(bytes.Span);
         try
         {
-            var plan = ComponentPlan.Create(
-                manifest,
-                ComponentParser.Parse(bytes),
-                HostWorld.Interfaces
-            );
-            if (plan.Unserved.Count > 0)
+            FusedPart.Require(!options.ForcesComponentApi, "the host requires it");
+            var pooled = new PooledComponent(plan, out var fused) { IsForSpin = isForSpin };
+            var module = WasmModule.Read(fused);
+            return new CheckedGuest(module, Bind(pooled, module.Shape));
+        }
+        catch (Exception e) when (e is NotFusableException or InvalidDataException)
+        {
+            var failures = new ApiFailures();
+            var guard = new ComponentGuard(plan.Graph, options.DisabledFeatures, failures);
+            if (manifest.Snapshot is not null)
             {
-                LogUnserved(logger, manifest.Name, ComponentPlan.Abbreviate(plan.Unserved));
+                throw new SnapshotException(
+                    $"{e.Message}. Build a component that runs as one module"
+                );
             }
 
-            var component = new PooledComponent(plan, out var module)
+            LogUsesApi(logger, manifest.Name, e.Message);
+            var component = new ApiComponent(plan, guard.Shares, failures)
             {
-                IsForSpin = SpinHeaders.AreExpectedBy(bytes.Span),
+                IsForSpin = isForSpin,
             };
-            bytes = module;
-            return component;
-        }
-        catch (Exception e)
-            when (e is InvalidDataException or NotSupportedException or NotFusableException)
-        {
-            var reason =
-                e is InvalidDataException
-                    ? $"it is not a valid component: {e.Message}."
-                    : e.Message;
-            throw new AppRejectedException(
-                manifest.Name,
-                AppRejectionCode.ArtifactInvalid,
-                [$"{WasmFunctionRuntime.Artifact}: {reason}"],
-                e
-            );
+            var shape = new ModuleShape([], [])
+            {
+                IsComponent = true,
+                MemoryBytes = guard.Shares.RequiredBytes,
+            };
+            return new CheckedGuest(guard.Rewrite(bytes), shape, Bind(component, shape));
         }
     }
 
-    /// <summary>Describes how the fused module of a component is called.</summary>
-    internal static ModuleBinding Bind(
-        AppManifest manifest,
-        ModuleShape shape,
-        LoadedComponent component
-    ) =>
-        new(
+    private ModuleBinding Bind(LoadedComponent component, ModuleShape shape)
+    {
+        var functions = manifest.Functions.Select(function => new FunctionBinding(
+            "",
+            false,
+            0,
+            function.Limits.Memory
+        ));
+        var unserved = component.Plan.Unserved;
+        var warning =
+            $"The component imports {ComponentPlan.Abbreviate(unserved)}, which the host does not provide. "
+            + "An invocation that calls one of these functions fails.";
+        return new(
             GuestAbi.Component,
             shape.FindFunction(ModuleInspector.InitializeExport)?.Name,
-            [
-                .. manifest.Functions.Select(function => new FunctionBinding(
-                    "",
-                    false,
-                    0,
-                    function.Limits.Memory
-                )),
-            ]
+            [.. functions]
         )
         {
             Component = component,
+            Warnings = unserved.Count == 0 ? [] : [warning],
         };
+    }
 
     [LoggerMessage(
         5060,
-        LogLevel.Warning,
-        "App '{App}' imports {Imports}, which the host does not provide. An invocation that calls "
-            + "one of these functions fails"
+        LogLevel.Information,
+        "App '{App}' runs through Wasmtime's component API, which is slower, because {Reason}"
     )]
-    private static partial void LogUnserved(ILogger logger, string app, string imports);
+    private static partial void LogUsesApi(ILogger logger, string app, string reason);
 }

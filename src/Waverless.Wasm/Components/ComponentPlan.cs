@@ -17,7 +17,7 @@ internal sealed record BoundEntry(
     LiftedFunction Lifted
 );
 
-/// <summary>Compares a component with the host's interfaces and its manifest, before it is compiled.</summary>
+/// <summary>Compares a component with the host's interfaces and its manifest, before compiling.</summary>
 internal sealed class ComponentPlan
 {
     private const int NamesShown = 4;
@@ -51,6 +51,9 @@ internal sealed class ComponentPlan
         var plan = new ComponentPlan(graph, world);
         plan.BindImports();
         plan.BindExports();
+
+        // Among entries of equal rank, the order of the exports must not matter.
+        plan.Entries.Sort((left, right) => string.CompareOrdinal(left.Interface, right.Interface));
         foreach (var function in plan.Entries.Count == 0 ? [] : manifest.Functions)
         {
             plan.Inspect(function);
@@ -86,7 +89,7 @@ internal sealed class ComponentPlan
             ? Entries.IndexOf(best)
             : -1;
 
-    internal static bool IsOfSpin(string name) => name.Split(':')[0] is "fermyon" or "spin";
+    private static bool IsOfSpin(string name) => name.Split(':')[0] is "fermyon" or "spin";
 
     private static bool IsOfNextWasi(string name) =>
         name.StartsWith("wasi:", StringComparison.Ordinal)
@@ -133,7 +136,8 @@ internal sealed class ComponentPlan
                 AppRejectionCode.ImportMissing,
                 $"It imports {Abbreviate([.. _unknown.Distinct()])}, which the host does not provide."
                     + $"{_unknown.Select(HintFor).Max(StringComparer.Ordinal)} Remove the import, or compose "
-                    + "the component with one that exports it. docs/guides/components.md lists the interfaces."
+                    + "the component with one that exports it. "
+                    + "docs/guides/components.md lists the interfaces."
             );
         }
 
@@ -156,6 +160,12 @@ internal sealed class ComponentPlan
         if (function.Host is not null)
         {
             Imported.Add(host!);
+            return;
+        }
+
+        // A component cannot open a socket, so it can never call a method of one.
+        if (host is not null && name.StartsWith("wasi:sockets/", StringComparison.Ordinal))
+        {
             return;
         }
 
@@ -210,7 +220,8 @@ internal sealed class ComponentPlan
             Reject(
                 AppRejectionCode.ExportMissing,
                 $"It is a component that exports {Abbreviate(Graph.Exports.Keys)}; expected "
-                    + $"{Exportable(_ => true)}.{Graph.Exports.Keys.Select(HintFor).Max(StringComparer.Ordinal)}"
+                    + $"{Exportable(_ => true)}."
+                    + Graph.Exports.Keys.Select(HintFor).Max(StringComparer.Ordinal)
             );
         }
     }

@@ -20,6 +20,11 @@ internal static class InvocationOutcome
     private const int TemporaryFailure = 75;
     private const string RetryAfter = "Retry-After:";
 
+    /// <summary>Returns whether an error is an exhausted heap or an uncaught exception.</summary>
+    internal static bool IsOfHeap(string cause) =>
+        cause.Contains(HeapExhausted, StringComparison.Ordinal)
+        || cause.Contains(Uncaught, StringComparison.Ordinal);
+
     internal static InvocationResult Of(
         GuestContext guest,
         in GuestInstance instance,

@@ -5,6 +5,7 @@ using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Wasm.Components;
+using Waverless.Wasm.Components.Api;
 using Waverless.Wasm.Components.Canonical;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Files;
@@ -39,7 +40,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
 
     private readonly WasmEngine _engine;
     private readonly CompiledModule _module;
-    private readonly PrelinkedModule _prelinked;
+    private readonly IDisposable _linked;
     private readonly ModuleBinding _binding;
     private readonly ImmutableArray<ReusedInstances?> _reused;
     private readonly InFlight _inFlight = new();
@@ -70,7 +71,9 @@ internal sealed class LoadedWasmApp : ILoadedApp
         _engine = engine;
         _module = module;
         _binding = binding;
-        _prelinked = PrelinkedModule.Link(engine, module, Component as PooledComponent);
+        _linked = Component is ApiComponent api
+            ? api.Link(engine, module)
+            : PrelinkedModule.Link(engine, module, Component as PooledComponent);
         _reused =
         [
             .. version.Package.Manifest.Functions.Select(function =>
@@ -107,7 +110,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
 
     internal Snapshots.SnapshotState? Snapshot => _binding.Snapshot;
 
-    internal PrelinkedModule Prelinked => _prelinked;
+    internal PrelinkedModule Prelinked => (PrelinkedModule)_linked;
 
     internal FilesFolder? Files { get; }
 
@@ -130,7 +133,8 @@ internal sealed class LoadedWasmApp : ILoadedApp
         {
             try
             {
-                Warm(Math.Min(instances, WarmInstancesMax));
+                // The component API cannot create an instance without running its start functions.
+                Warm(Component is ApiComponent ? 0 : Math.Min(instances, WarmInstancesMax));
             }
             finally
             {
@@ -212,7 +216,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
             reused?.Close();
         }
 
-        _prelinked.Dispose();
+        _linked.Dispose();
         _module.Dispose();
         _engine.Release();
     }
@@ -333,8 +337,15 @@ internal sealed class LoadedWasmApp : ILoadedApp
         {
             Snapshot?.Restore(guest);
             instance.Open(_engine.Pointer, guest, function.MemoryBytesMax);
+            if (Component is ApiComponent)
+            {
+                // The component creates its instance in the open store.
+                failure = default;
+                return true;
+            }
+
             if (
-                !instance.Instantiate(_prelinked, guest, out failure)
+                !instance.Instantiate(Prelinked, guest, out failure)
                 || !Initialize(guest, ref instance, function, out failure)
             )
             {
@@ -365,7 +376,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
         }
 
         // The instance stays usable if the program's main function ended with exit(0).
-        if (guest.TryClearExit())
+        if (Component is null && guest.TryClearExit())
         {
             return true;
         }
@@ -379,7 +390,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
 
         instance.Close();
         instance.Open(_engine.Pointer, guest, function.MemoryBytesMax);
-        return instance.Instantiate(_prelinked, guest, out failure);
+        return instance.Instantiate(Prelinked, guest, out failure);
     }
 
     /// <summary>
@@ -397,7 +408,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
                 var guest = guests[index] = _engine.Contexts.Rent();
                 _engine.Ticker.Enter(guest.Activity);
                 instances[index].Open(_engine.Pointer, guest, _memoryBytesMax);
-                if (!instances[index].Create(_prelinked, guest, out _))
+                if (!instances[index].Create(Prelinked, guest, out _))
                 {
                     break;
                 }

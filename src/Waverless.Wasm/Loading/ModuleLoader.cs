@@ -11,7 +11,7 @@ using Waverless.Wasm.Snapshots;
 namespace Waverless.Wasm.Loading;
 
 /// <summary>Turns the checked module of one app version into a loaded app.</summary>
-internal sealed class ModuleLoader(AppPackage package, WasmModule source, ModuleBinding binding)
+internal sealed class ModuleLoader(AppPackage package, CheckedGuest guest)
 {
     internal required WasmEngine Engine { get; init; }
 
@@ -31,14 +31,13 @@ internal sealed class ModuleLoader(AppPackage package, WasmModule source, Module
     /// <summary>Returns null if the module is not cached and must not be compiled.</summary>
     internal LoadedWasmApp? Load(bool canCompile)
     {
-        ModuleInspector.CheckMemory(package.Manifest, source.Shape);
-        var shape = HasSnapshot ? source.Shape with { IsStartedByHost = true } : source.Shape;
+        ModuleInspector.CheckMemory(package.Manifest, guest.Shape);
+        var shape = HasSnapshot ? guest.Shape with { IsStartedByHost = true } : guest.Shape;
         var hash = ComputeHash();
         var module = Cache.Find(hash, shape);
         if (module is null && canCompile)
         {
-            Validate();
-            module = HasSnapshot ? TakeSnapshot() : Compile(source);
+            module = Build();
             Cache.Add(hash, module);
         }
 
@@ -47,10 +46,10 @@ internal sealed class ModuleLoader(AppPackage package, WasmModule source, Module
             return null;
         }
 
-        var snapshot = HasSnapshot ? new SnapshotState(module.Metadata, binding, Time) : null;
+        var snapshot = HasSnapshot ? new SnapshotState(module.Metadata, guest.Binding, Time) : null;
         var bound = snapshot is null
-            ? binding
-            : binding with
+            ? guest.Binding
+            : guest.Binding with
             {
                 Snapshot = snapshot,
                 Initializer = null,
@@ -58,16 +57,20 @@ internal sealed class ModuleLoader(AppPackage package, WasmModule source, Module
         foreach (
             var warning in new[]
             {
-                EmptyResponses.Find(package.Manifest, shape, binding.Abi),
+                EmptyResponses.Find(package.Manifest, shape, guest.Binding.Abi),
                 snapshot?.Warning,
             }
         )
         {
             if (warning is not null)
             {
-                Log.DeploymentWarning(Logger, package.Manifest.Name, warning);
                 bound = bound with { Warnings = bound.Warnings.Add(warning) };
             }
+        }
+
+        foreach (var warning in bound.Warnings)
+        {
+            Log.DeploymentWarning(Logger, package.Manifest.Name, warning);
         }
 
         return Link(module, bound);
@@ -82,17 +85,28 @@ internal sealed class ModuleLoader(AppPackage package, WasmModule source, Module
             ? $"{package.ContentHash} {ManifestText.Describe(package.Manifest)}"
             : "";
         return SHA256.HashData([
-            .. SHA256.HashData(source.Bytes.Span),
+            .. SHA256.HashData(guest.Bytes.Span),
             (byte)DisabledFeatures,
             .. Encoding.UTF8.GetBytes(inputs),
         ]);
     }
 
+    private CompiledModule Build()
+    {
+        if (guest.Module is not { } source)
+        {
+            return CompiledModule.Compile(Engine, guest.Bytes.Span, guest.Shape);
+        }
+
+        Validate();
+        return HasSnapshot ? TakeSnapshot(source) : Compile(source);
+    }
+
     private void Validate()
     {
-        ModuleValidator.Validate(source.Bytes.Span, DisabledFeatures);
+        ModuleValidator.Validate(guest.Bytes.Span, DisabledFeatures);
         if (
-            source.Shape.Exports.Any(export =>
+            guest.Shape.Exports.Any(export =>
                 export.Name.StartsWith(ModuleEditor.Reserved, StringComparison.Ordinal)
             )
         )
@@ -106,11 +120,11 @@ internal sealed class ModuleLoader(AppPackage package, WasmModule source, Module
     private CompiledModule Compile(WasmModule module) =>
         CompiledModule.Compile(Engine, GrowthGuard.Apply(module).Span, module.Shape);
 
-    private CompiledModule TakeSnapshot()
+    private CompiledModule TakeSnapshot(WasmModule source)
     {
-        var plan = new SnapshotPlan(package.Manifest, source, binding);
+        var plan = new SnapshotPlan(package.Manifest, source, guest.Binding);
         var probe = new SnapshotProbe(plan);
-        var app = Link(Compile(probe.Module), binding);
+        var app = Link(Compile(probe.Module), guest.Binding);
         try
         {
             var (initialized, state) = new Initialization(plan, probe, app, Engine).Run(Logger);

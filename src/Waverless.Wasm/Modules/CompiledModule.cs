@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using Waverless.Wasm.Components.Api;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Native;
 
@@ -36,7 +37,9 @@ internal sealed unsafe class CompiledModule : SafeHandleZeroOrMinusOneIsInvalid
         fixed (byte* bytes = wasm)
         {
             NativeWasmException.ThrowIfError(
-                ModuleNative.New(engine.Pointer, bytes, (nuint)wasm.Length, &module)
+                shape.IsComponent
+                    ? ComponentNative.New(engine.Pointer, bytes, (nuint)wasm.Length, &module)
+                    : ModuleNative.New(engine.Pointer, bytes, (nuint)wasm.Length, &module)
             );
         }
 
@@ -65,7 +68,14 @@ internal sealed unsafe class CompiledModule : SafeHandleZeroOrMinusOneIsInvalid
         fixed (byte* bytes = code)
         {
             NativeWasmException.ThrowIfError(
-                ModuleNative.Deserialize(engine.Pointer, bytes, (nuint)code.Length, &module)
+                shape.IsComponent
+                    ? ComponentNative.Deserialize(
+                        engine.Pointer,
+                        bytes,
+                        (nuint)code.Length,
+                        &module
+                    )
+                    : ModuleNative.Deserialize(engine.Pointer, bytes, (nuint)code.Length, &module)
             );
         }
 
@@ -76,7 +86,11 @@ internal sealed unsafe class CompiledModule : SafeHandleZeroOrMinusOneIsInvalid
     internal void Serialize(SpanConsumer use)
     {
         ByteVector code;
-        NativeWasmException.ThrowIfError(ModuleNative.Serialize(handle, &code));
+        NativeWasmException.ThrowIfError(
+            Shape.IsComponent
+                ? ComponentNative.Serialize(handle, &code)
+                : ModuleNative.Serialize(handle, &code)
+        );
         try
         {
             use(code.Span);
@@ -89,7 +103,15 @@ internal sealed unsafe class CompiledModule : SafeHandleZeroOrMinusOneIsInvalid
 
     protected override bool ReleaseHandle()
     {
-        ModuleNative.Delete(handle);
+        if (Shape.IsComponent)
+        {
+            ComponentNative.Delete(handle);
+        }
+        else
+        {
+            ModuleNative.Delete(handle);
+        }
+
         return true;
     }
 

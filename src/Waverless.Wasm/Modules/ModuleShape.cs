@@ -15,6 +15,9 @@ internal sealed record ModuleShape(
     /// <summary>Whether the memory that host functions use has 64-bit addresses.</summary>
     internal bool Is64Bit { get; init; }
 
+    /// <summary>Whether Wasmtime compiles the bytes as a component.</summary>
+    internal bool IsComponent { get; init; }
+
     internal HeapUse Heap { get; init; }
 
     /// <summary>Whether a new instance needs a call of <see cref="GrowthGuard.StartExport"/>.</summary>

@@ -12,8 +12,12 @@ internal static class WasmBinary
 
     private static ReadOnlySpan<byte> ComponentLayer => [1, 0];
 
+    /// <summary>Returns whether a valid header is that of a component.</summary>
+    internal static bool IsComponent(ReadOnlySpan<byte> bytes) =>
+        bytes[6..8].SequenceEqual(ComponentLayer);
+
     /// <summary>
-    /// Checks that the bytes start with the header of a WebAssembly core module. Returns an error
+    /// Checks that the bytes start with the header of a module or a component. Returns an error
     /// message, or null if the header is valid. Call this method before other code parses the bytes.
     /// </summary>
     internal static string? Validate(ReadOnlySpan<byte> bytes)
@@ -24,13 +28,7 @@ internal static class WasmBinary
                 + "00 61 73 6d 01 00 00 00.";
         }
 
-        if (bytes[6..8].SequenceEqual(ComponentLayer))
-        {
-            return "it is a WebAssembly component; expected a core module (version 1): build it "
-                + "for wasm32-wasip1 instead of wasm32-wasip2.";
-        }
-
-        if (!bytes[4..8].SequenceEqual(CoreVersion))
+        if (!IsComponent(bytes) && !bytes[4..8].SequenceEqual(CoreVersion))
         {
             return $"its WebAssembly version is {Convert.ToHexString(bytes[4..8])}; expected "
                 + "01000000.";

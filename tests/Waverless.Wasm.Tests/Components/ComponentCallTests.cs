@@ -10,14 +10,18 @@ public sealed class ApiCallTests() : ComponentCallTests(usesApi: true);
 public abstract class ComponentCallTests(bool usesApi)
 {
     private const string GetBytes = "(call $bytes (i32.const 3) (i32.const 32))";
-    private const string Exhaust = "(loop (br_if 0 (i32.ne (memory.grow (i32.const 16)) (i32.const -1)))) unreachable";
+    private const string Exhaust =
+        "(loop (br_if 0 (i32.ne (memory.grow (i32.const 16)) (i32.const -1)))) unreachable";
 
     [Fact]
     public async Task Handles_are_dropped_moved_or_disposed_exactly_once()
     {
         var guest = new TestComponent();
 
-        var result = await guest.RunAsync("(call $drop (call $make)) (call $merge (call $make) (call $make))", usesApi);
+        var result = await guest.RunAsync(
+            "(call $drop (call $make)) (call $merge (call $make) (call $make))",
+            usesApi
+        );
 
         Assert.Equal("done", result.Text);
         Assert.Equal(["dropped"], guest.Said);
@@ -31,7 +35,9 @@ public abstract class ComponentCallTests(bool usesApi)
     [InlineData("(call $drop-other (call $make))")]
     [InlineData("(call $drop (local.tee $n (call $make))) (call $drop (local.get $n))")]
     [InlineData("(call $merge (local.tee $n (call $make)) (local.get $n))")]
-    [InlineData("(call $merge (call $make) (local.tee $n (call $make))) (call $drop (local.get $n))")]
+    [InlineData(
+        "(call $merge (call $make) (local.tee $n (call $make))) (call $drop (local.get $n))"
+    )]
     [InlineData("(call $say (i32.const 8) (i32.const 5))")]
     [InlineData("(call $say (i32.const 65535) (i32.const 2))")]
     [InlineData("(call $say (i32.const -1) (i32.const -1))")]
@@ -53,10 +59,18 @@ public abstract class ComponentCallTests(bool usesApi)
     [Theory]
     [InlineData("(drop (call $run))", InvocationStatus.StackExhausted, "stack")]
     [InlineData(Exhaust, InvocationStatus.OutOfMemory, "limits: memory")]
-    [InlineData("(drop (memory.grow (i32.const 255))) unreachable", InvocationStatus.Trapped, "unreachable")]
+    [InlineData(
+        "(drop (memory.grow (i32.const 255))) unreachable",
+        InvocationStatus.Trapped,
+        "unreachable"
+    )]
     [InlineData("(loop (drop (call $make)) (br 0))", InvocationStatus.Failed, "65535 handles")]
     [InlineData("(call $newer)", InvocationStatus.Failed, "test:abi/host@0.2.9#newer")]
-    public async Task A_failure_has_its_status_and_reason(string body, InvocationStatus status, string reason)
+    public async Task A_failure_has_its_status_and_reason(
+        string body,
+        InvocationStatus status,
+        string reason
+    )
     {
         var guest = new TestComponent();
 
@@ -82,9 +96,15 @@ public abstract class ComponentCallTests(bool usesApi)
     [Fact]
     public async Task An_allocator_can_grow_the_memory()
     {
-        var guest = new TestComponent { Realloc = "(i32.shl (memory.grow (i32.const 1)) (i32.const 16))" };
+        var guest = new TestComponent
+        {
+            Realloc = "(i32.shl (memory.grow (i32.const 1)) (i32.const 16))",
+        };
 
-        Assert.Equal("xxx", (await guest.RunAsync($"{GetBytes} (return (i32.const 32))", usesApi)).Text);
+        Assert.Equal(
+            "xxx",
+            (await guest.RunAsync($"{GetBytes} (return (i32.const 32))", usesApi)).Text
+        );
     }
 
     [Theory]
@@ -92,7 +112,11 @@ public abstract class ComponentCallTests(bool usesApi)
     [InlineData(Exhaust, "", InvocationStatus.OutOfMemory)]
     [InlineData("(i32.const 64)", "(drop (call $make))", InvocationStatus.Trapped)]
     [InlineData("(i32.const 64)", "unreachable", InvocationStatus.Trapped)]
-    public async Task A_trap_or_host_call_in_realloc_or_post_return_fails(string realloc, string postReturn, InvocationStatus status)
+    public async Task A_trap_or_host_call_in_realloc_or_post_return_fails(
+        string realloc,
+        string postReturn,
+        InvocationStatus status
+    )
     {
         var guest = new TestComponent { Realloc = realloc, PostReturn = postReturn };
 
@@ -102,7 +126,10 @@ public abstract class ComponentCallTests(bool usesApi)
     [Theory]
     [InlineData(100, 8 << 20)]
     [InlineData(ValueArena.ValuesMax + 1, 0)]
-    public async Task Overlapping_or_countless_lists_cannot_fill_the_memory_of_the_host(int count, int bytes)
+    public async Task Overlapping_or_countless_lists_cannot_fill_the_memory_of_the_host(
+        int count,
+        int bytes
+    )
     {
         var body = $"""
             (drop (memory.grow (i32.const 200)))
@@ -137,7 +164,10 @@ public abstract class ComponentCallTests(bool usesApi)
             Fields = """(data (i32.const 200) "b")""",
         };
 
-        await guest.RunAsync("(call $say (i32.const 200) (i32.const 3)) (call $drop (call_indirect (result i32) (i32.const 0)))", usesApi);
+        await guest.RunAsync(
+            "(call $say (i32.const 200) (i32.const 3)) (call $drop (call_indirect (result i32) (i32.const 0)))",
+            usesApi
+        );
 
         Assert.Equal(["ba1", "dropped"], guest.Said);
     }
@@ -166,7 +196,9 @@ public abstract class ComponentCallTests(bool usesApi)
                 (import "part" "a" (func $a (result i32))) (import "part" "b" (func $b (result i32)))
                 """,
         };
-        var body = "aaba".Select((name, index) => $"(i32.store8 (i32.const {8 + index}) (call ${name}))");
+        var body = "aaba".Select(
+            (name, index) => $"(i32.store8 (i32.const {8 + index}) (call ${name}))"
+        );
 
         Assert.Equal("1213", (await guest.RunAsync(string.Concat(body), usesApi)).Text);
     }

@@ -9,16 +9,31 @@ namespace Waverless.Wasm.Components;
 public sealed class ComponentRejectionTests
 {
     private const string Part = "(core instance $part)";
-    private const string Lowered = """(instance $x (export "f" (func)))) (core func (canon lower (func $x "f")))""";
+    private const string Lifted = "(func $self (canon lift (core func $realloc)";
+    private const string Lowered =
+        """(instance $x (export "f" (func)))) (core func (canon lower (func $x "f")))""";
 
     [Fact]
     public void Every_declaration_of_the_host_parses()
     {
         var world = HostWorld.Interfaces;
-        var functions = world.Names.Select(name => world[name]).SelectMany(wit =>
-            wit.Functions.Concat(wit.Entries.Select(entry => new WitFunction(wit, entry.Function, entry.Signature, null))));
+        var functions = world
+            .Names.Select(name => world[name])
+            .SelectMany(wit =>
+                wit.Functions.Concat(
+                    wit.Entries.Select(entry => new WitFunction(
+                        wit,
+                        entry.Function,
+                        entry.Signature,
+                        null
+                    ))
+                )
+            );
 
-        Assert.All(functions, function => Assert.Equal(WitKind.Tuple, function.Signature.Parameters.Kind));
+        Assert.All(
+            functions,
+            function => Assert.Equal(WitKind.Tuple, function.Signature.Parameters.Kind)
+        );
     }
 
     [Theory]
@@ -29,7 +44,7 @@ public sealed class ComponentRejectionTests
     [InlineData("\"count\" u32", "\"count\" s32", "#bytes with other types")]
     [InlineData("(borrow $item)", "(borrow 1)", "#merge with other types")]
     [InlineData("$run (result (list u8))", "$run (result string)", "'run: func() -> list<u8>'")]
-    [InlineData("(func $say (param i32 i32))", "(func $say (param i32))", "type mismatch")]
+    [InlineData("(func $say (param i32 i32))", "(func $say (param i32))", "not valid WebAssembly")]
     [InlineData("(realloc $realloc)", "", "realloc")]
     [InlineData("\"memory\") 1)", "\"memory\") 257)", "limits: memory")]
     [InlineData(Part, Part + "(type (stream u8))", "WASI 0.3")]
@@ -39,7 +54,11 @@ public sealed class ComponentRejectionTests
     {
         var guest = new TestComponent();
 
-        await AssertRejectedAsync(guest, guest.Text("").Replace(original, replacement, StringComparison.Ordinal), reason);
+        await AssertRejectedAsync(
+            guest,
+            guest.Text("").Replace(original, replacement, StringComparison.Ordinal),
+            reason
+        );
     }
 
     [Theory]
@@ -57,7 +76,15 @@ public sealed class ComponentRejectionTests
     [Fact]
     public async Task Reuse_and_triggers_without_an_export_are_rejected()
     {
-        var guest = new TestComponent { Function = new() { Name = "f", Messages = true, Instance = InstanceMode.Reuse } };
+        var guest = new TestComponent
+        {
+            Function = new()
+            {
+                Name = "f",
+                Messages = true,
+                Instance = InstanceMode.Reuse,
+            },
+        };
 
         await AssertRejectedAsync(guest, guest.Text(""), "kind 'message'");
         await AssertRejectedAsync(guest, guest.Text(""), "instance: reuse");
@@ -66,15 +93,51 @@ public sealed class ComponentRejectionTests
     [Theory]
     [InlineData("(type $0 u8)", "(type $NEXT (list $LAST))", 40, "levels of nesting")]
     [InlineData("(type $0 u8)", "(type $NEXT (tuple $LAST $LAST))", 30, "parts in one type")]
+    [InlineData(Lifted + "))", "(core func (canon lower (func $self)))", 4097, "calls between")]
+    [InlineData(
+        Lifted + " (memory $memory)))",
+        "(core func (canon lower (func $self) (memory $memory)))",
+        1,
+        "to itself"
+    )]
     [InlineData("(core module $m)", "(core instance (instantiate $m))", 300, "core instances")]
-    [InlineData("(core module $m (memory 0))", "(core instance (instantiate $m))", 16, "16 memories")]
-    [InlineData("(core module $m (table 0 funcref))", "(core instance (instantiate $m))", 64, "64 tables")]
-    [InlineData("(component $0)", "(component $NEXT (instance (instantiate $LAST)))", 40, "levels of nesting")]
-    [InlineData("(component $0)", "(component $NEXT (instance (instantiate $LAST)) (instance (instantiate $LAST)))", 30, "definitions")]
-    public async Task A_component_that_expands_beyond_a_limit_is_rejected(string first, string step, int count, string reason)
+    [InlineData(
+        "(core module $m (memory 0))",
+        "(core instance (instantiate $m))",
+        16,
+        "16 memories"
+    )]
+    [InlineData(
+        "(core module $m (table 0 funcref))",
+        "(core instance (instantiate $m))",
+        64,
+        "64 tables"
+    )]
+    [InlineData(
+        "(component $0)",
+        "(component $NEXT (instance (instantiate $LAST)))",
+        40,
+        "levels of nesting"
+    )]
+    [InlineData(
+        "(component $0)",
+        "(component $NEXT (instance (instantiate $LAST)) (instance (instantiate $LAST)))",
+        30,
+        "definitions"
+    )]
+    public async Task A_component_that_expands_beyond_a_limit_is_rejected(
+        string first,
+        string step,
+        int count,
+        string reason
+    )
     {
-        var steps = Enumerable.Range(0, count).Select(index =>
-            step.Replace("NEXT", $"{index + 1}", StringComparison.Ordinal).Replace("LAST", $"{index}", StringComparison.Ordinal));
+        var steps = Enumerable
+            .Range(0, count)
+            .Select(index =>
+                step.Replace("NEXT", $"{index + 1}", StringComparison.Ordinal)
+                    .Replace("LAST", $"{index}", StringComparison.Ordinal)
+            );
         var last = first == "(component $0)" ? $"(instance (instantiate ${count}))" : "";
         var guest = new TestComponent { Parts = Part + first + string.Concat(steps) + last };
 
@@ -84,7 +147,10 @@ public sealed class ComponentRejectionTests
     [Fact]
     public async Task A_very_long_name_is_rejected_without_being_repeated()
     {
-        var guest = new TestComponent { Parts = $"{Part} (import \"{new string('a', 513)}\" (func))" };
+        var guest = new TestComponent
+        {
+            Parts = $"{Part} (import \"{new string('a', 513)}\" (func))",
+        };
 
         await AssertRejectedAsync(guest, guest.Text(""), "characters in one name");
     }
@@ -93,14 +159,20 @@ public sealed class ComponentRejectionTests
     public async Task A_mutated_component_is_rejected_or_behaves_as_in_Wasmtime()
     {
         var guest = new TestComponent();
-        var original = Wat.Assemble(guest.Text("(call $merge (call $make) (call $make)) (call $bytes (i32.const 3) (i32.const 0))"));
+        var original = Wat.Assemble(
+            guest.Text(
+                "(call $merge (call $make) (call $make)) (call $bytes (i32.const 3) (i32.const 0))"
+            )
+        );
         await using var keepsEngine = await guest.LoadAsync(original, usesApi: false);
         var compared = 0;
         for (var seed = 0; seed < 150; seed++)
         {
             var random = new Random(seed);
             var bytes = original.ToArray();
-            bytes[random.Next(8, bytes.Length)] ^= (byte)(seed % 2 == 0 ? random.Next(1, 4) : random.Next(1, 256));
+            bytes[random.Next(8, bytes.Length)] ^= (byte)(
+                seed % 2 == 0 ? random.Next(1, 4) : random.Next(1, 256)
+            );
 
             var pooled = await OutcomeAsync(guest, bytes, usesApi: false);
             if (await OutcomeAsync(guest, bytes, usesApi: true) is { } expected)
@@ -119,7 +191,7 @@ public sealed class ComponentRejectionTests
         try
         {
             await using var app = await guest.LoadAsync(bytes, usesApi);
-            var result = await app.InvokeAsync("f", timeout: TimeSpan.FromSeconds(20));
+            var result = await app.InvokeAsync("f");
             return result.Status == InvocationStatus.Completed ? result.Text : $"{result.Status}";
         }
         catch (AppRejectedException)
@@ -132,9 +204,14 @@ public sealed class ComponentRejectionTests
     {
         foreach (var usesApi in (bool[])[false, true])
         {
-            var rejection = await Assert.ThrowsAsync<AppRejectedException>(() => guest.LoadAsync(Wat.Assemble(text), usesApi));
+            var rejection = await Assert.ThrowsAsync<AppRejectedException>(() =>
+                guest.LoadAsync(Wat.Assemble(text), usesApi)
+            );
 
-            Assert.True(rejection.Message.Contains(reason, StringComparison.Ordinal), rejection.Message);
+            Assert.True(
+                rejection.Message.Contains(reason, StringComparison.Ordinal),
+                rejection.Message
+            );
             Assert.InRange(rejection.Message.Length, 1, 400);
         }
     }

@@ -11,9 +11,17 @@ public sealed class ComponentShapeTests
     [Fact]
     public async Task Strings_in_utf16_reach_the_host()
     {
-        var guest = new TestComponent { StringEncoding = "utf16", Fields = """(data (i32.const 32) "\e4\00\ac\20")""" };
+        var guest = new TestComponent
+        {
+            StringEncoding = "utf16",
+            Fields = """(data (i32.const 32) "\e4\00\ac\20")""",
+        };
 
-        await guest.RunAsync("(call $say (i32.const 32) (i32.const 2))", usesApi: false, needsApi: true);
+        await guest.RunAsync(
+            "(call $say (i32.const 32) (i32.const 2))",
+            usesApi: false,
+            needsApi: true
+        );
 
         Assert.Equal(["ä€"], guest.Said);
     }
@@ -23,7 +31,11 @@ public sealed class ComponentShapeTests
     [InlineData("", 255, InvocationStatus.OutOfMemory)]
     [InlineData("(drop (memory.grow (i32.const 127)))", 127, InvocationStatus.Completed)]
     [InlineData("(drop (memory.grow (i32.const 128)))", 127, InvocationStatus.OutOfMemory)]
-    public async Task Composed_components_share_the_memory_limit(string inner, int pages, InvocationStatus status)
+    public async Task Composed_components_share_the_memory_limit(
+        string inner,
+        int pages,
+        InvocationStatus status
+    )
     {
         var guest = new TestComponent
         {
@@ -42,7 +54,11 @@ public sealed class ComponentShapeTests
             Fields = """(import "part" "name" (func $name (param i32)))""",
         };
 
-        var result = await guest.RunAsync($"(drop (memory.grow (i32.const {pages}))) (call $name (i32.const 0))", usesApi: false, needsApi: true);
+        var result = await guest.RunAsync(
+            $"(drop (memory.grow (i32.const {pages}))) (call $name (i32.const 0))",
+            usesApi: false,
+            needsApi: true
+        );
 
         Assert.True(status == result.Status, result.Error);
         Assert.Equal(result.IsCompleted ? "inner" : "", result.Text);
@@ -58,15 +74,21 @@ public sealed class ComponentShapeTests
                 (core func $new (canon resource.new $own))
                 (core instance $part (export "new" (func $new)))
                 """,
-            Fields = """(import "part" "new" (func $new (param i32) (result i32))) (elem (i32.const 1) $new)""",
+            Fields =
+                """(import "part" "new" (func $new (param i32) (result i32))) (elem (i32.const 1) $new)""",
         };
-        const string Create = "(drop (call_indirect (param i32) (result i32) (i32.const 7) (i32.const 1)))";
+        const string Create =
+            "(drop (call_indirect (param i32) (result i32) (i32.const 7) (i32.const 1)))";
 
         var once = await guest.RunAsync(Create, usesApi: false, needsApi: true);
-        var endless = await guest.RunAsync($"(loop {Create} (br 0))", usesApi: false, needsApi: true);
+        var endless = await guest.RunAsync(
+            $"(loop {Create} (br 0))",
+            usesApi: false,
+            needsApi: true
+        );
 
         Assert.Equal("done", once.Text);
-        Assert.Contains($"{ComponentGuard.ResourcesMax} resources", endless.Error, StringComparison.Ordinal);
+        Assert.Contains("cannot allocate another handle", endless.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -76,7 +98,11 @@ public sealed class ComponentShapeTests
 
         var result = await new TestComponent().RunAsync(body, usesApi: true);
 
-        Assert.Contains("host#bytes: one call passes more than", result.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "host#bytes: one call passes more than",
+            result.Error,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -90,7 +116,11 @@ public sealed class ComponentShapeTests
             var guest = new TestComponent();
             for (var load = 0; load < 2; load++)
             {
-                await using var app = await guest.LoadAsync(Wat.Assemble(guest.Text("")), usesApi, cache.FullName);
+                await using var app = await guest.LoadAsync(
+                    Wat.Assemble(guest.Text("")),
+                    usesApi,
+                    cache.FullName
+                );
                 await app.Loaded.WarmAsync(2, TestContext.Current.CancellationToken);
 
                 Assert.Equal("done", (await app.InvokeAsync("f")).Text);

@@ -66,59 +66,75 @@ internal sealed class TestComponent
     internal FunctionManifest Function { get; init; } =
         WasmApp.Function("f", FunctionLimits.Default with { Memory = 16 << 20 });
 
-    internal static bool UsesApi(WasmApp app) => ((LoadedWasmApp)app.Loaded).Component is ApiComponent;
+    internal static bool UsesApi(WasmApp app) =>
+        ((LoadedWasmApp)app.Loaded).Component is ApiComponent;
 
-    internal static string Libc(string realloc) => $"""
-        (core module $libc
-          (memory (export "memory") 1)
-          (table (export "table") 2 funcref)
-          (global (export "base") i32 (i32.const 200))
-          (global $next (export "next") (mut i32) (i32.const 1024))
-          (func (export "realloc") (param i32 i32 i32 i32) (result i32) {realloc}))
-        (core instance $libc (instantiate $libc))
-        (alias core export $libc "memory" (core memory $memory))
-        (alias core export $libc "realloc" (core func $realloc))
-        """;
+    internal static string Libc(string realloc) =>
+        $"""
+            (core module $libc
+              (memory (export "memory") 1)
+              (table (export "table") 2 funcref)
+              (global (export "base") i32 (i32.const 200))
+              (global $next (export "next") (mut i32) (i32.const 1024))
+              (func (export "realloc") (param i32 i32 i32 i32) (result i32) {realloc}))
+            (core instance $libc (instantiate $libc))
+            (alias core export $libc "memory" (core memory $memory))
+            (alias core export $libc "realloc" (core func $realloc))
+            """;
 
     /// <summary>Returns a component that runs instructions and then returns the bytes "done".</summary>
-    internal string Text(string body) => $"""
-        (component {Host} {Libc(Realloc)} {Parts}
-          (core func $make (canon lower (func $host "make")))
-          (core func $merge (canon lower (func $host "merge")))
-          (core func $say (canon lower (func $host "say") (memory $memory) string-encoding={StringEncoding}))
-          (core func $bytes (canon lower (func $host "bytes") (memory $memory) (realloc $realloc)))
-          (core func $lists (canon lower (func $host "lists") (memory $memory)))
-          (core func $newer (canon lower (func $host "newer")))
-          (core func $drop (canon resource.drop $item))
-          (core func $drop-other (canon resource.drop $other))
-          (core module $main {Imports} {Fields}
-            (elem (i32.const 0) $make)
-            (data (i32.const 0) "\08\00\00\00\04\00\00\00done\ff")
-            (func $run (export "run") (result i32) (local $n i32) {body} (i32.const 0))
-            (func (export "free") (param i32) (i32.store (i32.const 8) (i32.const 0)) {PostReturn}))
-          (core instance $main (instantiate $main (with "libc" (instance $libc))
-            (with "part" (instance $part))
-            (with "host" (instance (export "make" (func $make)) (export "merge" (func $merge))
-              (export "say" (func $say)) (export "bytes" (func $bytes)) (export "lists" (func $lists))
-              (export "newer" (func $newer)) (export "drop" (func $drop))
-              (export "drop-other" (func $drop-other))))))
-          (alias core export $main "free" (core func $free))
-          (func $run (result (list u8))
-            (canon lift (core func $main "run") (memory $memory) (post-return $free)))
-          (instance $guest (export "run" (func $run)))
-          (export "test:abi/guest@0.2.0" (instance $guest)))
-        """;
+    internal string Text(string body) =>
+        $"""
+            (component {Host} {Libc(Realloc)} {Parts}
+              (core func $make (canon lower (func $host "make")))
+              (core func $merge (canon lower (func $host "merge")))
+              (core func $say (canon lower (func $host "say") (memory $memory) string-encoding={StringEncoding}))
+              (core func $bytes (canon lower (func $host "bytes") (memory $memory) (realloc $realloc)))
+              (core func $lists (canon lower (func $host "lists") (memory $memory)))
+              (core func $newer (canon lower (func $host "newer")))
+              (core func $drop (canon resource.drop $item))
+              (core func $drop-other (canon resource.drop $other))
+              (core module $main {Imports} {Fields}
+                (elem (i32.const 0) $make)
+                (data (i32.const 0) "\08\00\00\00\04\00\00\00done\ff")
+                (func $run (export "run") (result i32) (local $n i32) {body} (i32.const 0))
+                (func (export "free") (param i32) (i32.store (i32.const 8) (i32.const 0)) {PostReturn}))
+              (core instance $main (instantiate $main (with "libc" (instance $libc))
+                (with "part" (instance $part))
+                (with "host" (instance (export "make" (func $make)) (export "merge" (func $merge))
+                  (export "say" (func $say)) (export "bytes" (func $bytes)) (export "lists" (func $lists))
+                  (export "newer" (func $newer)) (export "drop" (func $drop))
+                  (export "drop-other" (func $drop-other))))))
+              (alias core export $main "free" (core func $free))
+              (func $run (result (list u8))
+                (canon lift (core func $main "run") (memory $memory) (post-return $free)))
+              (instance $guest (export "run" (func $run)))
+              (export "test:abi/guest@0.2.0" (instance $guest)))
+            """;
 
     internal Task<WasmApp> LoadAsync(byte[] component, bool usesApi, string? cache = null)
     {
         var world = new WitWorld();
         world.Add("test:abi/host@0.2", Declare);
-        world.Add("test:abi/guest@0.2", wit => wit.Export(new Entry("() -> list<u8>", () => [], value => value.Text)));
-        var options = new WasmOptions { ComponentWorld = world, ForcesComponentApi = usesApi, CacheFolder = cache };
+        world.Add(
+            "test:abi/guest@0.2",
+            wit => wit.Export(new Entry("() -> list<u8>", () => [], value => value.Text))
+        );
+        var options = new WasmOptions
+        {
+            ComponentWorld = world,
+            ForcesComponentApi = usesApi,
+            CacheFolder = cache,
+        };
         return WasmApp.LoadAsync(component, [Function], options: options);
     }
 
-    internal async Task<InvocationResult> RunAsync(string body, bool usesApi, bool needsApi = false, TimeSpan? timeout = null)
+    internal async Task<InvocationResult> RunAsync(
+        string body,
+        bool usesApi,
+        bool needsApi = false,
+        TimeSpan? timeout = null
+    )
     {
         await using var app = await LoadAsync(Wat.Assemble(Text(body)), usesApi);
         Assert.Equal(usesApi || needsApi, UsesApi(app));
@@ -129,16 +145,43 @@ internal sealed class TestComponent
     {
         wit.Resource<Item>("item", (_, _) => Said.Add("dropped"));
         wit.Resource<Item>("other");
-        wit.Function("make", "() -> item", (_, _) => { OpenItems++; return WitValue.Own(new Item(this)); });
-        wit.Function("merge", "(borrow<item>, item)", (_, values) => { values[1].As<Item>().Dispose(); return default; });
-        wit.Function("say", "(string)", (_, values) => { Said.Add(values[0].Text); return default; });
+        wit.Function(
+            "make",
+            "() -> item",
+            (_, _) =>
+            {
+                OpenItems++;
+                return WitValue.Own(new Item(this));
+            }
+        );
+        wit.Function(
+            "merge",
+            "(borrow<item>, item)",
+            (_, values) =>
+            {
+                values[1].As<Item>().Dispose();
+                return default;
+            }
+        );
+        wit.Function(
+            "say",
+            "(string)",
+            (_, values) =>
+            {
+                Said.Add(values[0].Text);
+                return default;
+            }
+        );
         wit.Function("bytes", "(u32) -> list<u8>", (_, values) => new string('x', values[0].S32));
         wit.Function("lists", "(list<list<u8>>)", (_, _) => default);
     }
 
     /// <summary>Calls <c>run</c> for HTTP requests, and responds with a description of the result.</summary>
-    internal sealed class Entry(string signature, Func<WitValue[]> arguments, Func<WitValue, string> describe)
-        : ComponentEntry("run", signature)
+    internal sealed class Entry(
+        string signature,
+        Func<WitValue[]> arguments,
+        Func<WitValue, string> describe
+    ) : ComponentEntry("run", signature)
     {
         internal override int Rank(TriggerKind trigger) => trigger == TriggerKind.Http ? 1 : 0;
 

@@ -10,9 +10,9 @@ public sealed class WasmBinaryTests
     [InlineData("0061736D01", "not WebAssembly")]
     [InlineData("", "not WebAssembly")]
     [InlineData("7F454C4602010100", "not WebAssembly")]
-    [InlineData("0061736D0D000100", "component")]
+    [InlineData("0061736D0D000100", null)]
     [InlineData("0061736D02000000", "version is 02000000; expected 01000000")]
-    public void Only_the_header_of_a_core_module_passes(string bytes, string? expected)
+    public void Only_the_header_of_a_module_or_component_passes(string bytes, string? expected)
     {
         var refusal = WasmBinary.Validate(Convert.FromHexString(bytes));
         Assert.Equal(expected is null, refusal is null);

@@ -7,7 +7,8 @@ using Waverless.Wasm.Native;
 namespace Waverless.Wasm.Components.Api;
 
 /// <summary>A component that Wasmtime instantiates and calls through its component API.</summary>
-internal sealed class ApiComponent(ComponentPlan plan, MemoryShares shares, ApiFailures failures) : LoadedComponent(plan)
+internal sealed class ApiComponent(ComponentPlan plan, MemoryShares shares, ApiFailures failures)
+    : LoadedComponent(plan)
 {
     private ApiLinker? _linker;
 
@@ -28,7 +29,12 @@ internal sealed class ApiComponent(ComponentPlan plan, MemoryShares shares, ApiF
     internal ApiLinker Link(WasmEngine engine, CompiledModule component) =>
         _linker = new ApiLinker(engine.Pointer, component.Pointer, Plan);
 
-    protected override unsafe InvocationResult? Run(GuestContext guest, in GuestInstance instance, int entry, out NativeFailure failure)
+    protected override unsafe InvocationResult? Run(
+        GuestContext guest,
+        in GuestInstance instance,
+        int entry,
+        out NativeFailure failure
+    )
     {
         // The numbers of instances, tables and memories were checked at deployment.
         var share = shares.ShareOf(guest.Call.Function.Limits.Memory);

@@ -1,5 +1,6 @@
 using Waverless.Invocations;
 using Waverless.Wasm.Instances;
+using Waverless.Wasm.Loading;
 using Waverless.Wasm.Native;
 
 namespace Waverless.Wasm.Components.Api;
@@ -22,6 +23,13 @@ internal sealed class ApiFailures
         "integer divide by zero",
         "invalid conversion to integer",
         "wasm `unreachable` instruction executed",
+        "interrupt",
+        "all fuel consumed by WebAssembly",
+        "atomic wait on non-shared memory",
+        "null reference",
+        "out of bounds array access",
+        "allocation size too large",
+        "cast failure",
     ];
 
     private readonly List<Func<GuestContext, Exception>> _guards = [];
@@ -34,31 +42,31 @@ internal sealed class ApiFailures
     }
 
     /// <summary>Frees an error, and records its reason if no trap code describes the error.</summary>
-    internal unsafe NativeFailure Take(GuestContext guest, nint error, bool isOfCall)
+    internal NativeFailure Take(GuestContext guest, nint error, bool isOfCall)
     {
-        // The cause follows the stack trace, so it is read before the message is truncated.
-        ByteVector bytes;
-        TrapNative.ErrorMessage(error, &bytes);
-        var text = bytes.ToText(int.MaxValue);
-        ByteVector.Delete(&bytes);
         var failure = NativeFailure.Take(error, trap: 0);
-        var cause = (failure with { Message = text }).Cause;
+        var cause = failure.Cause;
         var code = Array.FindIndex(Traps, trap => cause == $"wasm trap: {trap}");
         if (
             code == (int)TrapCode.UnreachableCodeReached
-            && text.Split(GuardPrefix, 2) is [_, var rest]
+            && failure.Message.Split(GuardPrefix, 2) is [_, var rest]
             && uint.TryParse(rest.Split('\n')[0], out var guard)
             && guard < _guards.Count
         )
         {
             guest.Fail(_guards[(int)guard](guest));
         }
-        else if (code < 0 && isOfCall)
+        else if (code < 0 && isOfCall && !InvocationOutcome.IsOfHeap(cause))
         {
             cause = cause.Contains("fuel", StringComparison.Ordinal)
                 ? "one call passes too much data to the host; pass the data in parts of 2 MiB or less"
                 : cause;
-            guest.Fail(new GuestFaultException(InvocationStatus.Trapped, $"{guest.Call.Address} trapped: {cause}."));
+            guest.Fail(
+                new GuestFaultException(
+                    InvocationStatus.Trapped,
+                    $"{guest.Call.Address} trapped: {cause}."
+                )
+            );
         }
 
         return code < 0 ? failure : failure with { Code = (TrapCode)code };

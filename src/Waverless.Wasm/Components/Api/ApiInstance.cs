@@ -17,7 +17,13 @@ internal sealed unsafe class ApiInstance : IGuestState, IComponentExport
     /// <summary>The failure of the last call of the export.</summary>
     internal NativeFailure Failure { get; private set; }
 
-    internal void CallHost(GuestContext guest, nint context, WitFunction function, NativeValue* arguments, NativeValue* result)
+    internal void CallHost(
+        GuestContext guest,
+        nint context,
+        WitFunction function,
+        NativeValue* arguments,
+        NativeValue* result
+    )
     {
         var (parameters, type) = function.Signature;
         var handles = guest.States.Get<HandleTable>();
@@ -32,21 +38,44 @@ internal sealed unsafe class ApiInstance : IGuestState, IComponentExport
     }
 
     /// <summary>Sets the function that <see cref="TryCall"/> calls.</summary>
-    internal void Select(GuestContext guest, nint context, in ComponentHandle function, WitFunction entry, ApiFailures failures) =>
-        (_guest, _context, _function, _entry, _failures) = (guest, context, function, entry, failures);
+    internal void Select(
+        GuestContext guest,
+        nint context,
+        in ComponentHandle function,
+        WitFunction entry,
+        ApiFailures failures
+    ) =>
+        (_guest, _context, _function, _entry, _failures) = (
+            guest,
+            context,
+            function,
+            entry,
+            failures
+        );
 
     public bool TryCall(ReadOnlySpan<WitValue> arguments, out WitValue result)
     {
         result = default;
         var (parameters, type) = _entry!.Signature;
-        var (function, count, handles) = (_function, arguments.Length, _guest!.States.Get<HandleTable>());
+        var (function, count, handles) = (
+            _function,
+            arguments.Length,
+            _guest!.States.Get<HandleTable>()
+        );
         var values = stackalloc NativeValue[count + 1];
         new Span<NativeValue>(values, count + 1).Clear();
         try
         {
             _values.Begin(_context, handles);
             _values.WriteItems(parameters, arguments, values);
-            var error = ComponentNative.Call(&function, _context, values, (nuint)count, values + count, type is null ? 0U : 1U);
+            var error = ComponentNative.Call(
+                &function,
+                _context,
+                values,
+                (nuint)count,
+                values + count,
+                type is null ? 0U : 1U
+            );
             if (error != 0)
             {
                 Failure = _failures!.Take(_guest, error, isOfCall: true);

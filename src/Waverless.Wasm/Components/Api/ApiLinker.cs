@@ -43,7 +43,9 @@ internal sealed unsafe class ApiLinker : SafeHandleZeroOrMinusOneIsInvalid
         ComponentHandle instance;
         var error = ComponentNative.Instantiate(handle, context, _component, &instance);
         var export = _exports[(entry * 2) + 1];
-        return error != 0 || ComponentNative.GetFunction(&instance, context, export, function) == NativeBool.True
+        return
+            error != 0
+            || ComponentNative.GetFunction(&instance, context, export, function) == NativeBool.True
             ? error
             : throw new AbiException("an export is missing");
     }
@@ -59,7 +61,11 @@ internal sealed unsafe class ApiLinker : SafeHandleZeroOrMinusOneIsInvalid
     {
         var bytes = Encoding.UTF8.GetBytes(name);
         var export = ComponentNative.FindExport(_component, parent, bytes, (nuint)bytes.Length);
-        _exports.Add(export != 0 ? export : throw new NativeWasmException(new(TrapCode.None, $"'{name}' is not exported")));
+        _exports.Add(
+            export != 0
+                ? export
+                : throw new NativeWasmException(new(TrapCode.None, $"'{name}' is not exported"))
+        );
         return export;
     }
 
@@ -86,32 +92,62 @@ internal sealed unsafe class ApiLinker : SafeHandleZeroOrMinusOneIsInvalid
         {
             case ItemSet members:
                 nint inner;
-                NativeWasmException.ThrowIfError(ComponentNative.AddScope(scope, name, length, &inner));
+                NativeWasmException.ThrowIfError(
+                    ComponentNative.AddScope(scope, name, length, &inner)
+                );
                 Define(inner, members);
                 return 0;
             case GuestResource { Host: { } resource }:
                 var type = ComponentNative.NewResourceType(resource.Id);
-                var error = ComponentNative.AddResource(scope, name, length, type, &Drop, HostImport.Keep(resource), &HostImport.Free);
+                var error = ComponentNative.AddResource(
+                    scope,
+                    name,
+                    length,
+                    type,
+                    &Drop,
+                    HostImport.Keep(resource),
+                    &HostImport.Free
+                );
                 ComponentNative.DeleteResourceType(type);
                 return error;
             case ImportedFunction function:
                 var state = HostImport.Keep(function.Host ?? item);
-                return ComponentNative.AddFunction(scope, name, length, &Call, state, &HostImport.Free);
+                return ComponentNative.AddFunction(
+                    scope,
+                    name,
+                    length,
+                    &Call,
+                    state,
+                    &HostImport.Free
+                );
             default:
                 return 0;
         }
     }
 
     [UnmanagedCallersOnly]
-    private static nint Call(nint state, nint context, nint type, NativeValue* arguments, nuint argumentCount, NativeValue* results, nuint resultCount) =>
-        Enter(HostImport.TargetOf(state), context, arguments, results, dropped: 0);
+    private static nint Call(
+        nint state,
+        nint context,
+        nint type,
+        NativeValue* arguments,
+        nuint argumentCount,
+        NativeValue* results,
+        nuint resultCount
+    ) => Enter(HostImport.TargetOf(state), context, arguments, results, dropped: 0);
 
     [UnmanagedCallersOnly]
     private static nint Drop(nint state, nint context, uint dropped) =>
         Enter(HostImport.TargetOf(state), context, null, null, dropped);
 
     [SuppressMessage("Design", "CA1031", Justification = "Exceptions must not reach native code.")]
-    private static nint Enter(object target, nint context, NativeValue* arguments, NativeValue* result, uint dropped)
+    private static nint Enter(
+        object target,
+        nint context,
+        NativeValue* arguments,
+        NativeValue* result,
+        uint dropped
+    )
     {
         GuestContext? guest = null;
         try
@@ -120,7 +156,9 @@ internal sealed unsafe class ApiLinker : SafeHandleZeroOrMinusOneIsInvalid
             switch (target)
             {
                 case WitFunction function:
-                    guest.States.Get<ApiInstance>().CallHost(guest, context, function, arguments, result);
+                    guest
+                        .States.Get<ApiInstance>()
+                        .CallHost(guest, context, function, arguments, result);
                     return 0;
                 case ImportedFunction unserved:
                     throw HostImport.Unserved(unserved);

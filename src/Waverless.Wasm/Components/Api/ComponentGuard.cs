@@ -20,9 +20,6 @@ internal readonly record struct MemoryShares(long FixedBytes, int Growing, long 
 /// <summary>Validates and guards every core module that a component instantiates.</summary>
 internal sealed class ComponentGuard
 {
-    /// <summary>Maximum number of its own resources that a component creates in one invocation.</summary>
-    internal const int ResourcesMax = 1 << 21;
-
     /// <summary>Maximum number of tables in all core instances.</summary>
     internal const int TablesMax = 64;
 
@@ -34,18 +31,31 @@ internal sealed class ComponentGuard
         foreach (var instances in graph.Instances.GroupBy(instance => instance.Module))
         {
             ModuleValidator.Validate(instances.Key.Span, disabled);
-            _guards[instances.Key] = new ModuleGuard(WasmModule.Read(instances.Key), [.. instances], failures);
+            _guards[instances.Key] = new ModuleGuard(
+                WasmModule.Read(instances.Key),
+                [.. instances],
+                failures
+            );
         }
 
-        var resources = ResourcesMax / Math.Max(1, _guards.Values.Sum(guard => guard.Creators));
-        _guarded = _guards.ToDictionary(pair => pair.Key, pair => pair.Value.Apply(resources));
+        _guarded = _guards.ToDictionary(pair => pair.Key, pair => pair.Value.Apply());
         var modules = graph.Instances.ConvertAll(instance => _guards[instance.Module].Module);
-        ComponentParser.Limit(modules.SelectMany(MemoriesOf).Count(), WasmEngine.MemoriesMax, "memories");
-        ComponentParser.Limit(modules.Sum(module => module.Tables.Count - module.CountImports(ExternTypeKind.Table)), TablesMax, "tables");
+        ComponentParser.Limit(
+            modules.SelectMany(MemoriesOf).Count(),
+            WasmEngine.MemoriesMax,
+            "memories"
+        );
+        ComponentParser.Limit(
+            modules.Sum(module => module.Tables.Count - module.CountImports(ExternTypeKind.Table)),
+            TablesMax,
+            "tables"
+        );
         Shares = new(0, modules.Exists(module => module.Shape.Heap != HeapUse.None) ? 1 : 0, 0);
 
         // Only the core instances of one component instance can share a memory.
-        foreach (var part in graph.Instances.GroupBy(core => core.Scope, core => _guards[core.Module]))
+        foreach (
+            var part in graph.Instances.GroupBy(core => core.Scope, core => _guards[core.Module])
+        )
         {
             var canGrow = part.Any(guard => guard.CanGrow);
             foreach (var memory in part.SelectMany(guard => MemoriesOf(guard.Module)))
@@ -65,7 +75,9 @@ internal sealed class ComponentGuard
     internal ReadOnlyMemory<byte> Rewrite(ReadOnlyMemory<byte> component)
     {
         var reader = new WasmReader(component.Span);
-        var output = new WasmWriter(component.Length).Bytes(reader.ReadBytes(ComponentParser.Header.Length));
+        var output = new WasmWriter(component.Length).Bytes(
+            reader.ReadBytes(ComponentParser.Header.Length)
+        );
         while (!reader.IsAtEnd)
         {
             var id = reader.ReadByte();

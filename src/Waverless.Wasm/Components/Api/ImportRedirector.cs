@@ -4,7 +4,11 @@ using Waverless.Wasm.Native;
 namespace Waverless.Wasm.Components.Api;
 
 /// <summary>Replaces the references to some functions in a valid module, outside of its code.</summary>
-internal sealed class ImportRedirector(WasmModule module, ModuleEditor editor, Dictionary<int, int> targets)
+internal sealed class ImportRedirector(
+    WasmModule module,
+    ModuleEditor editor,
+    Dictionary<int, int> targets
+)
 {
     private readonly InstructionDecoder _decoder = new();
 
@@ -13,11 +17,15 @@ internal sealed class ImportRedirector(WasmModule module, ModuleEditor editor, D
         var exports = editor.Replace(SectionId.Export, module.Shape.Exports.Length);
         foreach (var export in module.Shape.Exports)
         {
-            var index = export.Kind == ExternTypeKind.Function ? Redirect(export.Index) : export.Index;
+            var index =
+                export.Kind == ExternTypeKind.Function ? Redirect(export.Index) : export.Index;
             exports.Name(export.Name).Bytes((byte)export.Kind).Unsigned(index);
         }
 
-        foreach (var id in (ReadOnlySpan<SectionId>)[SectionId.Table, SectionId.Global, SectionId.Element])
+        foreach (
+            var id in (ReadOnlySpan<SectionId>)
+                [SectionId.Table, SectionId.Global, SectionId.Element]
+        )
         {
             var reader = module.Open(id);
             var output = editor.Replace(id, reader.ReadCount());
@@ -30,7 +38,9 @@ internal sealed class ImportRedirector(WasmModule module, ModuleEditor editor, D
 
             foreach (var operand in found)
             {
-                output.Bytes(module.Bytes.Span[copied..operand.Start]).Unsigned(Redirect((int)operand.Value));
+                output
+                    .Bytes(module.Bytes.Span[copied..operand.Start])
+                    .Unsigned(Redirect((int)operand.Value));
                 copied = operand.End;
             }
 

@@ -1,4 +1,3 @@
-using Waverless.Invocations;
 using Waverless.Wasm.Binary;
 using Waverless.Wasm.Components.Parsing;
 using Waverless.Wasm.Instances;
@@ -17,65 +16,73 @@ internal sealed class ModuleGuard(WasmModule module, CoreInstance[] instances, A
     private readonly Dictionary<int, int> _targets = [];
     private readonly WasmWriter _names = new();
     private int _nameCount;
-    private int? _created;
 
     internal WasmModule Module => module;
 
     /// <summary>Whether the module contains <c>memory.grow</c>. Set by <see cref="Apply"/>.</summary>
     internal bool CanGrow { get; private set; }
 
-    /// <summary>Number of the module's instances that can create resources.</summary>
-    internal int Creators => Sources.Any(sources => sources.Any(IsCreation)) ? instances.Length : 0;
-
     /// <summary>For each imported function, what the instances receive for it.</summary>
     private IEnumerable<object?[]> Sources =>
-        module.Shape.Imports.Where(import => import.Kind == ExternTypeKind.Function)
-            .Select(import => Array.ConvertAll(instances, core => core.FindImport(import.Module, import.Name)));
+        module
+            .Shape.Imports.Where(import => import.Kind == ExternTypeKind.Function)
+            .Select(import =>
+                Array.ConvertAll(instances, core => core.FindImport(import.Module, import.Name))
+            );
 
     /// <summary>Returns the changed module.</summary>
-    /// <param name="resources">Number of resources that each instance may create.</param>
-    internal ReadOnlyMemory<byte> Apply(int resources)
+    internal ReadOnlyMemory<byte> Apply()
     {
         foreach (var (index, sources) in Sources.Index())
         {
-            GuardImport(index, sources, resources);
+            GuardImport(index, sources);
         }
 
         new ImportRedirector(module, _editor, _targets).Apply();
         var grows = new WasmWriter?[module.Memories.Count];
-        _editor.RewriteCode((opcode, index) => opcode switch
-        {
-            Opcode.MemoryGrow => grows[index] ??= new WasmWriter().Op(Opcode.Call, AddGrow(index)),
-            Opcode.Call or Opcode.ReturnCall or Opcode.RefFunc when _targets.TryGetValue(index, out var target) => new WasmWriter().Op(opcode, target),
-            _ => null,
-        });
+        _editor.RewriteCode(
+            (opcode, index) =>
+                opcode switch
+                {
+                    Opcode.MemoryGrow => grows[index] ??= new WasmWriter().Op(
+                        Opcode.Call,
+                        AddGrow(index)
+                    ),
+                    Opcode.Call
+                    or Opcode.ReturnCall
+                    or Opcode.RefFunc when _targets.TryGetValue(index, out var target) =>
+                        new WasmWriter().Op(opcode, target),
+                    _ => null,
+                }
+        );
         var functions = new WasmWriter().Unsigned(_nameCount).Bytes(_names.Span);
         var names = new WasmWriter().Name("name").Bytes(1).Sized(functions.Span);
-        return new WasmWriter().Bytes(_editor.Finish().Span).Section(SectionId.Custom, names.Span).Memory;
+        return new WasmWriter()
+            .Bytes(_editor.Finish().Span)
+            .Section(SectionId.Custom, names.Span)
+            .Memory;
     }
 
-    private static bool IsCreation(object? source) => source is ResourceFunction { Operation: ResourceOperation.New };
-
     private static ImportedFunction? UnservedOf(object? source) =>
-        source is LoweredFunction { Target: ImportedFunction { Host: null } function } ? function : null;
+        source is LoweredFunction { Target: ImportedFunction { Host: null } function }
+            ? function
+            : null;
 
-    private void GuardImport(int index, object?[] sources, int resources)
+    private void GuardImport(int index, object?[] sources)
     {
         var code = new WasmWriter();
         if (sources.Select(UnservedOf).FirstOrDefault(found => found is not null) is { } unserved)
         {
             // Wasmtime would first copy the arguments, whose types and sizes the guest has chosen.
             _targets[index] = sources.All(source => UnservedOf(source) is not null)
-                ? Add(module.Functions[index], code.Op(Opcode.Unreachable), _ => HostImport.Unserved(unserved))
-                : throw new NotSupportedException($"it imports {unserved.Name}, which the host lacks.");
-        }
-        else if (sources.Any(IsCreation))
-        {
-            var count = _created ??= _editor.AddGlobal(ModuleEditor.I32);
-            code.Op(Opcode.GlobalGet, count).Const(resources).Op(Opcode.I32Eq).If().Op(Opcode.Unreachable).End();
-            code.Op(Opcode.GlobalGet, count).Const(1).Op(Opcode.I32Add).Op(Opcode.GlobalSet, count);
-            var message = $"The component created more than {resources} resources of its own in one call.";
-            _targets[index] = Add(module.Functions[index], code.Op(Opcode.LocalGet, 0).Op(Opcode.Call, index), _ => new GuestFaultException(InvocationStatus.Failed, message));
+                ? Add(
+                    module.Functions[index],
+                    code.Op(Opcode.Unreachable),
+                    _ => HostImport.Unserved(unserved)
+                )
+                : throw new NotSupportedException(
+                    $"it imports {unserved.Name}, which the host lacks."
+                );
         }
     }
 
@@ -84,9 +91,20 @@ internal sealed class ModuleGuard(WasmModule module, CoreInstance[] instances, A
         CanGrow = true;
         var is64Bit = module.Memories[memory].Is64Bit;
         var type = is64Bit ? ModuleEditor.I64 : ModuleEditor.I32;
-        var code = new WasmWriter().Op(Opcode.LocalGet, 0).Op(Opcode.MemoryGrow, memory).Op(Opcode.LocalTee, 0);
-        code.Const(-1, is64Bit).Op(is64Bit ? Opcode.I64Eq : Opcode.I32Eq).If().Op(Opcode.Unreachable).End();
-        return Add(_editor.AddType([type], [type]), code.Op(Opcode.LocalGet, 0), ApiComponent.OutOfMemory);
+        var code = new WasmWriter()
+            .Op(Opcode.LocalGet, 0)
+            .Op(Opcode.MemoryGrow, memory)
+            .Op(Opcode.LocalTee, 0);
+        code.Const(-1, is64Bit)
+            .Op(is64Bit ? Opcode.I64Eq : Opcode.I32Eq)
+            .If()
+            .Op(Opcode.Unreachable)
+            .End();
+        return Add(
+            _editor.AddType([type], [type]),
+            code.Op(Opcode.LocalGet, 0),
+            ApiComponent.OutOfMemory
+        );
     }
 
     private int Add(int type, WasmWriter code, Func<GuestContext, Exception> failure)

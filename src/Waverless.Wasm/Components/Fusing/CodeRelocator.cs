@@ -50,7 +50,7 @@ internal sealed class CodeRelocator(FusedPart part, FusedSections fused)
         }
     }
 
-    /// <summary>Copies up to the last changed index of an instruction. Returns the position after it.</summary>
+    /// <summary>Copies up to the last changed index of an instruction. Returns its end.</summary>
     private int Relocate(Opcode opcode, ReadOnlySpan<byte> code, int copied, WasmWriter output)
     {
         foreach (var (kind, value, start, end) in _decoder.Operands)

@@ -3,6 +3,7 @@ using System.Text;
 using Waverless.Wasm.Binary;
 using Waverless.Wasm.Components.Canonical;
 using Waverless.Wasm.Components.Parsing;
+using Waverless.Wasm.Engine;
 using Waverless.Wasm.Loading;
 
 namespace Waverless.Wasm.Components.Fusing;
@@ -32,7 +33,7 @@ internal sealed class ModuleFuser
     /// <exception cref="NotFusableException">The component has another shape.</exception>
     internal ModuleFuser(ComponentGraph graph)
     {
-        FusedPart.Require(!graph.IsComposed, "it is composed of several components");
+        FusedPart.Require(graph.Adapters == 0, "it is composed of several components");
 
         // Imported functions have the lowest indexes, so all of them are numbered first.
         foreach (var instance in graph.Instances)
@@ -55,7 +56,10 @@ internal sealed class ModuleFuser
         }
 
         FusedPart.Require(_fused.CountOf(IndexKind.Memory) <= 1, "it has several memories");
-        FusedPart.Require(_fused.CountOf(IndexKind.Table) <= 4, "it has many tables");
+        FusedPart.Require(
+            _fused.CountOf(IndexKind.Table) <= WasmEngine.TablesMax,
+            "it has many tables"
+        );
         FusedPart.Require(
             _fused.CountOf(IndexKind.Data) <= SegmentsAccepted,
             "it has many data segments"

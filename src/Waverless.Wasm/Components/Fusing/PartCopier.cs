@@ -2,7 +2,7 @@ using Waverless.Wasm.Binary;
 
 namespace Waverless.Wasm.Components.Fusing;
 
-/// <summary>Adds the definitions of a core instance, whose imports are resolved, to the fused module.</summary>
+/// <summary>Adds the definitions of a core instance with resolved imports to the fused module.</summary>
 internal sealed class PartCopier(FusedPart part, FusedSections fused)
 {
     private readonly CodeRelocator _code = new(part, fused);
@@ -11,7 +11,7 @@ internal sealed class PartCopier(FusedPart part, FusedSections fused)
     private int _elements;
     private int _data;
 
-    /// <summary>Whether an earlier instance has a start function, which must not see later segments.</summary>
+    /// <summary>Whether an earlier start function exists, which must not see later segments.</summary>
     private bool IsDeferred => !fused.Initializer.Span.IsEmpty;
 
     internal void Copy()
@@ -126,7 +126,7 @@ internal sealed class PartCopier(FusedPart part, FusedSections fused)
         Initialize(deferred, part.At(IndexKind.Data, _data++), bytes.Length);
     }
 
-    /// <summary>Copies a segment's target and offset. Returns the target if the segment is deferred.</summary>
+    /// <summary>Copies a segment's target and offset. Returns the target of a deferred segment.</summary>
     private Entity? CopyMode(uint flags, IndexKind space, ref WasmReader reader, WasmWriter entry)
     {
         const uint Passive = 1;
@@ -152,7 +152,7 @@ internal sealed class PartCopier(FusedPart part, FusedSections fused)
         return null;
     }
 
-    /// <summary>Writes <c>table.init</c> or <c>memory.init</c> for a deferred segment, and drops it.</summary>
+    /// <summary>Writes <c>table.init</c> or <c>memory.init</c> for a deferred segment.</summary>
     private void Initialize(Entity? target, Entity segment, int length)
     {
         if (target is null)

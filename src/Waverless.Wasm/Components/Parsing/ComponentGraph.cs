@@ -12,10 +12,8 @@ internal sealed class ComponentGraph
     /// <summary>Instances of core modules, in the order of their creation.</summary>
     internal List<CoreInstance> Instances { get; } = [];
 
-    internal List<LoweredFunction> Lowered { get; } = [];
-
-    /// <summary>Whether one part of the component calls another through the canonical ABI.</summary>
-    internal bool IsComposed => Lowered.Exists(lowered => lowered.Target is LiftedFunction);
+    /// <summary>Number of functions through which one part of the component calls another.</summary>
+    internal int Adapters { get; set; }
 }
 
 /// <summary>The exports of an instance or instance type, or the arguments of an instantiation.</summary>
@@ -71,11 +69,18 @@ internal enum ResourceOperation
 }
 
 /// <summary>An instance of a core module.</summary>
-internal sealed class CoreInstance(ReadOnlyMemory<byte> module, ItemSet arguments)
+internal sealed class CoreInstance(
+    ReadOnlyMemory<byte> module,
+    ItemSet arguments,
+    IndexSpaces scope
+)
 {
+    /// <summary>Identifies the component instance that contains this instance.</summary>
+    internal IndexSpaces Scope => scope;
+
     internal ReadOnlyMemory<byte> Module => module;
 
-    /// <summary>Returns an export of an instance or an <see cref="ItemSet"/>. Null if it is missing.</summary>
+    /// <summary>Returns an export of an instance or an <see cref="ItemSet"/>. Null if missing.</summary>
     internal static object? ExportOf(object? instance, string name) =>
         instance is CoreInstance core
             ? new CoreExport(core, name)

@@ -19,6 +19,9 @@ internal sealed class ComponentParser
     /// <summary>Maximum number of instances of core modules.</summary>
     internal const int CoreInstancesMax = 256;
 
+    /// <summary>Maximum number of functions through which the parts call each other.</summary>
+    internal const int AdaptersMax = 4_096;
+
     /// <summary>Maximum length of the name of an import or export.</summary>
     internal const int NameCharsMax = 512;
 
@@ -207,7 +210,7 @@ internal sealed class ComponentParser
         }
 
         CountBytes(module.Bytes.Length);
-        _graph.Instances.Add(new CoreInstance(module.Bytes, items));
+        _graph.Instances.Add(new CoreInstance(module.Bytes, items, scope));
         Limit(_graph.Instances.Count, CoreInstancesMax, "core instances");
         return _graph.Instances[^1];
     }
@@ -298,9 +301,25 @@ internal sealed class ComponentParser
         {
             imported.IsUsed = true;
         }
+        else if (target is LiftedFunction lifted)
+        {
+            AddAdapter(lifted, options);
+        }
 
-        _graph.Lowered.Add(new LoweredFunction(target, options));
-        scope.Add(Sort.CoreFunction, _graph.Lowered[^1]);
+        scope.Add(Sort.CoreFunction, new LoweredFunction(target, options));
+    }
+
+    /// <summary>Wasmtime panics if its adapters are too large, or copy overlapping strings.</summary>
+    private void AddAdapter(LiftedFunction callee, CanonicalOptions caller)
+    {
+        Limit(++_graph.Adapters, AdaptersMax, "calls between its parts");
+        Count(callee.Signature.Parameters.Parts + (callee.Signature.Result?.Parts ?? 0));
+        if (caller.Memory?.Instance.Scope == callee.Core.Instance.Scope)
+        {
+            throw new NotSupportedException(
+                "it passes values to itself, which WASI 0.2 does not allow."
+            );
+        }
     }
 
     private CanonicalOptions ReadOptions(ref WasmReader reader, IndexSpaces scope)

@@ -15,7 +15,6 @@ internal sealed class GuestType
     private readonly GuestType?[] _items;
     private readonly GuestResource? _resource;
     private readonly int _depth;
-    private readonly long _parts;
 
     internal GuestType(
         WitKind kind,
@@ -25,18 +24,20 @@ internal sealed class GuestType
     )
     {
         (_kind, _names, _items, _resource) = (kind, names, items, resource);
-        _parts = 1 + names.Sum(name => 1L + (name.Length / NameCharsPerPart));
+        Parts = 1 + names.Sum(name => 1L + (name.Length / NameCharsPerPart));
         HasPointers = kind is WitKind.String or WitKind.List;
         foreach (var item in items.OfType<GuestType>())
         {
-            _parts += item._parts;
+            Parts += item.Parts;
             _depth = Math.Max(_depth, item._depth + 1);
             HasPointers |= item.HasPointers;
         }
 
-        ComponentParser.Limit(_parts, PartsMax, "parts in one type");
+        ComponentParser.Limit(Parts, PartsMax, "parts in one type");
         ComponentParser.Limit(_depth, ComponentParser.DepthMax, "levels of nesting");
     }
+
+    internal long Parts { get; }
 
     /// <summary>Whether the type contains a string or a list.</summary>
     internal bool HasPointers { get; }

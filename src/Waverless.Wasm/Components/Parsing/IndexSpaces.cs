@@ -2,7 +2,7 @@ using Waverless.Wasm.Binary;
 
 namespace Waverless.Wasm.Components.Parsing;
 
-/// <summary>Kinds of items. A core sort has its code in the binary format, and other sorts 0x20 more.</summary>
+/// <summary>Kinds of items. A core sort has its binary code, and other sorts 0x20 more.</summary>
 internal enum Sort
 {
     CoreFunction = 0,
@@ -51,7 +51,7 @@ internal sealed class IndexSpaces(IndexSpaces? outer)
 
     internal object Read(Sort sort, ref WasmReader reader) => Get<object>(sort, reader.ReadU32());
 
-    /// <summary>Reads an item that a core module must supply, which rules out long chains of adapters.</summary>
+    /// <summary>Reads an item that a core module must supply, so that adapters form no chains.</summary>
     internal CoreExport ReadCore(Sort sort, ref WasmReader reader) =>
         Get<CoreExport>(sort, reader.ReadU32());
 
