@@ -42,6 +42,7 @@
       items:
         - { name: "WebAssembly", href: guides/webassembly.md }
         - { name: "WASI programs", href: guides/wasi.md }
+        - { name: "Snapshots", href: guides/snapshots.md }
         - { name: "Components", href: guides/components.md }
         - { name: "Processes", href: guides/processes.md }
         - { name: "Faster starts", href: guides/checkpoints.md }

@@ -177,6 +177,10 @@ public sealed class WaverlessOptions
     /// </value>
     public long? WasmTempBytesMax { get; set; }
 
+    /// <summary>Features of WebAssembly that guests must not use. Apps that use one are rejected.</summary>
+    /// <value>Default: <see cref="Wasm.WasmFeatures.None"/>.</value>
+    public Wasm.WasmFeatures WasmDisabledFeatures { get; set; }
+
     /// <summary>
     /// Maximum number of WebAssembly instances. The node reserves address space for all of them.
     /// </summary>

@@ -297,6 +297,7 @@ public static class WaverlessServiceCollectionExtensions
                 TempBytesMax = Options(provider).WasmTempBytesMax,
                 CacheFolder = provider.GetRequiredService<NodeFolders>().CompiledCode,
                 InstancesMax = Options(provider).WasmInstancesMax,
+                DisabledFeatures = Options(provider).WasmDisabledFeatures,
             },
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<ILogger<WasmFunctionRuntime>>()

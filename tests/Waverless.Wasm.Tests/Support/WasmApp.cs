@@ -59,6 +59,34 @@ internal sealed class WasmApp : IAsyncDisposable
         }
     }
 
+    internal static async Task<WasmApp> LoadManifestAsync(
+        byte[] wasm,
+        string yaml,
+        WasmOptions? options = null,
+        TimeProvider? time = null,
+        string? filesFolder = null
+    )
+    {
+        var manifest = ManifestReader.Parse(yaml, "app.yaml", "app").Single();
+        var version = new AppVersion(
+            AppPackage.Create(manifest, [new("app.wasm", wasm)]),
+            filesFolder
+        );
+        var runtime = NewRuntime(options, time);
+        try
+        {
+            return new(runtime, version, await runtime.LoadAsync(version, default))
+            {
+                Time = time ?? TimeProvider.System,
+            };
+        }
+        catch
+        {
+            runtime.Dispose();
+            throw;
+        }
+    }
+
     internal static WasmFunctionRuntime NewRuntime(
         WasmOptions? options = null,
         TimeProvider? time = null,
