@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using Waverless.Cli.Hosts;
-using Waverless.Cli.New;
 
 namespace Waverless.Cli;
 
@@ -9,14 +7,14 @@ public sealed class NewCommandTests(ToolNode node) : IClassFixture<ToolNode>
     /// <summary>
     /// Languages whose build downloads no packages. <see cref="PackedToolTests"/> tests the others.
     /// </summary>
-    public static TheoryData<string> Languages => ["python", "node", "java", "c", "rust"];
+    public static TheoryData<string> Languages =>
+        ["python", "node", "java", "c", "rust", "go", "assemblyscript", "javascript"];
 
     [FullRunTheory]
     [MemberData(nameof(Languages))]
     public async Task A_new_app_runs_with_the_suggested_commands(string language)
     {
-        var template = AppTemplate.All.Single(one => one.Language == language);
-        Assert.SkipUnless(CanBuild(template), $"{language} cannot be built on this machine.");
+        await Toolchain.RequireAsync(language);
 
         var made = await node.Tool.RunAsync("new", language, $"my_{language}", "--json");
         var next = made.Ends(ExitCode.Ok).Json.GetProperty("next").EnumerateArray();
@@ -27,7 +25,7 @@ public sealed class NewCommandTests(ToolNode node) : IClassFixture<ToolNode>
             last =
                 words[0] == "waverless"
                     ? (await node.Tool.RunAsync(words[1..])).Ends(ExitCode.Ok).Out
-                    : await ShellAsync(command);
+                    : await Toolchain.RunAsync(node.Tool.Folder, command);
         }
 
         Assert.Equal("hello Ada", last);
@@ -78,44 +76,4 @@ public sealed class NewCommandTests(ToolNode node) : IClassFixture<ToolNode>
     [Fact]
     public async Task A_reserved_app_name_is_a_usage_error() =>
         (await node.Tool.RunAsync("new", "python", "health")).Ends(ExitCode.Usage);
-
-    private static bool CanBuild(AppTemplate template)
-    {
-        var folders = Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator);
-        return template.Programs.All(names =>
-                names
-                    .Split('|')
-                    .Any(name => folders.Any(folder => File.Exists(Path.Combine(folder, name))))
-            ) && (template.Language != "rust" || HasRustTarget());
-    }
-
-    private static bool HasRustTarget()
-    {
-        var start = new ProcessStartInfo("rustc")
-        {
-            ArgumentList = { "--print", "target-libdir", "--target", "wasm32-unknown-unknown" },
-            RedirectStandardOutput = true,
-        };
-        using var rustc = Process.Start(start)!;
-        return Directory.Exists(rustc.StandardOutput.ReadToEnd().Trim());
-    }
-
-    private async Task<string> ShellAsync(string command)
-    {
-        var start = new ProcessStartInfo("/bin/sh")
-        {
-            ArgumentList = { "-c", command },
-            WorkingDirectory = node.Tool.Folder,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var shell = Process.Start(start)!;
-        var error = shell.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        var output = await shell.StandardOutput.ReadToEndAsync(
-            TestContext.Current.CancellationToken
-        );
-        await shell.WaitForExitAsync(TestContext.Current.CancellationToken);
-        Assert.True(shell.ExitCode == 0, $"{command}: {output}{await error}");
-        return output;
-    }
 }

@@ -161,6 +161,15 @@ public sealed class CheckTests
     }
 
     [FullRunFact]
+    public async Task Polyglot_sells_each_copy_once_with_guests_in_five_languages()
+    {
+        var output = await CheckAsync("Polyglot");
+
+        Assert.Contains("12 buyers compete for 5 copies: 5 invoiced, 7 sold-out", output);
+        Assert.Contains("All steps passed.", output);
+    }
+
+    [FullRunFact]
     public async Task PolyglotProcesses_call_each_other_in_the_installed_languages()
     {
         var output = await CheckAsync("PolyglotProcesses");

@@ -33,7 +33,9 @@ internal sealed record AppTemplate(
         new("java", ["java", "javac"], ["NAME/build.sh"]),
         new("c", [AnyVersion("clang"), AnyVersion("wasm-ld")], ["NAME/build.sh"]),
         new("rust", ["cargo"], ["NAME/build.sh"]),
+        new("go", ["go"], ["NAME/build.sh"]),
         new("assemblyscript", ["npx"], ["NAME/build.sh"]),
+        new("javascript", ["npx"], ["NAME/build.sh"]),
     ];
 
     /// <summary>

@@ -1,6 +1,8 @@
 #!/bin/sh
-# Builds app.wasm, the file that is deployed. Needs Node.js 20. npx downloads the compiler.
+# Builds app.wasm, the file that is deployed. Needs Node.js 20. If the compiler is not in the PATH,
+# npx downloads it.
 set -eu
 cd "$(dirname -- "$0")"
-npx --yes --package=assemblyscript@0.28 asc assembly/index.ts \
-  --outFile app.wasm --optimize --runtime stub --use abort=
+set -- asc assembly/index.ts --outFile app.wasm --optimize
+command -v asc >/dev/null || set -- npx --yes --package=assemblyscript@0.28 "$@"
+"$@"

@@ -1,21 +1,9 @@
 // Greets the caller and stores the latest name in a key. app.yaml defines the triggers.
-#include "waverless.h"
+#include "waverless/platform.h"
 
-#define GREETING "hello "
-
-WV_EXPORT(hello) void hello(const char *name, uint32_t len) {
-  if (len == 0) {
-    name = "world";
-    len = 5;
-  }
-
-  WV_BATCH(batch, 1);  // up to one operation
-  wv_set(&batch, WV_KEY("greeting_last"), name, len);
-  wv_run(&batch);
-
-  uint32_t begin = sizeof(GREETING) - 1;
-  char *answer = wv_alloc(begin + len);
-  wv_copy(answer, GREETING, begin);
-  wv_copy(answer + begin, name, len);
-  wv_result(answer, begin + len);
+WV_EXPORT(hello) void hello(void) {
+  wv_bytes name = wv_payload();
+  if (name.len == 0) name = WV_TEXT("world");
+  WV_TRY(wv_kv_set(WV_NO_BATCH, WV_TEXT("greeting_last"), name, 0));
+  wv_respond(wv_concat(WV_TEXT("hello "), name));
 }

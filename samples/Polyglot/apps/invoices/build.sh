@@ -1,0 +1,6 @@
+#!/bin/sh
+# Builds app.wasm. Needs Go 1.24 or newer.
+set -eu
+cd "$(dirname -- "$0")"
+GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -buildvcs=false -trimpath -ldflags=-s -o app.wasm
+chmod -x app.wasm

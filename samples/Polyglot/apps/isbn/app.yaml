@@ -1,0 +1,3 @@
+fns:
+  check:
+    rpc:

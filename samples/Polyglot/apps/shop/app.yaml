@@ -1,0 +1,15 @@
+fns:
+  order:
+    http.post: {call: indirect}
+    sends: [stock/reserve]
+    kvs:
+      order_{}: [set]
+  orders:
+    http.get: {paths: true}
+    kvs:
+      order_{}: [get]
+      "@invoices/invoice_{}": [get]
+  update:
+    messages:
+    kvs:
+      order_{}: [get, set]

@@ -1,0 +1,3 @@
+module waverless
+
+go 1.24

@@ -1,0 +1,5 @@
+import './src/globals.js';
+
+export * from './platform.js';
+export { app } from './src/app.js';
+export { Response } from './src/http.js';
