@@ -70,11 +70,11 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         CheckedGuest? guest = null;
 
         // A cached module is loaded on this thread, because loading is faster than a thread switch.
-        return Load(version, ref guest, canCompile: false)
+        return Load(version, ref guest, canCompile: false, ct)
             ?? await Compilations.RunAsync(
                 version.App,
                 version.Package.Files[Artifact].Length,
-                () => Load(version, ref guest, canCompile: true)!,
+                () => Load(version, ref guest, canCompile: true, ct)!,
                 ct
             );
     }
@@ -92,7 +92,12 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     /// <summary>
     /// Loads an app. Returns null if the module is not cached and must not be compiled.
     /// </summary>
-    private LoadedWasmApp? Load(AppVersion version, ref CheckedGuest? guest, bool canCompile)
+    private LoadedWasmApp? Load(
+        AppVersion version,
+        ref CheckedGuest? guest,
+        bool canCompile,
+        CancellationToken ct
+    )
     {
         if (!IsIncluded)
         {
@@ -123,6 +128,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
                 DisabledFeatures = _options.DisabledFeatures,
                 Time = _time,
                 Logger = _logger,
+                Cancellation = ct,
                 CreateApp = (module, bound) =>
                     new(engine, module, bound, version, _options, _time)
                     {

@@ -38,6 +38,9 @@ internal readonly record struct PoolPlan(int Slots, ulong SlotBytes)
     /// <summary>Size of a table in elements if the process cannot commit enough memory for more.</summary>
     internal const int TableElementsSmall = 20_000;
 
+    /// <summary>Size of a table on Windows, where unused tables count against the commit limit.</summary>
+    private const int TableElementsWindows = 50_000;
+
     internal bool IsPooled => Slots > 0;
 
     /// <summary>Number of tables in the pool. Most components have two tables.</summary>
@@ -46,10 +49,13 @@ internal readonly record struct PoolPlan(int Slots, ulong SlotBytes)
     /// <summary>
     /// Returns the maximum size of a table. Wasmtime maps all tables as writable when it creates the pool.
     /// </summary>
-    internal int ChooseTableElements(Func<ulong, bool> canCommit) =>
-        canCommit(4UL * Tables * WasmEngine.TableElementsMax * sizeof(long))
-            ? WasmEngine.TableElementsMax
-            : TableElementsSmall;
+    internal int ChooseTableElements(Func<ulong, bool> canCommit)
+    {
+        var wanted = OperatingSystem.IsWindows()
+            ? TableElementsWindows
+            : WasmEngine.TableElementsMax;
+        return canCommit(2UL * Tables * (ulong)wanted * sizeof(long)) ? wanted : TableElementsSmall;
+    }
 
     /// <summary>Total address space of the pool in bytes.</summary>
     internal ulong TotalBytes =>

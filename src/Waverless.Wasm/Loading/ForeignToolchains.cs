@@ -39,7 +39,7 @@ internal static class ForeignToolchains
                 "key-value.",
                 "fermyon:spin",
             ],
-            "It uses Spin's old interface. Build it as a wasi:http component, with Spin SDK 2.2 or later."
+            "It uses Spin's old interface. Build it as a wasi:http component, with Spin SDK 3.0 or later."
         ),
         (
             ["__wbindgen", "wbg."],

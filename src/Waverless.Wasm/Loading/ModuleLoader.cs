@@ -21,6 +21,8 @@ internal sealed class ModuleLoader(AppPackage package, CheckedGuest guest)
 
     internal required TimeProvider Time { get; init; }
 
+    internal CancellationToken Cancellation { get; init; }
+
     internal required ILogger Logger { get; init; }
 
     /// <summary>Creates an app that owns the module and one reference to the engine.</summary>
@@ -122,12 +124,17 @@ internal sealed class ModuleLoader(AppPackage package, CheckedGuest guest)
 
     private CompiledModule TakeSnapshot(WasmModule source)
     {
+        // A large guest continues after its caller has left, so that a retry finds it in the cache.
+        var ct =
+            package.Files[WasmFunctionRuntime.Artifact].Length < Compiling.CompileQueue.LargeBytes
+                ? Cancellation
+                : default;
         var plan = new SnapshotPlan(package.Manifest, source, guest.Binding);
         var probe = new SnapshotProbe(plan);
         var app = Link(Compile(probe.Module), guest.Binding);
         try
         {
-            var (initialized, state) = new Initialization(plan, probe, app, Engine).Run(Logger);
+            var (initialized, state) = new Initialization(plan, probe, app, Engine).Run(Logger, ct);
             var module = Compile(initialized);
             module.Metadata = state;
             return module;

@@ -37,7 +37,7 @@ internal sealed class Initialization(
     private GuestInstance _instance;
 
     /// <exception cref="SnapshotException">The initialization failed, or cannot be shared.</exception>
-    internal (WasmModule Module, byte[] State) Run(ILogger logger)
+    internal (WasmModule Module, byte[] State) Run(ILogger logger, CancellationToken ct)
     {
         (WasmModule, byte[]) result = default;
         ExceptionDispatchInfo? failure = null;
@@ -50,6 +50,7 @@ internal sealed class Initialization(
         };
         thread.Start();
         thread.Join();
+        ct.ThrowIfCancellationRequested();
         failure?.Throw();
         return result;
 
@@ -62,7 +63,7 @@ internal sealed class Initialization(
         {
             try
             {
-                result = RunGuest(new InitializationHost(plan.Manifest.Name, logger));
+                result = RunGuest(new InitializationHost(plan.Manifest.Name, logger), ct);
             }
             catch (Exception e)
             {
@@ -71,16 +72,13 @@ internal sealed class Initialization(
         }
     }
 
-    private (WasmModule, byte[]) RunGuest(InitializationHost host)
+    private (WasmModule, byte[]) RunGuest(InitializationHost host, CancellationToken ct)
     {
         var guest = engine.Contexts.Rent();
         engine.Ticker.Enter(guest.Activity);
         try
         {
-            // Like the compilation, this continues after its caller has left, to fill the cache.
-            guest.Begin(app, CreateCall(), host, CancellationToken.None);
-            var calls = guest.States.Get<InitializationCalls>();
-            calls.Manifest = plan.Manifest;
+            var calls = Begin(guest, host, ct);
             var probed = Initialize(guest);
             CheckStreamsAndFiles(guest);
             var start = RenewSeeds(probed, calls.RandomCalls);
@@ -88,7 +86,18 @@ internal sealed class Initialization(
             // Go's collector reads the date for its statistics.
             var hasDate = plan.Go is null ? calls.HasReadDate : probed.HasCalled(GoProgram.Now);
             var state = SnapshotState.Save(guest, plan.Binding, hasDate && plan.Resume is null);
-            return (new SnapshotWriter(plan, probed).Write(start), state);
+            var module = new SnapshotWriter(plan, probed).Write(start);
+            if (plan.Request is not null)
+            {
+                // Some components can handle only one request, so every instance of the snapshot would fail.
+                guest.End();
+                Begin(guest, host, ct);
+                new SnapshotState(state, plan.Binding, app.Time).Restore(guest);
+                _instance.Bind(guest);
+                SendRequest(guest, "a request after the warm-up");
+            }
+
+            return (module, state);
         }
         finally
         {
@@ -129,17 +138,33 @@ internal sealed class Initialization(
             throw Failed(guest, failure);
         }
 
-        if (
-            plan.Request is not null
-            && plan.Binding.Component!.Run(guest, _instance, out failure)
-                is var result
-                    and not { IsCompleted: true }
-        )
+        if (plan.Request is not null)
         {
-            throw Failed(guest, failure, result);
+            SendRequest(guest, "the warm-up request");
         }
 
         return probed;
+    }
+
+    private InitializationCalls Begin(
+        GuestContext guest,
+        InitializationHost host,
+        CancellationToken ct
+    )
+    {
+        guest.Begin(app, CreateCall(), host, ct);
+        var calls = guest.States.Get<InitializationCalls>();
+        calls.Manifest = plan.Manifest;
+        return calls;
+    }
+
+    private void SendRequest(GuestContext guest, string step)
+    {
+        var result = plan.Binding.Component!.Run(guest, _instance, out var failure);
+        if (result is not { IsCompleted: true })
+        {
+            throw Failed(guest, failure, result, step);
+        }
     }
 
     private bool Call(string? export, out NativeFailure failure)
@@ -157,7 +182,8 @@ internal sealed class Initialization(
     private SnapshotException Failed(
         GuestContext guest,
         in NativeFailure failure,
-        InvocationResult? known = null
+        InvocationResult? known = null,
+        string step = "the initialization"
     )
     {
         var result = known ?? InvocationOutcome.Of(guest, _instance, _smallest, failure);
@@ -165,7 +191,7 @@ internal sealed class Initialization(
             ?? new(
                 result.Status == InvocationStatus.TimedOut
                     ? $"the initialization did not end within {Timeout.TotalSeconds} seconds. Shorten it"
-                    : $"the initialization failed: {result.Error ?? "The guest exited."}\nFix the failure"
+                    : $"{step} failed: {result.Error ?? "The guest exited."}\nFix the failure"
             );
     }
 

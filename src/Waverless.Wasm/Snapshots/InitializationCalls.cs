@@ -80,12 +80,11 @@ internal sealed class InitializationCalls : IGuestState
                 HasReadDate = true;
                 return null;
             case "environ_get" or "environ_sizes_get" or "get-environment":
-                return GuestVariables.Of(guest).Count > first.Env.Count
-                    || (
-                        guest.App.Abi == GuestAbi.Command
-                        && all.Any(other => other.Wasi?.HasCleanEnvironment != true)
-                    )
-                        ? "read the environment, which contains the request of a command. If the program needs "
+                var isCommand = guest.App.Abi == GuestAbi.Command;
+                return isCommand && all.Any(other => !other.Secrets.IsEmpty)
+                        ? "read the environment, which contains the secrets of a command. Remove 'secrets'"
+                    : isCommand && all.Any(other => other.Wasi?.HasCleanEnvironment != true)
+                        ? "read the environment, which holds the request of a command. If the program needs "
                             + "only standard input, set 'wasi: {clean_env: true}'. Otherwise, export its "
                             + "functions (in Go: go:wasmexport and -buildmode=c-shared)"
                     : all.Any(other => !other.Env.SequenceEqual(first.Env))

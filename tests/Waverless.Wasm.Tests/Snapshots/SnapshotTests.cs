@@ -149,6 +149,39 @@ public sealed class SnapshotTests : IDisposable
         Assert.Contains(reason, e.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("(call $env (i32.const 0) (i32.const 8))", "", "clean_env")]
+    [InlineData("(call $env (i32.const 0) (i32.const 8))", "wasi: {clean_env: true}", null)]
+    [InlineData(
+        "(call $fd_read (i32.const 0) (i32.const 0) (i32.const 1) (i32.const 8))",
+        "",
+        "standard input"
+    )]
+    public async Task A_command_is_rejected_only_if_its_warm_up_reads_the_request(
+        string call,
+        string setting,
+        string? reason
+    )
+    {
+        var wasm = Wat.Assemble(
+            $"""
+            (module {Imports} {Guests.Prelude} {Guests.Integers(0, 32, 3)}
+              (func (export "_start") unreachable) (func (export "wizer.initialize") (drop {call}))
+              (func (export "wizer.resume") {Count("(i32.const 7)")}))
+            """
+        );
+        var loading = WasmApp.LoadManifestAsync(wasm, $"{Manifest}\n{setting}");
+        if (reason is not null)
+        {
+            var e = await Assert.ThrowsAsync<AppRejectedException>(() => loading);
+            Assert.Contains(reason, e.Message, StringComparison.Ordinal);
+            return;
+        }
+
+        await using var app = await loading;
+        Assert.Equal(7, (await CallAsync(app)).Length);
+    }
+
     [Fact]
     public async Task An_endless_initialization_rejects_the_app()
     {
