@@ -163,6 +163,13 @@ public sealed class WaverlessOptions
     public int GuestThreadsMax { get; set; } = 256;
 
     /// <summary>
+    /// Maximum number of further threads. Functions with few threads get them while other functions
+    /// occupy all of <see cref="GuestThreadsMax"/>, for example by waiting for a slow server.
+    /// </summary>
+    /// <value>Default: 256. From 0 to 4,096. Lower if <see cref="WasmInstancesMax"/> is too low.</value>
+    public int SpareGuestThreadsMax { get; set; } = 256;
+
+    /// <summary>
     /// Number of threads that the events of .NET functions may block. At this number, further events of
     /// the blocking functions wait. The node adds at most twice as many threads to the thread pool.
     /// </summary>

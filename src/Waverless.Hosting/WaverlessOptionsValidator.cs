@@ -32,6 +32,13 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
         var defects = new List<string>();
         Check(defects, nameof(options.AttemptsMax), options.AttemptsMax, 100);
         Check(defects, nameof(options.GuestThreadsMax), options.GuestThreadsMax, 4_096);
+        Check(
+            defects,
+            nameof(options.SpareGuestThreadsMax),
+            options.SpareGuestThreadsMax,
+            4_096,
+            min: 0
+        );
         Check(defects, nameof(options.EventThreadsMax), options.EventThreadsMax, 8_192);
         Check(defects, nameof(options.WasmInstancesMax), options.WasmInstancesMax, 10_000);
         if (options.JoinPort is { } port)
@@ -188,11 +195,16 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
         }
     }
 
-    private static void Check(List<string> defects, string key, int value, int max)
+    private static void Check(List<string> defects, string key, int value, int max, int min = 1)
     {
-        if (value < 1 || value > max)
+        if (value < min || value > max)
         {
-            Add(defects, key, value, string.Create(CultureInfo.InvariantCulture, $"1 to {max}"));
+            Add(
+                defects,
+                key,
+                value,
+                string.Create(CultureInfo.InvariantCulture, $"{min} to {max}")
+            );
         }
     }
 

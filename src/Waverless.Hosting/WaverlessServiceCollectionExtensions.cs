@@ -117,7 +117,7 @@ public static class WaverlessServiceCollectionExtensions
         AddHealth(services);
         services.AddSingleton(provider =>
             ThreadMetrics.Observe(
-                new GuestThreads(Options(provider).GuestThreadsMax, Environment.ProcessorCount),
+                CreateGuestThreads(Options(provider)),
                 provider.GetRequiredService<IMeterFactory>()
             )
         );
@@ -182,6 +182,18 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton(IndexBuilds.CreateCatalog);
         services.AddHostedService<NodeLifetime>();
         services.AddHostedService<IndexBuilds>();
+    }
+
+    private static GuestThreads CreateGuestThreads(WaverlessOptions options)
+    {
+        // Each thread needs an instance, and so does each guest that runs on its caller's thread.
+        var (threads, cores) = (options.GuestThreadsMax, Environment.ProcessorCount);
+        var spare = Math.Clamp(
+            options.WasmInstancesMax - threads - cores,
+            0,
+            options.SpareGuestThreadsMax
+        );
+        return new(threads, cores, spareMax: spare);
     }
 
     private static void AddViews(IServiceCollection services)
@@ -305,6 +317,7 @@ public static class WaverlessServiceCollectionExtensions
         {
             Services = provider,
         });
+        services.AddSingleton(new HttpSenders());
         services.AddSingleton(provider => new OutboundClient(provider));
         services.AddSingleton<IFunctionRuntime>(provider => new ProcessFunctionRuntime(
             Options(provider).Processes,

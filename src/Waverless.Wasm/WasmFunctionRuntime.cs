@@ -9,6 +9,7 @@ using Waverless.Wasm.Files;
 using Waverless.Wasm.Loading;
 using Waverless.Wasm.Modules;
 using Waverless.Wasm.Native;
+using Waverless.Wasm.Settings;
 
 namespace Waverless.Wasm;
 
@@ -66,6 +67,18 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     public bool Recognizes(AppPackage package) => package.Files.ContainsKey(Artifact);
 
     public async ValueTask<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct)
+    {
+        var warnings = SettingRules.Check(version.Package, Services);
+        var app = (LoadedWasmApp)await LoadCodeAsync(version, ct);
+        foreach (var warning in warnings.Concat(app.Settings.LoadSecrets(version.Package.Manifest)))
+        {
+            Outbound.Log.HostSettingMissing(_logger, version.App, warning);
+        }
+
+        return app;
+    }
+
+    private async ValueTask<ILoadedApp> LoadCodeAsync(AppVersion version, CancellationToken ct)
     {
         CheckedGuest? guest = null;
 

@@ -122,6 +122,8 @@ internal static class LogId
     public const int PackageNotStored = 5003;
     public const int CommandNotReused = 5004;
     public const int MoreRequestsRefused = 5005;
+    public const int OutboundHandlerFailed = 5030;
+    public const int HostSettingMissing = 5031;
     public const int CircuitOpened = 2100;
     public const int LimitUnusable = 2103;
     public const int CreditFailed = 2104;

@@ -16,7 +16,8 @@ namespace Waverless.AspNetCore.Functions;
 internal sealed class FunctionCalls(
     NodeAccess node,
     CallerIdentity callers,
-    CarriedServices? carried
+    CarriedServices? carried,
+    HttpSenders senders
 )
 {
     /// <summary>Calls a function and writes its response.</summary>
@@ -197,6 +198,9 @@ internal sealed class FunctionCalls(
         var request = new InvocationRequest(function.Address, payload)
         {
             Target = function,
+            Sender = senders.IsUsed
+                ? senders.Take(context.Request.Headers[HttpSenders.Header])
+                : null,
             Trigger = TriggerKind.Http,
             WaitForCascade = call.Query.WaitForCascade,
             PartitionKey = call.Partition,

@@ -32,7 +32,12 @@ internal static class FunctionRoutes
         var endpoint = new FunctionEndpoint(
             node,
             new DirectCalls(node, callers, options.DirectSilenceMax),
-            new FunctionCalls(node, callers, routes.ServiceProvider.GetService<CarriedServices>()),
+            new FunctionCalls(
+                node,
+                callers,
+                routes.ServiceProvider.GetService<CarriedServices>(),
+                routes.ServiceProvider.GetRequiredService<HttpSenders>()
+            ),
             own
         );
         var known = new RouteValueDictionary();

@@ -359,6 +359,8 @@ internal sealed class GuestEvent(
     : TaskCompletionSource<FunctionOutcome>(TaskCreationOptions.RunContinuationsAsynchronously),
         IThreadWork
 {
+    public ThreadShare Share => call.Invocation.ThreadShare;
+
     public void Run()
     {
         if (call.Cancellation.IsCancellationRequested)

@@ -3,6 +3,8 @@ namespace Waverless.Concurrency;
 /// <summary>Work that runs on a dedicated thread.</summary>
 internal interface IThreadWork
 {
+    ThreadShare Share => default;
+
     /// <summary>Runs the work. Must not throw.</summary>
     void Run();
 }
@@ -25,6 +27,9 @@ internal interface IGuestThreads
 
     /// <summary>Maximum number of threads.</summary>
     int ThreadsMax => int.MaxValue;
+
+    /// <summary>Whether a function gets a thread even if other functions have all regular threads.</summary>
+    bool HasSpareThreads => false;
 
     /// <summary>Number of processor permits in use.</summary>
     int Active => 0;

@@ -97,6 +97,21 @@ internal sealed class HistoryRecorder(
         }
 
         var output = HistoryPayload.OfResponse(result, isFull ? function.Sensitive : null, secrets);
+        if (isFull && function.App.Loaded.Traits.Secrets is { } mask)
+        {
+            if (mask.Apply(input.Bytes) is { } masked)
+            {
+                (input, isMasked) = (input with { Bytes = new(masked) }, true);
+            }
+
+            output = mask.Apply(output.Bytes) is { } shown
+                ? output with
+                {
+                    Bytes = new(shown),
+                }
+                : output;
+        }
+
         var ended = failure ?? result;
         return new HistoryEntry
         {

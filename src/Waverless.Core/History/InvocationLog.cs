@@ -110,7 +110,8 @@ internal sealed class InvocationLog(
             _secrets = secrets = InvocationSecrets.Of(call, catalog, Buffered?.Value);
         }
 
-        return secrets?.Mask(text) ?? text;
+        text = secrets?.Mask(text) ?? text;
+        return function.App.Loaded.Traits.Secrets?.Apply(text) ?? text;
     }
 
     /// <summary>Masks the sensitive values in the error of a result, and shortens its stack trace.</summary>

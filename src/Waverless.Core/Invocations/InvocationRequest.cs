@@ -147,6 +147,13 @@ public sealed class InvocationRequest
     /// </summary>
     internal RequestValues? Values { get; init; }
 
+    /// <summary>Guest on this node that has sent the HTTP request. Null if there is none.</summary>
+    internal HttpSender? Sender
+    {
+        get => _rare?.Sender;
+        init => _rare = value is null ? _rare : (_rare ?? new()) with { Sender = value };
+    }
+
     /// <summary>
     /// Receives a streamed response. Null if the response must be complete before it is sent.
     /// </summary>
@@ -251,6 +258,7 @@ public sealed class InvocationRequest
         IResponseSink? Sink = null,
         long? StreamBytes = null,
         string? PathBase = null,
+        HttpSender? Sender = null,
         TraceRef Flow = default
     );
 }

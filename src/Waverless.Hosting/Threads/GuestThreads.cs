@@ -20,12 +20,16 @@ namespace Waverless.Hosting.Threads;
 /// A released permit goes directly to the next thread. A permit is therefore never free while a
 /// resuming or yielding thread needs one.
 /// </remarks>
-/// <param name="threadsMax">Maximum number of threads.</param>
+/// <param name="threadsMax">Maximum number of regular threads.</param>
 /// <param name="permits">Maximum number of threads that compute at the same time.</param>
 /// <param name="idleTimeout">Time after which a parked thread ends. Null for 30 s.</param>
-internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTimeout = null)
-    : IGuestThreads,
-        IDisposable
+/// <param name="spareMax">Maximum number of further threads. See <see cref="GuestQueue"/>.</param>
+internal sealed class GuestThreads(
+    int threadsMax,
+    int permits,
+    TimeSpan? idleTimeout = null,
+    int spareMax = 0
+) : IGuestThreads, IDisposable
 {
     /// <summary>Maximum number of work items that wait for a thread.</summary>
     public const int QueueMax = 65_536;
@@ -42,7 +46,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
 
     private readonly TimeSpan _idleTimeout = idleTimeout ?? TimeSpan.FromSeconds(30);
     private readonly Lock _lock = new();
-    private readonly Queue<IThreadWork> _queue = new();
+    private readonly GuestQueue _queue = new(threadsMax, spareMax);
     private readonly List<ThreadParker> _parked = [];
     private readonly Queue<ThreadParker> _resuming = new();
     private readonly Queue<ThreadParker> _yielding = new();
@@ -65,7 +69,9 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
 
     public int Slots => permits;
 
-    public int ThreadsMax => threadsMax;
+    public int ThreadsMax => threadsMax + spareMax;
+
+    public bool HasSpareThreads => spareMax > 0;
 
     /// <summary>
     /// Number of threads that are running work. Threads that spin for expected work are not counted.
@@ -73,23 +79,14 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     /// </summary>
     public int Active => Math.Max(0, Volatile.Read(ref _active) - Volatile.Read(ref _spinners));
 
-    public int Queued => _queue.Count;
+    public int Queued => _queue.Length;
 
     public bool IsCrowded => _yielding.Count >= 4 * permits;
 
     public bool IsGuestThread => t_owner == this;
 
     /// <summary>Number of threads in any state.</summary>
-    public int ThreadCount
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _threads;
-            }
-        }
-    }
+    public int ThreadCount => Volatile.Read(ref _threads);
 
     /// <summary>Number of permits in use.</summary>
     public int ActiveCount
@@ -106,16 +103,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     /// <summary>
     /// Number of threads whose host call has returned and that wait for a permit.
     /// </summary>
-    public int ResumingCount
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _resuming.Count;
-            }
-        }
-    }
+    public int ResumingCount => _resuming.Count;
 
     public bool TryEnterInline()
     {
@@ -136,7 +124,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
         bool start;
         lock (_lock)
         {
-            if (_disposed || _queue.Count >= QueueMax)
+            if (_disposed || _queue.Length >= QueueMax)
             {
                 return false;
             }
@@ -154,7 +142,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
         ThreadParker woken;
         lock (_lock)
         {
-            var isNeeded = _spinners == 0 && _queue.Count == 0 && !_disposed;
+            var isNeeded = _spinners == 0 && _queue.Ready == 0 && !_disposed;
             if (!isNeeded || _active >= permits || _parked.Count == 0)
             {
                 return;
@@ -231,7 +219,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
         lock (_lock)
         {
             _disposed = true;
-            if (_queue.Count == 0)
+            if (_queue.Ready == 0)
             {
                 DismissParked();
             }
@@ -259,14 +247,14 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
             return resumed;
         }
 
-        if (IsNewWorkNext(_queue.Count - _spinners))
+        if (IsNewWorkNext(_queue.Ready - _spinners))
         {
             if (_parked.Count > 0)
             {
                 return TakeParked();
             }
 
-            if (_threads < threadsMax)
+            if (_threads < ThreadsMax)
             {
                 _threads++;
                 _active++;
@@ -302,16 +290,15 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     private bool IsNewWorkNext(int waiting) =>
         waiting > 0 && (_yielding.Count == 0 || !_wasWorkLast);
 
-    private bool TryTakeWork([NotNullWhen(true)] out IThreadWork? work)
+    private bool TryTakeWork(ref GuestQueue.Ticket ticket)
     {
-        work = null;
-        if (!IsNewWorkNext(_queue.Count))
+        if (!IsNewWorkNext(_queue.Ready))
         {
             return false;
         }
 
         _wasWorkLast = true;
-        work = _queue.Dequeue();
+        ticket = _queue.Dequeue();
         return true;
     }
 
@@ -385,6 +372,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
         var parking = new ThreadParker();
         t_owner = this;
         t_parking = parking;
+        GuestQueue.Ticket ticket = default;
         do
         {
             if (parking.IsSpinner)
@@ -392,9 +380,9 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
                 SpinForWork(parking);
             }
 
-            while (TryTake(parking, out var work))
+            while (TryTake(parking, ref ticket))
             {
-                work.Run();
+                ticket.Work.Run();
             }
         } while (Park(parking));
     }
@@ -421,22 +409,24 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     {
         lock (_lock)
         {
-            return _disposed || _queue.Count + _resuming.Count + _yielding.Count > 0;
+            return _disposed || _queue.Ready + _resuming.Count + _yielding.Count > 0;
         }
     }
 
     /// <summary>
-    /// Takes a work item. If there is none, releases the permit and parks or ends the thread.
+    /// Replaces finished work. Without more work, releases the permit and parks or ends the thread.
     /// </summary>
-    private bool TryTake(ThreadParker parking, [NotNullWhen(true)] out IThreadWork? work)
+    private bool TryTake(ThreadParker parking, ref GuestQueue.Ticket ticket)
     {
         ThreadParker? resumed;
         lock (_lock)
         {
+            _queue.End(ref ticket);
+
             // Resuming threads have priority over new work.
             if (!_resuming.TryDequeue(out resumed))
             {
-                if (TryTakeWork(out work))
+                if (TryTakeWork(ref ticket))
                 {
                     return true;
                 }
@@ -447,10 +437,9 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
                 }
             }
 
-            work = null;
             parking.Reset();
             _parked.Add(parking);
-            if (_disposed && _queue.Count == 0)
+            if (_disposed && _queue.Ready == 0)
             {
                 DismissParked();
             }

@@ -97,6 +97,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
         Traits = Traits.WithHttp(version.Package.Manifest, module.Shape, binding);
         Traits = Component?.AddTraits(Traits, version.Package.Manifest) ?? Traits;
         _initializer = binding.Initializer is { } name ? Encoding.UTF8.GetBytes(name) : null;
+        Traits = Traits.WithSettings(version.Package.Manifest);
         _name = version.App;
         Time = time;
     }
@@ -123,7 +124,9 @@ internal sealed class LoadedWasmApp : ILoadedApp
     internal TempSpace TempSpace { get; init; } = new(0);
 
     internal AppSettings Settings =>
-        field ?? Interlocked.CompareExchange(ref field, new(_name, Services), null) ?? field;
+        field
+        ?? Interlocked.CompareExchange(ref field, new(_name, Services, Traits.Secrets), null)
+        ?? field;
 
     internal TimeProvider Time { get; }
 

@@ -71,7 +71,13 @@ internal sealed class GuestOutbound : IGuestState
     }
 
     private static OutboundSession SessionOf(GuestContext guest) =>
-        guest.States.Get<GuestOutbound>()._session ??= OutboundClient
-            .Of(guest.App.Services)
-            .Begin(guest.Call, guest.App.Time, guest.Cancellation);
+        guest.States.Get<GuestOutbound>()._session ??= new(
+            OutboundClient.Of(guest.App.Services),
+            guest.Call,
+            guest.App.Time,
+            guest.Cancellation
+        )
+        {
+            Turn = (guest.Host as INodeHost)?.ExclusiveTurn,
+        };
 }

@@ -11,13 +11,13 @@ internal static partial class Log
     [LoggerMessage(
         5030,
         LogLevel.Warning,
-        "A request of '{Function}' to {Destination} failed in a handler of the host's HTTP client."
+        "A request of '{Function}' to {Destination} failed in a handler of the host's HTTP client: {Error}"
     )]
     internal static partial void OutboundHandlerFailed(
         ILogger logger,
-        Exception exception,
         FunctionAddress function,
-        Destination destination
+        Destination destination,
+        string error
     );
 
     [LoggerMessage(5031, LogLevel.Warning, "Some calls of app '{App}' will fail. {Reason}")]

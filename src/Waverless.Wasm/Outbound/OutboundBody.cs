@@ -103,7 +103,7 @@ internal sealed class OutboundBody(OutboundSession session)
         }
     }
 
-    /// <summary>Assigns the body to its request. Returns the bytes, or null if the body is streamed.</summary>
+    /// <summary>Assigns the body to its request. Returns the bytes, or null for a stream.</summary>
     internal ReadOnlyMemory<byte>? Attach(long? length)
     {
         lock (_lock)

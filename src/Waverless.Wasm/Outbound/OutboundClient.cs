@@ -5,7 +5,6 @@ using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Primitives;
-using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Wasm.Settings;
 
@@ -25,7 +24,7 @@ internal sealed class OutboundClient(IServiceProvider? services) : IDisposable
     private HttpMessageHandler? _chain;
     private GuardedHandler? _guard;
 
-    internal OutboundNetwork Network { get; init; } = OutboundNetwork.Sockets;
+    internal HttpSenders? Senders { get; } = services?.GetService<HttpSenders>();
 
     internal OutboundMetrics Metrics { get; } = new(services?.GetService<IMeterFactory>());
 
@@ -35,10 +34,6 @@ internal sealed class OutboundClient(IServiceProvider? services) : IDisposable
 
     internal static OutboundClient Of(IServiceProvider? services) =>
         services?.GetRequiredService<OutboundClient>() ?? WithoutHost;
-
-    /// <summary>Begins the requests of a run. The caller disposes the session when the run ends.</summary>
-    internal OutboundSession Begin(Invocation call, TimeProvider time, CancellationToken ct) =>
-        new(this, call, time, ct);
 
     /// <summary>Creates the factory's client. Its chain of handlers ends with the guard.</summary>
     /// <remarks>With <see cref="IHttpClientFactory"/> itself, the client could get a newer chain.</remarks>
@@ -113,8 +108,9 @@ internal sealed class OutboundClient(IServiceProvider? services) : IDisposable
     {
         if (_logger is not null)
         {
-            var masked = InvocationSecrets.Of(call, null, null)?.Mask(thrown) ?? thrown;
-            Log.OutboundHandlerFailed(_logger, masked, call.Address, destination);
+            var text = thrown.ToString();
+            text = call.App?.Loaded.Traits.Secrets?.Apply(text) ?? text;
+            Log.OutboundHandlerFailed(_logger, call.Address, destination, text);
         }
 
         return new(

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
 using Waverless.Diagnostics;
+using Waverless.Invocations;
 
 namespace Waverless.Wasm.Outbound;
 
@@ -151,13 +153,7 @@ internal sealed class OutboundExchange : IDisposable
         while (true)
         {
             Aborted.ThrowIfCancellationRequested();
-            var message = Own(
-                await client.SendAsync(
-                    Own(CreateMessage(hop)),
-                    HttpCompletionOption.ResponseHeadersRead,
-                    Aborted
-                )
-            );
+            var message = Own(await SendAsync(client, Own(CreateMessage(hop))));
             if (!_request.FollowsRedirects || hop.Redirect(message) is not { } next)
             {
                 return new(
@@ -171,6 +167,27 @@ internal sealed class OutboundExchange : IDisposable
             message.Dispose();
             _grant = _policy.Demand(_session.Call, next.Destination, redirectedBy: Destination);
             (hop, Destination) = (next, next.Destination);
+        }
+    }
+
+    private async Task<HttpResponseMessage> SendAsync(HttpClient client, HttpRequestMessage message)
+    {
+        // Any name can lead back to this node, for example through a load balancer.
+        var (senders, token) = (_session.Client.Senders, RandomNumberGenerator.GetHexString(32));
+        message.Headers.Remove(HttpSenders.Header);
+        message.Headers.Add(HttpSenders.Header, token);
+        senders?.Add(token, new(_session.Call, _session.Turn));
+        try
+        {
+            return await client.SendAsync(
+                message,
+                HttpCompletionOption.ResponseHeadersRead,
+                Aborted
+            );
+        }
+        finally
+        {
+            senders?.Take(token);
         }
     }
 

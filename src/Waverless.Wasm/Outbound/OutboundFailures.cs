@@ -7,7 +7,7 @@ namespace Waverless.Wasm.Outbound;
 internal static class OutboundFailures
 {
     /// <summary>Returns the error. Null if the exception does not come from the network.</summary>
-    /// <remarks>The exception's own text is never used, because it can contain the host's credentials.</remarks>
+    /// <remarks>The exception's text is not used, because it can contain the host's credentials.</remarks>
     internal static OutboundException? Describe(Exception thrown, Destination destination) =>
         Find<OutboundException>(thrown)
         ?? (

@@ -40,6 +40,9 @@ internal sealed class OutboundSession : IDisposable
 
     internal TimeProvider Time { get; }
 
+    /// <inheritdoc cref="HttpSender.Turn"/>
+    internal IDisposable? Turn { get; init; }
+
     internal long BufferedBytesMax =>
         Math.Clamp(Call.Function.Limits.Memory, OutboundLimits.BufferedBytesMax, 1 << 30);
 

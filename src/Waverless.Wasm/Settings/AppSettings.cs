@@ -4,17 +4,8 @@ using Waverless.Apps;
 namespace Waverless.Wasm.Settings;
 
 /// <summary>The current <c>config</c> values and secrets of an app version. Thread-safe.</summary>
-internal sealed class AppSettings(string app, IServiceProvider? services)
+internal sealed class AppSettings(string app, IServiceProvider? services, SecretMask? mask)
 {
-    /// <summary>Values of one secret that stay masked. A reused instance can keep an old value.</summary>
-    internal const int MaskedValuesMax = 8;
-
-    private readonly Dictionary<string, List<string>> _read = [];
-    private volatile string[] _revealed = [];
-
-    /// <summary>Values of secrets that functions have read. A change replaces the array.</summary>
-    internal string[] Revealed => _revealed;
-
     private IConfiguration[] Sections => field ??= SettingsSection.All(services);
 
     /// <summary>Returns the host's value, or else the manifest's. Null if the manifest has none.</summary>
@@ -32,30 +23,32 @@ internal sealed class AppSettings(string app, IServiceProvider? services)
             return null;
         }
 
-        var key = $"Secrets:{app}:{name}";
-        if (Find(key) is not { Length: > 0 } value)
+        return FindSecret(name) ?? throw new MissingSecretException(DescribeMissing(name));
+    }
+
+    /// <summary>Returns a warning for each secret without a value. Adds the others to the mask.</summary>
+    internal IEnumerable<string> LoadSecrets(AppManifest manifest) =>
+        [
+            .. manifest
+                .Functions.SelectMany(static function => function.Secrets)
+                .Distinct()
+                .Where(name => FindSecret(name) is null)
+                .Select(DescribeMissing),
+        ];
+
+    private string? FindSecret(string name)
+    {
+        if (Find($"Secrets:{app}:{name}") is not { Length: > 0 } value)
         {
-            throw new MissingSecretException(
-                $"The secret '{name}' has no value. Set Waverless:{key} in the host's configuration."
-            );
+            return null;
         }
 
-        Remember(name, value);
+        mask?.Add(name, value);
         return value;
     }
 
-    private void Remember(string name, string value)
-    {
-        lock (_read)
-        {
-            var values = _read.GetValueOrDefault(name) ?? [];
-            if (!values.Contains(value))
-            {
-                _read[name] = [.. values.TakeLast(MaskedValuesMax - 1), value];
-                _revealed = [.. _read.Values.SelectMany(static known => known)];
-            }
-        }
-    }
+    private string DescribeMissing(string name) =>
+        $"The secret '{name}' has no value. Set Waverless:Secrets:{app}:{name} in the host's configuration.";
 
     private string? Find(string key) =>
         Sections.Select(section => section[key]).LastOrDefault(static value => value is not null);

@@ -1,3 +1,4 @@
+using Waverless.Invocations;
 using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Settings;
@@ -16,6 +17,28 @@ internal static class GuestConfig
                 KeyValuePair.Create(name, Get(guest, name)!)
             ),
         ];
+
+    /// <summary>Adds the secrets to a command's environment. They replace other variables.</summary>
+    /// <exception cref="GuestFaultException">A secret has no value.</exception>
+    internal static IEnumerable<(string Name, string Value)> AddSecrets(
+        GuestContext guest,
+        IEnumerable<(string Name, string Value)> variables
+    )
+    {
+        var names = guest.Call.Function.Secrets;
+        try
+        {
+            return
+            [
+                .. variables.Where(variable => !names.Contains(variable.Name)),
+                .. names.Select(name => (name, GetSecret(guest, name)!)),
+            ];
+        }
+        catch (MissingSecretException missing)
+        {
+            throw new GuestFaultException(InvocationStatus.Failed, missing.Message);
+        }
+    }
 
     /// <inheritdoc cref="AppSettings.GetSecret"/>
     internal static string? GetSecret(GuestContext guest, string name) =>

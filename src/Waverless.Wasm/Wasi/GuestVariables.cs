@@ -8,6 +8,7 @@ using Waverless.Timers;
 using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Loading;
+using Waverless.Wasm.Settings;
 
 namespace Waverless.Wasm.Wasi;
 
@@ -33,9 +34,13 @@ internal static class GuestVariables
         // Only WASI commands get information about the invocation as environment variables. Other
         // modules read it through a host function, because their instances can be reused and C
         // libraries read the environment only once.
-        return isCommand && guest.Call.Function.Wasi?.HasCleanEnvironment != true
-            ? All(guest)
-            : OfManifest(guest.Call);
+        var variables =
+            isCommand && guest.Call.Function.Wasi?.HasCleanEnvironment != true
+                ? All(guest)
+                : OfManifest(guest.Call);
+        return isCommand && !guest.Call.Function.Secrets.IsEmpty
+            ? GuestConfig.AddSecrets(guest, variables)
+            : variables;
     }
 
     /// <summary>Returns the value of a variable. Null if there is none.</summary>

@@ -43,6 +43,9 @@ public sealed class DocumentedMetricsTests
             ("Waverless:Limits:api:Concurrency", "1")
         );
 
+        // The metric of outbound HTTP exists from the first app with http_out.
+        cluster.ServicesOf(1).GetRequiredService<Wasm.Outbound.OutboundClient>();
+
         // The metrics of limits exist from the first use of a limit.
         var limiter = cluster.ServicesOf(1).GetRequiredService<Node>().Limiter;
         (

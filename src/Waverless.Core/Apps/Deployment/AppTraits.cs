@@ -119,6 +119,9 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     internal ImmutableDictionary<string, RequestNeeds> RequestReaders { get; init; } =
         ImmutableDictionary<string, RequestNeeds>.Empty;
 
+    /// <summary>Masks the values of the app's <c>secrets</c>. Null if it has none.</summary>
+    internal SecretMask? Secrets { get; init; }
+
     /// <summary>Names of the functions that cannot read their payload.</summary>
     internal ImmutableHashSet<string> WithoutPayload { get; init; } = [];
 

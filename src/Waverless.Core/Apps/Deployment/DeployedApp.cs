@@ -232,9 +232,13 @@ internal sealed class DeployedApp
         {
             // A backlog of events would take all slots of an app that has not asked for a common limit. A
             // function that other functions call keeps the app's gate, where a call uses its caller's slot.
+            // Guests that wait would take all slots too.
             shares &=
                 function.Rpc
-                || function is { Messages: false, Triggers.IsEmpty: true, Timer: null };
+                || (
+                    !Loaded.Traits.IsSandboxed
+                    && function is { Messages: false, Triggers.IsEmpty: true, Timer: null }
+                );
         }
 
         var gate = shares ? Gate : new Gate(own.Concurrency, own.Queue, Time);

@@ -50,7 +50,7 @@ internal sealed class LaneDispatcher(
         var reserved =
             parts.Tasks.IsStopping ? int.MaxValue
             : function.Statistics.IsQuick ? threads.Slots
-            : function.Statistics.IsLong ? 0
+            : function.Statistics.IsLong && !threads.HasSpareThreads ? 0
             : 1;
         if (LongDrains.TryEnter(queue.GuestDrains, reserved))
         {
@@ -231,5 +231,7 @@ internal sealed class LaneDispatcher(
 /// <summary>Work item that runs the next events of a function on a guest thread.</summary>
 internal sealed class GuestDrain(FunctionQueue queue, LaneDispatcher dispatcher) : IThreadWork
 {
+    public ThreadShare Share => new(queue.Address, IsEvents: true);
+
     public void Run() => dispatcher.RunGuestTurn(queue);
 }

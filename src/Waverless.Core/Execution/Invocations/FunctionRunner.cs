@@ -389,6 +389,8 @@ internal sealed class GuestRerun(
     : TaskCompletionSource<FunctionOutcome>(TaskCreationOptions.RunContinuationsAsynchronously),
         IThreadWork
 {
+    public ThreadShare Share => call.Invocation.ThreadShare;
+
     public void Run()
     {
         try

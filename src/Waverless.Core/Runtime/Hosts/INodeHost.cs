@@ -11,6 +11,9 @@ namespace Waverless.Runtime;
 /// <summary>Services of a node that only the built-in runtimes use.</summary>
 internal interface INodeHost : IInvocationHost
 {
+    /// <summary>The run's exclusive turn, which any thread can release. Null if it has none.</summary>
+    IDisposable? ExclusiveTurn => null;
+
     /// <summary>Deployed apps.</summary>
     CatalogSnapshot Catalog { get; }
 

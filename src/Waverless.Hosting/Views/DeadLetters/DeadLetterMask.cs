@@ -1,3 +1,4 @@
+using System.Buffers;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.History;
@@ -9,6 +10,15 @@ internal static class DeadLetterMask
 {
     public static DeadLetter Apply(CatalogSnapshot catalog, DeadLetter letter)
     {
+        if (
+            catalog.Apps.TryGetValue(letter.Function.App, out var app)
+            && app.Loaded.Traits.Secrets?.Apply(new ReadOnlySequence<byte>(letter.Record.Body))
+                is { } masked
+        )
+        {
+            letter = letter with { Record = letter.Record with { Payload = masked } };
+        }
+
         var record = letter.Record;
         var own = SensitiveFields.Of(catalog, letter.Function);
         if (SensitiveInput.FieldsOf(own, record, catalog) is not { } fields)

@@ -3,7 +3,7 @@ using Waverless.Apps;
 
 namespace Waverless.Wasm.Outbound;
 
-/// <summary>The addresses to which a request may connect: all public ones, and those of some entries.</summary>
+/// <summary>Addresses that a request may connect to: all public ones, and those of some entries.</summary>
 internal sealed class AddressGrant(HostPattern[] entries)
 {
     internal static AddressGrant Public { get; } = new([]);

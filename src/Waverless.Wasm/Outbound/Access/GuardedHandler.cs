@@ -24,7 +24,7 @@ internal sealed class GuardedHandler(HttpMessageHandler primary, OutboundClient 
     private readonly ConcurrentDictionary<string, HttpMessageInvoker> _pools = new();
 
     /// <summary>Puts a guard at the end of a chain of handlers that has not sent a request yet.</summary>
-    /// <remarks>The chain is complete, so no order of the host's registrations can remove the guard.</remarks>
+    /// <remarks>The chain is complete, so no registration of the host can remove the guard.</remarks>
     internal static GuardedHandler Install(HttpMessageHandler chain, OutboundClient client)
     {
         var last = (DelegatingHandler)chain;
@@ -108,7 +108,13 @@ internal sealed class GuardedHandler(HttpMessageHandler primary, OutboundClient 
             }
 
             pool.UseProxy = false;
-            pool.ConnectCallback = (context, ct) => client.Network.ConnectAsync(context, grant, ct);
+            pool.ConnectCallback = (context, ct) =>
+                OutboundNetwork.Sockets.ConnectAsync(
+                    context.DnsEndPoint,
+                    context.InitialRequestMessage.Options,
+                    grant,
+                    ct
+                );
         }
 
         (pool.AllowAutoRedirect, pool.UseCookies) = (false, false);

@@ -17,17 +17,18 @@ internal sealed class OutboundNetwork(
     internal static OutboundNetwork Sockets { get; } = new(Dns.GetHostAddressesAsync, OpenAsync);
 
     internal async ValueTask<Stream> ConnectAsync(
-        SocketsHttpConnectionContext context,
+        DnsEndPoint server,
+        HttpRequestOptions options,
         AddressGrant grant,
         CancellationToken ct
     )
     {
-        var (host, port) = (context.DnsEndPoint.Host, context.DnsEndPoint.Port);
+        var (host, port) = (server.Host, server.Port);
         var destination =
             Destination.Of(isSecure: false, host, port)
             ?? throw new SocketException((int)SocketError.HostNotFound);
         using var limited = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        if (context.InitialRequestMessage.Options.TryGetValue(ConnectTimeout, out var timeout))
+        if (options.TryGetValue(ConnectTimeout, out var timeout))
         {
             limited.CancelAfter(OutboundLimits.ForTimer(timeout));
         }

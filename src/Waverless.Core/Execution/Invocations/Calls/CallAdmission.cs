@@ -147,7 +147,19 @@ internal sealed class CallAdmission(
         CancellationToken ct
     )
     {
-        if (!await function.Gate.EnterAsync(either.Token))
+        var hasSlot = true;
+        if (request.Sender is { } sender)
+        {
+            (hasSlot, var rejection) = await EnterForSenderAsync(function, sender, either.Token);
+            if (rejection is not null)
+            {
+                return Reject(
+                    function,
+                    InvocationResult.Fail(InvocationStatus.Overloaded, rejection)
+                );
+            }
+        }
+        else if (!await function.Gate.EnterAsync(either.Token))
         {
             return runner.Listeners.Rejected(function, CallRejection.QueueFull(function));
         }
@@ -182,8 +194,45 @@ internal sealed class CallAdmission(
         }
         finally
         {
-            function.Gate.Exit();
+            if (hasSlot)
+            {
+                function.Gate.Exit();
+            }
         }
+    }
+
+    /// <summary>Admits a request for which a guest on this node waits, much like a nested call.</summary>
+    private static async ValueTask<(bool HasSlot, string? Rejection)> EnterForSenderAsync(
+        DeployedFunction function,
+        HttpSender sender,
+        CancellationToken ct
+    )
+    {
+        if (sender.Depth > NestedCalls.CallDepthMax)
+        {
+            return (
+                false,
+                $"'{sender.Call.Address}' requests '{function.Address}' at depth {sender.Depth}; "
+                    + $"expected at most {NestedCalls.CallDepthMax} nested requests."
+            );
+        }
+
+        sender.Turn?.Dispose();
+        var gate = function.Gate;
+        if (!sender.Holds(gate))
+        {
+            return (await gate.EnterNestedAsync(ct), null);
+        }
+
+        // The app's limit counts only calls from outside. A function's own limit is never exceeded.
+        var hasSlot = gate.TryEnter();
+        return hasSlot || gate.Concurrency == function.App.Gate.Concurrency
+            ? (hasSlot, null)
+            : (
+                false,
+                $"'{function.Address}' waits for a request to itself and has no free slot. Raise its "
+                    + "'limits: concurrency', or set that limit on the app."
+            );
     }
 
     /// <summary>Returns whether the function reads the payload while it arrives.</summary>

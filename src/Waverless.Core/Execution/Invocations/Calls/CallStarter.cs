@@ -135,10 +135,11 @@ internal sealed class CallStarter(
             return ResultOf(runner.RunAsync(function, call, now));
         }
 
-        // A guest that reads a stream waits for the network, which needs the thread pool.
+        // A guest that reads a stream or sends requests waits for the network, which needs the thread pool.
         return
             !isNested
             && invocation.Payload.Reader is null
+            && function.Manifest.HttpOut.IsEmpty
             && function.Statistics.IsShort
             && threads.TryEnterInline()
             ? RunInline(function, call, now)

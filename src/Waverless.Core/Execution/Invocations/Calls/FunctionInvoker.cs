@@ -291,7 +291,10 @@ internal sealed class FunctionInvoker(
         }
 
         hasSlot =
-            request.Payload.Reader is null && !request.WaitForCascade && function.Gate.TryEnter();
+            request.Payload.Reader is null
+            && !request.WaitForCascade
+            && request.Sender is null
+            && function.Gate.TryEnter();
         return hasSlot
             ? admission.RunNowAsync(function, request, ct)
             : admission.RunLaterAsync(function, request, ct);

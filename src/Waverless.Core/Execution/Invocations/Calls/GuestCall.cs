@@ -8,6 +8,8 @@ internal sealed class GuestCall(DeployedFunction function, FunctionCall call, Fu
     : TaskCompletionSource<InvocationResult>(TaskCreationOptions.RunContinuationsAsynchronously),
         IThreadWork
 {
+    public ThreadShare Share => call.Invocation.ThreadShare;
+
     public void Run()
     {
         function.Gate.EndThreadWait();

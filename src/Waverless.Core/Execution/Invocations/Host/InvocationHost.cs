@@ -36,6 +36,8 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
             ).Partitions
         );
 
+    public IDisposable? ExclusiveTurn => run.Attempt.Rerun?.Turn;
+
     public PayloadBudget Budget => run.Runner.Budget;
 
     public bool HasUsedStore => run.Transaction is not null;
@@ -244,7 +246,12 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
 
     public T Wait<T>(ValueTask<T> call)
     {
-        _hasWaited |= !call.IsCompleted;
+        if (!call.IsCompleted)
+        {
+            _hasWaited = true;
+            run.Call.Request?.QuickCaller?.StartMonitoring();
+        }
+
         return run.Runner.Waiter.Wait(call);
     }
 

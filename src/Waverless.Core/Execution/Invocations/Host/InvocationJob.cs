@@ -54,13 +54,19 @@ internal sealed class InvocationJob(InvocationRun run)
     /// </summary>
     private InvocationResult HideIfSecret(in InvocationResult result)
     {
-        if (run.Function.Sensitive is not { } fields)
+        var fields = run.Function.Sensitive;
+        if (fields is null && run.Function.App.Loaded.Traits.Secrets is null)
         {
             return result;
         }
 
-        var masked = fields.ApplyToResponse(new(result.Body), result.ContentType, [], int.MaxValue);
-        var text = Encoding.UTF8.GetString(masked.Bytes.Span);
+        var masked = fields?.ApplyToResponse(
+            new(result.Body),
+            result.ContentType,
+            [],
+            int.MaxValue
+        );
+        var text = Encoding.UTF8.GetString((masked?.Bytes ?? result.Body).Span);
         return run.Log.WithoutSecrets(text) == text
             ? result
             : result with
