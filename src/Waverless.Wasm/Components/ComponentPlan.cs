@@ -99,7 +99,7 @@ internal sealed class ComponentPlan
         name.Split(':', '/') switch
         {
             ["fermyon" or "spin", ..] =>
-                " It was built for Spin; use Spin SDK 2.2 or later with an HTTP trigger.",
+                " It was built for Spin; use Spin SDK 3.0 or later with an HTTP trigger.",
             ["wasmcloud" or "wrpc", ..] or ["wasi", "blobstore", ..] =>
                 " It seems to be built for wasmCloud.",
             ["fastly", ..] => " It was built for Fastly Compute.",
@@ -146,7 +146,7 @@ internal sealed class ComponentPlan
             Reject(
                 AppRejectionCode.ImportMissing,
                 $"It imports {Abbreviate(_mistyped.ConvertAll(function => function.Name))} with other types "
-                    + "than the host provides. Build it with the released WIT files of these interfaces."
+                    + "than the host provides. Build it with released WIT files, or Spin SDK 3.0 or later."
             );
         }
     }

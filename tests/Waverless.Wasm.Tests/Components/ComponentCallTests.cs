@@ -93,6 +93,33 @@ public abstract class ComponentCallTests(bool usesApi)
         Assert.Equal(InvocationStatus.TimedOut, result.Status);
     }
 
+    [Theory]
+    [InlineData("(elem (i32.const 1) $newer)", "")]
+    [InlineData("(elem (table 0) (i32.const 1) funcref (ref.func $newer))", "")]
+    [InlineData("(global funcref (ref.func $newer))", "(table.set (i32.const 1) (global.get 0))")]
+    [InlineData("(export \"n\" (func $newer))", "(table.set (i32.const 1) (ref.func $newer))")]
+    public async Task An_indirect_call_of_a_missing_function_names_the_function(
+        string fields,
+        string body
+    )
+    {
+        var guest = new TestComponent { Fields = fields };
+
+        var result = await guest.RunAsync($"{body} (call_indirect (i32.const 1))", usesApi);
+
+        Assert.Contains("#newer", result.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("(throw 0)", "")]
+    [InlineData("", "(throw 0)")]
+    public async Task An_uncaught_exception_traps(string body, string postReturn)
+    {
+        var guest = new TestComponent { Fields = "(tag)", PostReturn = postReturn };
+
+        Assert.Equal(InvocationStatus.Trapped, (await guest.RunAsync(body, usesApi)).Status);
+    }
+
     [Fact]
     public async Task An_allocator_can_grow_the_memory()
     {
@@ -165,7 +192,8 @@ public abstract class ComponentCallTests(bool usesApi)
         };
 
         await guest.RunAsync(
-            "(call $say (i32.const 200) (i32.const 3)) (call $drop (call_indirect (result i32) (i32.const 0)))",
+            "(call $say (i32.const 200) (i32.const 3))"
+                + "(call $drop (call_indirect (result i32) (i32.const 0)))",
             usesApi
         );
 

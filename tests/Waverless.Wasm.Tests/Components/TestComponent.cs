@@ -88,7 +88,8 @@ internal sealed class TestComponent
             (component {Host} {Libc(Realloc)} {Parts}
               (core func $make (canon lower (func $host "make")))
               (core func $merge (canon lower (func $host "merge")))
-              (core func $say (canon lower (func $host "say") (memory $memory) string-encoding={StringEncoding}))
+              (core func $say (canon lower (func $host "say") (memory $memory)
+                string-encoding={StringEncoding}))
               (core func $bytes (canon lower (func $host "bytes") (memory $memory) (realloc $realloc)))
               (core func $lists (canon lower (func $host "lists") (memory $memory)))
               (core func $newer (canon lower (func $host "newer")))
