@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -7,13 +8,16 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.EndToEnd.Hosts;
 using Waverless.Kv;
+using Waverless.Runtime;
+using Waverless.Wasm;
 
 namespace Waverless.EndToEnd.Components;
 
 /// <summary>A node with the guest <c>wasi_interfaces</c>, and a server that the guest may call.</summary>
-[CollectionDefinition(nameof(ComponentNode))]
-public sealed class ComponentNode : IAsyncLifetime, ICollectionFixture<ComponentNode>
+public abstract class ComponentNode(bool usesApi) : IAsyncLifetime
 {
+    private const string Runtime = "Waverless.Wasm.WasmFunctionRuntime, Waverless.Wasm";
+
     private readonly TaskCompletionSource _met = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
@@ -32,6 +36,10 @@ public sealed class ComponentNode : IAsyncLifetime, ICollectionFixture<Component
         NodeLog.Expect(LogId.FunctionOutput);
         await StartServerAsync();
         Node = await LiveNode.StartAsync();
+        var runtime = Node
+            .Services.GetServices<IFunctionRuntime>()
+            .Single(Type.GetType(Runtime)!.IsInstanceOfType);
+        ForceComponentApi(OptionsOf(runtime), usesApi);
         Node.Services.GetRequiredService<IConfiguration>()["Waverless:Secrets:wasi:token"] =
             "opensesame";
         var manifest = $$"""
@@ -60,7 +68,15 @@ public sealed class ComponentNode : IAsyncLifetime, ICollectionFixture<Component
     {
         await Node.DisposeAsync();
         await _server.DisposeAsync();
+        GC.SuppressFinalize(this);
     }
+
+    // A host has no setting for the hosting path.
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_options")]
+    private static extern ref WasmOptions OptionsOf([UnsafeAccessorType(Runtime)] object runtime);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_ForcesComponentApi")]
+    private static extern void ForceComponentApi(WasmOptions options, bool value);
 
     private Task StartServerAsync()
     {
@@ -102,3 +118,13 @@ public sealed class ComponentNode : IAsyncLifetime, ICollectionFixture<Component
         }
     }
 }
+
+[CollectionDefinition(nameof(PooledComponentNode))]
+public sealed class PooledComponentNode()
+    : ComponentNode(usesApi: false),
+        ICollectionFixture<PooledComponentNode>;
+
+[CollectionDefinition(nameof(ApiComponentNode))]
+public sealed class ApiComponentNode()
+    : ComponentNode(usesApi: true),
+        ICollectionFixture<ApiComponentNode>;

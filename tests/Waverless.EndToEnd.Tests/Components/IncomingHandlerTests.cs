@@ -8,8 +8,7 @@ using Waverless.Invocations;
 namespace Waverless.EndToEnd.Components;
 
 /// <summary>Most rules are checked inside the guest, which fails with the line of a broken check.</summary>
-[Collection(nameof(ComponentNode))]
-public sealed class IncomingHandlerTests(ComponentNode fixture)
+public abstract class IncomingHandlerTests(ComponentNode fixture)
 {
     private LiveNode Node => fixture.Node;
 
@@ -39,7 +38,7 @@ public sealed class IncomingHandlerTests(ComponentNode fixture)
     [InlineData("web/live-input", "incoming-body whose stream is open")]
     [InlineData("web/live-headers", "before its headers")]
     [InlineData("web/empty-poll", "0 pollables")]
-    [InlineData("web/large-poll", "65537 pollables")]
+    [InlineData("web/large-poll", "32769 pollables")]
     [InlineData("web/large-write", "permits 1048576")]
     [InlineData("web/large-fields", "262144 bytes")]
     [InlineData("web/large-head", "65536 bytes")]
@@ -140,3 +139,11 @@ public sealed class IncomingHandlerTests(ComponentNode fixture)
         Assert.Equal(text, await Node.TextAsync("small/web/echo", text));
     }
 }
+
+[Collection(nameof(PooledComponentNode))]
+public sealed class PooledIncomingHandlerTests(PooledComponentNode fixture)
+    : IncomingHandlerTests(fixture);
+
+[Collection(nameof(ApiComponentNode))]
+public sealed class ApiIncomingHandlerTests(ApiComponentNode fixture)
+    : IncomingHandlerTests(fixture);

@@ -5,8 +5,7 @@ using Waverless.Kv;
 namespace Waverless.EndToEnd.Components;
 
 /// <summary>The query names the bucket, in which the guest uses the key "a".</summary>
-[Collection(nameof(ComponentNode))]
-public sealed class KeyValueTests(ComponentNode fixture)
+public abstract class KeyValueTests(ComponentNode fixture)
 {
     private LiveNode Node => fixture.Node;
 
@@ -86,3 +85,9 @@ public sealed class KeyValueTests(ComponentNode fixture)
         Assert.Equal("x x x ", await Node.TextAsync("wasi/narrow/list?m"));
     }
 }
+
+[Collection(nameof(PooledComponentNode))]
+public sealed class PooledKeyValueTests(PooledComponentNode fixture) : KeyValueTests(fixture);
+
+[Collection(nameof(ApiComponentNode))]
+public sealed class ApiKeyValueTests(ApiComponentNode fixture) : KeyValueTests(fixture);

@@ -1,8 +1,7 @@
 namespace Waverless.EndToEnd.Components;
 
 /// <summary>The guest responds with the status, X-Reply and the body, or with an error code.</summary>
-[Collection(nameof(ComponentNode))]
-public sealed class OutgoingHandlerTests(ComponentNode fixture)
+public abstract class OutgoingHandlerTests(ComponentNode fixture)
 {
     private const string ReadTimeout = "9 ";
     private const string Denied = "15 ";
@@ -49,3 +48,11 @@ public sealed class OutgoingHandlerTests(ComponentNode fixture)
         Assert.Equal(head + text, await response.Content.ReadAsStringAsync());
     }
 }
+
+[Collection(nameof(PooledComponentNode))]
+public sealed class PooledOutgoingHandlerTests(PooledComponentNode fixture)
+    : OutgoingHandlerTests(fixture);
+
+[Collection(nameof(ApiComponentNode))]
+public sealed class ApiOutgoingHandlerTests(ApiComponentNode fixture)
+    : OutgoingHandlerTests(fixture);

@@ -322,8 +322,8 @@ __attribute__((export_name("wasi:http/incoming-handler@0.2.12#handle"))) void ha
   ROUTE("empty-poll") poll(0, 0, &r);
   ROUTE("large-poll") {
     one = at(0);
-    for (int i = 0; i < 65537; i++) ((int *)heap)[i] = one;
-    poll((int *)heap, 65537, &r);
+    for (int i = 0; i < 32769; i++) ((int *)heap)[i] = one;
+    poll((int *)heap, 32769, &r);
   }
   ROUTE("large-write") begin(), OK(output_check(output, &r)), output_zeroes(output, r.l[1] + 1, &r);
   ROUTE("large-fields") large_fields(40);

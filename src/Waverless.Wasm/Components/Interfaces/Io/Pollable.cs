@@ -17,7 +17,7 @@ internal interface IPollSource
 internal sealed class Pollable
 {
     /// <summary>Maximum length of the list in one call of <c>poll</c>.</summary>
-    internal const int PollablesMax = 65_536;
+    internal const int PollablesMax = 32_768;
 
     private readonly IPollSource? _source;
     private readonly ulong _instant;
