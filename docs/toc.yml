@@ -48,6 +48,10 @@
         - { name: "Processes", href: guides/processes.md }
         - { name: "Faster starts", href: guides/checkpoints.md }
         - { name: "C", href: ../sdk/c/README.md }
+        - { name: "Rust", href: ../sdk/rust/README.md }
+        - { name: "Go", href: ../sdk/go/README.md }
+        - { name: "AssemblyScript", href: ../sdk/assemblyscript/README.md }
+        - { name: "JavaScript components", href: ../sdk/javascript/README.md }
         - { name: "Java", href: ../sdk/java/README.md }
         - { name: "Node.js", href: ../sdk/node/README.md }
         - { name: "Python", href: ../sdk/python/README.md }
