@@ -116,7 +116,8 @@ internal sealed class ComponentPlan
             {
                 if (value is GuestResource resource)
                 {
-                    resource.Host ??= host?.FindType(member)?.Resource ?? new WitResource(member);
+                    resource.Host ??=
+                        host?.FindType(member)?.Resource ?? new UnknownResource(member);
                 }
                 else if (value is ImportedFunction { IsUsed: true } function)
                 {

@@ -8,7 +8,7 @@ namespace Waverless.Wasm.Components.Model;
 /// drops the handle or the invocation ends, and <c>Dispose</c> must not throw. A handle that the guest passes
 /// as <c>own</c> is neither dropped nor disposed: the object then belongs to the host function.
 /// </remarks>
-internal class WitResource(string name)
+internal abstract class WitResource(string name)
 {
     private static uint _lastId;
 
@@ -20,6 +20,9 @@ internal class WitResource(string name)
     /// <summary>Called when the guest drops a handle, but not at the end of the invocation.</summary>
     internal virtual void OnDrop(GuestContext guest, object value) { }
 }
+
+/// <summary>An imported resource type that the host lacks, and of which no handle exists.</summary>
+internal sealed class UnknownResource(string name) : WitResource(name);
 
 /// <summary>A resource type whose handles refer to objects of the type <typeparamref name="T"/>.</summary>
 internal sealed class WitResource<T>(
