@@ -118,5 +118,5 @@ public sealed class GuestSdkTests
         string.Concat(Find(text, @"[^_-]+|-(?=\d)").Select(part => part.Value)).ToLowerInvariant();
 
     private static Match[] Find(string text, string pattern) =>
-        [.. Regex.Matches(text, pattern, RegexOptions.Multiline)];
+        [.. Regex.Matches(text, pattern, RegexOptions.Multiline).Cast<Match>()];
 }

@@ -166,7 +166,8 @@ export function sendResponse(destination, result) {
   }
 }
 
-function toRequest(method, [, scheme, authority, target], fields) {
+function toRequest(method, url, fields) {
+  const [, scheme, authority, target] = url;
   const request = new http.OutgoingRequest(fields);
   const tag = method.toLowerCase();
   const path = target.replace(/[^!-~]+/g, encodeURIComponent);

@@ -26,7 +26,7 @@ export function toBytes(value) {
   if (typeof value === 'string') return encode(value);
   if (value instanceof Payload) return value.bytes;
   if (value instanceof ArrayBuffer) return new Uint8Array(value);
-  if (isBytes(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
   if (isStream(value)) return join(value);
   if (value instanceof Promise || value?.[Symbol.asyncIterator]) {
     throw new TypeError('Expected a value, not a promise. Functions are synchronous: remove async and await.');
