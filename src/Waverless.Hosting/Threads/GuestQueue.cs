@@ -29,6 +29,9 @@ internal sealed class GuestQueue(int regularMax, int spareMax)
     /// <summary>Number of work items that may start.</summary>
     public int Ready => _ready.Count;
 
+    /// <summary>Number of regular threads, plus the spare threads that work has been given.</summary>
+    public int ThreadsAllowed => Math.Max(regularMax, _admitted);
+
     public void Enqueue(IThreadWork work)
     {
         var share = work.Share;

@@ -254,7 +254,7 @@ internal sealed class GuestThreads(
                 return TakeParked();
             }
 
-            if (_threads < ThreadsMax)
+            if (_threads < _queue.ThreadsAllowed)
             {
                 _threads++;
                 _active++;
