@@ -11,7 +11,7 @@ namespace Waverless.Hosting.Views;
 public sealed class MergedViewTests
 {
     // Merging does not use the node.
-    private static readonly AppsView Apps = new(null!, null!);
+    private static readonly AppsView Apps = new(null!, null!, null);
 
     [Fact]
     public void Merging_sums_the_counts_of_an_app_and_keeps_its_other_fields_once()
