@@ -6,6 +6,7 @@ build=../../sdk/c/build-guest.sh
 for guest in faults calls store triggers clock ledger missing_export unknown_import wrong_export; do
   "$build" "$guest/app.wasm" "$guest/$guest.c"
 done
+conformance/build.sh
 "$build" huge_memory/app.wasm -Wl,--initial-memory=3221225472 huge_memory/huge_memory.c
 
 # These guests contain their own allocate function, or none.

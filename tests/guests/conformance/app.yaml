@@ -1,6 +1,5 @@
-defaults:
-  limits: {timeout: 30s}
-  retry: {attempts: 1}
+limits: {timeout: 30s}
+retry: {attempts: 1}
 fns:
   keys: {kvs: {"k_{}": [get, set, delete]}}
   lifetimes: {kvs: {"k_{}": [get, set, delete]}}
@@ -14,7 +13,7 @@ fns:
   conflict: {kvs: {"k_{}": [get, set, delete]}}
   mixed: {kvs: {"k_{}": [get, set, delete]}}
   limits: {rpc: , kvs: {"k_{}": [get, set, delete]}, sends: [echo, net/sink, net/flow, keyed/key]}
-  give_up: {rpc: , kvs: {"k_{}": [get, set, delete]}, sends: [echo, net/sink, net/flow, keyed/key]}
+  give_up: {commit: atomic, rpc: , kvs: {"k_{}": [get, set, delete]}, sends: [echo, net/sink, net/flow, keyed/key]}
   random: {rpc: , kvs: {"k_{}": [get, set, delete]}, sends: [echo, net/sink, net/flow, keyed/key]}
   bad_pointer: {rpc: , sends: [echo, net/sink, net/flow, keyed/key]}
   messages: {rpc: , sends: [echo, net/sink, net/flow, keyed/key]}
@@ -30,9 +29,10 @@ fns:
   echo: {rpc: , messages: , http.any: }
   describe: {rpc: , messages: , http.any: }
   sized: {rpc: , messages: , http.any: }
-  facts: {config: {rate: "19"}, secrets: [token, unset]}
-  skip: {messages: , batch: {events: 3, within: 0s}}
+  facts: {secrets: [token, unset]}
+  skip: {commit: atomic, messages: , batch: {events: 3, within: 0s}}
   copy:
+    commit: atomic
     kvs: {"e_{}": [get], "k_{}": [set]}
     condition: {kv_set: 0}
     value: at_event
