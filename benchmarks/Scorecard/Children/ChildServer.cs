@@ -50,6 +50,10 @@ internal static class ChildServer
         {
             DelegateServer.Add(builder.Services, data);
         }
+        else if (kind == ComponentServer.Node)
+        {
+            ComponentServer.Add(builder.Services, data);
+        }
         else if (DirectServer.IsNode(kind))
         {
             DirectServer.Add(builder.Services, data, kind);
@@ -101,6 +105,9 @@ internal static class ChildServer
                 break;
             case DelegateServer.Endpoints:
                 DelegateServer.Map(app);
+                break;
+            case ComponentServer.Endpoints:
+                ComponentServer.Map(app);
                 break;
             case var _ when ForwarderServer.IsProxy(kind):
                 ForwarderServer.Map(app, kind);

@@ -1,0 +1,9 @@
+fns:
+  web:
+    http.any: {}
+  read:
+    kvs:
+      value_{}: [get]
+  caller:
+  callee:
+    rpc:

@@ -1,0 +1,33 @@
+using Scorecard.Children;
+using Scorecard.Http;
+
+namespace Scorecard.Rows;
+
+/// <summary>Requests per second through a component, with a fresh instance for each request.</summary>
+internal sealed class ComponentHttpRow : IRow
+{
+    private const int Connections = 64;
+
+    public string Name => "guest-http";
+
+    public async Task<IReadOnlyList<Line>> MeasureAsync()
+    {
+        await using var servers = await ChildServers.StartAsync(
+            ComponentServer.Node,
+            ComponentServer.Endpoints
+        );
+        var load = new HttpLoad(Connections, ComponentServer.Route, Body: "", "hello");
+        var rates = load.Measure(servers.Ports, out var errors);
+        return
+        [
+            HttpLoad.Compare(
+                $"HTTP, component, {Connections} connections",
+                rates[0],
+                rates[1],
+                Bar.RatioAtLeast(0.6),
+                "minimal API, text",
+                errors
+            ),
+        ];
+    }
+}
