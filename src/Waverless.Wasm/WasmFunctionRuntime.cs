@@ -1,4 +1,6 @@
+using System.Diagnostics.Metrics;
 using System.Runtime.InteropServices;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Runtime;
@@ -26,10 +28,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     private readonly TimeProvider _time;
     private readonly ILogger<WasmFunctionRuntime> _logger;
     private readonly TempSpace _tempSpace;
-    private readonly Lock _gate = new();
-    private WasmEngine? _engine;
-    private ModuleCache? _cache;
-    private bool _disposed;
+    private readonly HostEngines _engines;
 
     /// <summary>Creates the runtime. No engine is created yet.</summary>
     /// <param name="options">Settings. They must not be changed afterwards.</param>
@@ -47,6 +46,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         _time = time;
         _tempSpace = new(options.TempBytesMax);
         _logger = logger;
+        _engines = new(options, time, logger);
         Compilations = new(time, logger);
     }
 
@@ -56,7 +56,15 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         || isIncluded;
 
     /// <summary>Services of the host. Null if the runtime has no host.</summary>
-    public IServiceProvider? Services { get; init; }
+    public IServiceProvider? Services
+    {
+        get;
+        init
+        {
+            field = value;
+            _tempSpace.Publish(value?.GetService<IMeterFactory>());
+        }
+    }
 
     public Compiling.CompileQueue Compilations { get; }
 
@@ -92,15 +100,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
             );
     }
 
-    public void Dispose()
-    {
-        lock (_gate)
-        {
-            _disposed = true;
-            _engine?.Release();
-            _engine = null;
-        }
-    }
+    public void Dispose() => _engines.Dispose();
 
     /// <summary>
     /// Loads an app. Returns null if the module is not cached and must not be compiled.
@@ -128,22 +128,22 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
             throw Invalid(version, refusal, inner: null);
         }
 
-        var cache = EnsureEngine(version);
-        var engine = WasmEngine.Acquire(_options);
+        ModuleCache? cache = null;
         try
         {
             var package = version.Package;
             guest ??= Check(package, bytes);
-            var loaded = new ModuleLoader(package, guest)
+            cache = _engines.Acquire(guest.CountTableElements(package.Manifest));
+            var loaded = new ModuleLoader(version, guest)
             {
-                Engine = engine,
+                Compilations = Compilations,
                 Cache = cache,
                 DisabledFeatures = _options.DisabledFeatures,
                 Time = _time,
                 Logger = _logger,
                 Cancellation = ct,
-                CreateApp = (module, bound) =>
-                    new(engine, module, bound, version, _options, _time)
+                CreateApp = (module, bound, source) =>
+                    new(cache.Engine, module, bound, source, _options, _time)
                     {
                         Services = Services,
                         TempSpace = _tempSpace,
@@ -155,6 +155,10 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
             }
 
             return loaded;
+        }
+        catch (DllNotFoundException e)
+        {
+            throw Invalid(version, DescribeMissingLibrary(), e);
         }
         catch (NotSupportedException e)
         {
@@ -171,7 +175,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         }
         finally
         {
-            engine.Release();
+            cache?.Engine.Release();
         }
     }
 
@@ -209,49 +213,11 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         );
     }
 
-    private ModuleCache EnsureEngine(AppVersion version)
-    {
-        try
-        {
-            return EnsureEngine();
-        }
-        catch (DllNotFoundException e)
-        {
-            throw Invalid(
-                version,
-                $"The Wasmtime library for {RuntimeInformation.RuntimeIdentifier} is missing. "
-                    + "Publish the host for this platform (dotnet publish -r "
-                    + $"{RuntimeInformation.RuntimeIdentifier}). docs/start/platforms.md lists the "
-                    + "platforms that support WebAssembly",
-                e
-            );
-        }
-    }
-
-    private ModuleCache EnsureEngine()
-    {
-        lock (_gate)
-        {
-            ObjectDisposedException.ThrowIf(_disposed, this);
-            if (_cache is not null)
-            {
-                return _cache;
-            }
-
-            _engine = WasmEngine.Acquire(_options);
-            if (_engine.Plan.IsPooled)
-            {
-                Log.EngineReady(_logger, _engine.Plan.Slots, _engine.Plan.SlotBytes >> 20);
-            }
-            else
-            {
-                Log.EngineWithoutPool(_logger, PoolPlan.SlotsMin);
-            }
-
-            _cache = new ModuleCache(_engine, _options, _time, _logger);
-            return _cache;
-        }
-    }
+    private static string DescribeMissingLibrary() =>
+        $"The Wasmtime library for {RuntimeInformation.RuntimeIdentifier} is missing. "
+        + "Publish the host for this platform (dotnet publish -r "
+        + $"{RuntimeInformation.RuntimeIdentifier}). docs/start/platforms.md lists the "
+        + "platforms that support WebAssembly";
 
     private static AppRejectedException Invalid(
         AppVersion version,

@@ -54,6 +54,21 @@ public sealed class DeployProgressTests(ToolNode node) : IClassFixture<ToolNode>
         Assert.DoesNotContain("Compiling", (await node.Tool.RunAsync("apps")).Error);
     }
 
+    [Fact]
+    public async Task Deploy_warns_of_a_function_that_returns_its_result_as_a_value()
+    {
+        var folder = Write(
+            "silent",
+            "(func (export \"f\") (result i32) i32.const 7)",
+            "http.get: {call: indirect}",
+            []
+        );
+
+        var shown = (await node.Tool.RunAsync("deploy", folder)).Ends(ExitCode.Ok).Error;
+
+        Assert.Contains("The response of 'f' is always empty", shown);
+    }
+
     private string Write(string app, string function, string trigger, byte[] trailer)
     {
         var folder = Directory.CreateDirectory(Path.Combine(node.Tool.Folder, app)).FullName;

@@ -200,12 +200,12 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public async Task A_table_larger_than_the_pool_allows_is_rejected()
+    public async Task A_table_larger_than_the_limit_is_rejected()
     {
         var e = await RefuseTextAsync(
             "(module (memory (export \"memory\") 1) (table 200001 funcref) (func (export \"f\")))"
         );
-        Assert.Contains("its table is larger", e.Message, StringComparison.Ordinal);
+        Assert.Contains("200001 elements in a table", e.Message, StringComparison.Ordinal);
     }
 
     private const StringComparison Ordinal = StringComparison.Ordinal;

@@ -212,6 +212,9 @@ public static class WaverlessTelemetry
     /// <summary>Histogram of the durations of guests' HTTP requests, by app and outcome.</summary>
     public const string OutboundDuration = "waverless.outbound.duration";
 
+    /// <summary>Gauge of the bytes in the temporary files of running WebAssembly functions.</summary>
+    public const string WasmTempSize = "waverless.wasm.temp.size";
+
     /// <summary>Gauge: work items queued in the thread pool that runs synchronous functions.</summary>
     public const string GuestQueue = "waverless.thread.queue";
 

@@ -56,6 +56,8 @@ internal sealed class WasmModule
         {
             MemoryBytes = Memories.Sum(limits => limits.MinimumBytes),
             Is64Bit = memory is not null && Memories[memory.Index].Is64Bit,
+            PagesMax = memory is null ? null : Memories[memory.Index].Maximum,
+            TableElements = Tables.Count == 0 ? 0 : Tables.Max(table => table.Limits.Minimum),
             Heap = heap,
             IsStartedByHost = Start is not null || Memories.Count > 1 || heap == HeapUse.Exceptions,
         };

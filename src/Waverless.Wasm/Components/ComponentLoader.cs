@@ -57,6 +57,7 @@ internal sealed partial class ComponentLoader(
             {
                 IsComponent = true,
                 MemoryBytes = guard.Shares.RequiredBytes,
+                TableElements = guard.TableElements,
             };
             return new CheckedGuest(guard.Rewrite(bytes), shape, Bind(component, shape));
         }

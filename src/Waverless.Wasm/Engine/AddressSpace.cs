@@ -12,9 +12,6 @@ internal static unsafe partial class AddressSpace
     private const int MapAnonymousLinux = 0x20;
     private const int MapNoReserveLinux = 0x4000;
     private const int MapAnonymousMac = 0x1000;
-    private const int ProtectReadWrite = 0x03;
-    private const uint PageReadWrite = 0x04;
-    private const uint MemCommit = 0x1000;
     private const uint MemReserve = 0x2000;
     private const uint MemRelease = 0x8000;
     private const uint PageNoAccess = 0x01;
@@ -27,23 +24,15 @@ internal static unsafe partial class AddressSpace
             return false;
         }
 
-        return OperatingSystem.IsWindows()
-            ? TryWindows((nuint)bytes, MemReserve, PageNoAccess)
-            : TryUnix((nuint)bytes, 0);
+        return OperatingSystem.IsWindows() ? TryWindows((nuint)bytes) : TryUnix((nuint)bytes);
     }
 
-    /// <summary>Returns whether one writable block of the given size in bytes can be mapped.</summary>
-    internal static bool CanCommit(ulong bytes) =>
-        OperatingSystem.IsWindows()
-            ? TryWindows((nuint)bytes, MemReserve | MemCommit, PageReadWrite)
-            : TryUnix((nuint)bytes, ProtectReadWrite);
-
-    private static bool TryUnix(nuint bytes, int protection)
+    private static bool TryUnix(nuint bytes)
     {
         var flags = OperatingSystem.IsMacOS()
             ? MapPrivate | MapAnonymousMac
             : MapPrivate | MapAnonymousLinux | MapNoReserveLinux;
-        var block = Map(0, bytes, protection, flags, -1, 0);
+        var block = Map(0, bytes, 0, flags, -1, 0);
         if (block == -1)
         {
             return false;
@@ -53,9 +42,9 @@ internal static unsafe partial class AddressSpace
         return true;
     }
 
-    private static bool TryWindows(nuint bytes, uint type, uint protection)
+    private static bool TryWindows(nuint bytes)
     {
-        var block = VirtualAlloc(0, bytes, type, protection);
+        var block = VirtualAlloc(0, bytes, MemReserve, PageNoAccess);
         return block != 0 && VirtualFree(block, 0, MemRelease) != 0;
     }
 

@@ -35,27 +35,18 @@ internal readonly record struct PoolPlan(int Slots, ulong SlotBytes)
     /// </summary>
     private const ulong OverheadBytes = 4UL << 20;
 
-    /// <summary>Size of a table in elements if the process cannot commit enough memory for more.</summary>
-    internal const int TableElementsSmall = 20_000;
-
-    /// <summary>Size of a table on Windows, where unused tables count against the commit limit.</summary>
-    private const int TableElementsWindows = 50_000;
+    /// <summary>Maximum number of elements of a table in the pool.</summary>
+    /// <remarks>
+    /// Unused elements are not free. Windows commits all tables when the pool is created, and Linux can back
+    /// them with huge pages.
+    /// </remarks>
+    internal const int TableElementsMax = 20_000;
 
     internal bool IsPooled => Slots > 0;
 
     /// <summary>Number of tables in the pool. Most components have two tables.</summary>
-    internal uint Tables => (uint)((Slots * 2) + WasmEngine.TablesMax);
-
-    /// <summary>
-    /// Returns the maximum size of a table. Wasmtime maps all tables as writable when it creates the pool.
-    /// </summary>
-    internal int ChooseTableElements(Func<ulong, bool> canCommit)
-    {
-        var wanted = OperatingSystem.IsWindows()
-            ? TableElementsWindows
-            : WasmEngine.TableElementsMax;
-        return canCommit(2UL * Tables * (ulong)wanted * sizeof(long)) ? wanted : TableElementsSmall;
-    }
+    internal uint Tables =>
+        (uint)((Slots * (OperatingSystem.IsWindows() ? 1 : 2)) + WasmEngine.TablesMax);
 
     /// <summary>Total address space of the pool in bytes.</summary>
     internal ulong TotalBytes =>

@@ -12,7 +12,7 @@ namespace Waverless.Wasm.Engine;
 /// </summary>
 internal sealed class WasmEngine
 {
-    /// <summary>Maximum number of elements in a table. Only the elements in use take memory.</summary>
+    /// <summary>Maximum number of elements of a table outside the pool.</summary>
     internal const int TableElementsMax = 200_000;
 
     /// <summary>Maximum number of tables in a module.</summary>
@@ -25,18 +25,25 @@ internal sealed class WasmEngine
     private const int InstanceBytesMax = 64 << 20;
     private const int CoreInstancesPerSlot = 256;
 
-    private const int TableKeptBytes = 160 << 10;
-
     private static readonly Lock Gate = new();
     private static WasmEngine? _shared;
 
+    private readonly WasmOptions _options;
+    private readonly bool _hasSignalTraps;
     private int _references;
 
     private WasmEngine(WasmOptions options, PoolPlan plan, bool hasSignalTraps)
     {
+        (_options, _hasSignalTraps) = (options, hasSignalTraps);
         Plan = plan;
         Fingerprint = EngineFingerprint.Compute(options, plan, hasSignalTraps);
-        Pointer = EngineNative.New(Configure(options, plan, hasSignalTraps));
+        var config = Configure(options, plan, hasSignalTraps);
+        if (plan.IsPooled)
+        {
+            ConfigurePool(config, options, plan);
+        }
+
+        Pointer = EngineNative.New(config);
         Linker = HostLinker.Create(Pointer);
         Ticker = new EpochTicker(Pointer);
         Contexts = new GuestContextPool(Ticker);
@@ -73,7 +80,7 @@ internal sealed class WasmEngine
     }
 
     /// <summary>
-    /// Creates a separate engine with the given instance pool settings, for tests. The caller must
+    /// Creates a separate engine with the given instance pool settings. The caller must
     /// release the engine once.
     /// </summary>
     internal static WasmEngine Create(
@@ -81,6 +88,17 @@ internal sealed class WasmEngine
         PoolPlan plan,
         bool hasSignalTraps = true
     ) => new(options, plan, hasSignalTraps) { _references = 1 };
+
+    /// <summary>
+    /// Creates a native engine that compiles the same code as this engine, but on the calling thread. The
+    /// caller deletes it.
+    /// </summary>
+    internal nint CreateSerialCompiler()
+    {
+        var config = Configure(_options, Plan, _hasSignalTraps);
+        ConfigNative.SetParallelCompilation(config, NativeBool.False);
+        return EngineNative.New(config);
+    }
 
     /// <summary>Adds a reference to this engine.</summary>
     internal WasmEngine Share()
@@ -150,7 +168,6 @@ internal sealed class WasmEngine
         {
             ConfigNative.SetMemoryReservation(config, plan.SlotBytes);
             ConfigNative.SetMemoryGuardSize(config, PoolPlan.GuardBytes);
-            ConfigurePool(config, options, plan);
         }
 
         return config;
@@ -185,13 +202,10 @@ internal sealed class WasmEngine
         PoolingNative.SetTotalStacks(pooling, 0);
         PoolingNative.SetTotalGcHeaps(pooling, slots);
         PoolingNative.SetMaxMemorySize(pooling, (nuint)plan.SlotBytes);
-        PoolingNative.SetTableElements(
-            pooling,
-            (nuint)plan.ChooseTableElements(AddressSpace.CanCommit)
-        );
+        PoolingNative.SetTableElements(pooling, PoolPlan.TableElementsMax);
         PoolingNative.SetMaxTablesPerModule(pooling, TablesMax);
         PoolingNative.SetMemoryKeepResident(pooling, (nuint)options.MemoryKeptBytes);
-        PoolingNative.SetTableKeepResident(pooling, TableKeptBytes);
+        PoolingNative.SetTableKeepResident(pooling, PoolPlan.TableElementsMax * sizeof(long));
         PoolingNative.SetMaxUnusedWarmSlots(pooling, (uint)options.WarmSlotsMax);
         ConfigNative.SetPooling(config, pooling);
         PoolingNative.Delete(pooling);

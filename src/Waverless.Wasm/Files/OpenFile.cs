@@ -53,6 +53,17 @@ internal sealed class OpenFile(string? source, OpenOptions options)
         if (_node is null && _source is not null)
         {
             _ = new GuestPath(files, files.Root, "./" + _source).Find(follows: false, out var node);
+
+            // An open file keeps its content if the guest has removed or replaced its name in the meantime.
+            if (
+                files.HasChangedPackage
+                && files.Package.Find(_source, isWritable: true) is RegularFile original
+                && original.Number != node?.Number
+            )
+            {
+                (node, original.Links) = (original, 0);
+            }
+
             if (node is not null)
             {
                 files.Attach(this, node);

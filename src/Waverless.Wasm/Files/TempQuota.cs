@@ -1,3 +1,5 @@
+using System.Diagnostics.Metrics;
+using Waverless.Diagnostics;
 using Waverless.Invocations;
 using Waverless.Wasm.Instances;
 
@@ -13,6 +15,16 @@ internal sealed class TempSpace(long? bytesMax)
         bytesMax ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8;
 
     internal long Bytes => Volatile.Read(ref _bytes);
+
+    internal void Publish(IMeterFactory? meters) =>
+        meters
+            ?.Create(WaverlessTelemetry.MeterName)
+            .CreateObservableGauge(
+                WaverlessTelemetry.WasmTempSize,
+                () => Bytes,
+                "By",
+                "Size of the temporary files of running WebAssembly functions."
+            );
 
     internal bool TryReserve(long bytes)
     {

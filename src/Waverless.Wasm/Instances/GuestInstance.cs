@@ -32,6 +32,9 @@ internal unsafe struct GuestInstance
 
     internal readonly nint Store => _store;
 
+    /// <inheritdoc cref="ModuleShape.PagesMax"/>
+    internal readonly ulong? PagesMax => _shape?.PagesMax;
+
     internal readonly MemoryBudget Budget =>
         MemoryBudget.Of(_shape?.Heap ?? HeapUse.None, _memoryBytesMax);
 

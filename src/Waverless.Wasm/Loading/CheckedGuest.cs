@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Wasm.Binary;
 using Waverless.Wasm.Modules;
 
@@ -15,4 +16,14 @@ internal sealed record CheckedGuest(
 
     /// <summary>Null for a component that runs through the component API.</summary>
     internal WasmModule? Module { get; }
+
+    /// <summary>
+    /// Returns the initial size of the largest table, including the table of all functions that
+    /// <see cref="Snapshots.SnapshotProbe"/> can add.
+    /// </summary>
+    internal ulong CountTableElements(AppManifest manifest) =>
+        Math.Max(
+            Shape.TableElements,
+            manifest.Snapshot is null ? 0 : (ulong)(Module?.Functions.Count ?? 0)
+        );
 }

@@ -91,6 +91,15 @@ internal static class InvocationOutcome
                         ? ""
                         : $" {heap} bytes of the limit are reserved for objects and exceptions."
                 );
+            if (
+                instance.PagesMax is { } own
+                && own < (ulong)(instance.Budget.MemoryBytes / SizeLimits.PageBytes)
+            )
+            {
+                message +=
+                    $" The module itself allows only {own * SizeLimits.PageBytes} bytes. "
+                    + "Build it with a larger maximum memory.";
+            }
         }
 
         if (

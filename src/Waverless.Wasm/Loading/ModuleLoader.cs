@@ -3,7 +3,9 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Apps.Packaging;
+using Waverless.Runtime;
 using Waverless.Wasm.Binary;
+using Waverless.Wasm.Compiling;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Modules;
 using Waverless.Wasm.Snapshots;
@@ -11,9 +13,9 @@ using Waverless.Wasm.Snapshots;
 namespace Waverless.Wasm.Loading;
 
 /// <summary>Turns the checked module of one app version into a loaded app.</summary>
-internal sealed class ModuleLoader(AppPackage package, CheckedGuest guest)
+internal sealed class ModuleLoader(AppVersion version, CheckedGuest guest)
 {
-    internal required WasmEngine Engine { get; init; }
+    internal required CompileQueue Compilations { get; init; }
 
     internal required ModuleCache Cache { get; init; }
 
@@ -26,14 +28,29 @@ internal sealed class ModuleLoader(AppPackage package, CheckedGuest guest)
     internal required ILogger Logger { get; init; }
 
     /// <summary>Creates an app that owns the module and one reference to the engine.</summary>
-    internal required Func<CompiledModule, ModuleBinding, LoadedWasmApp> CreateApp { get; init; }
+    internal required Func<
+        CompiledModule,
+        ModuleBinding,
+        AppVersion,
+        LoadedWasmApp
+    > CreateApp { get; init; }
 
-    private bool HasSnapshot => package.Manifest.Snapshot is not null;
+    private AppPackage Package => version.Package;
+
+    private WasmEngine Engine => Cache.Engine;
+
+    private bool IsLarge =>
+        Package.Files[WasmFunctionRuntime.Artifact].Length >= CompileQueue.LargeBytes;
+
+    private bool HasSnapshot => Package.Manifest.Snapshot is not null;
 
     /// <summary>Returns null if the module is not cached and must not be compiled.</summary>
     internal LoadedWasmApp? Load(bool canCompile)
     {
-        ModuleInspector.CheckMemory(package.Manifest, guest.Shape);
+        ModuleInspector.CheckMemory(Package.Manifest, guest.Shape);
+        CheckLimit(guest.Shape.TableElements, WasmEngine.TableElementsMax, "elements in a table");
+        CheckLimit((ulong?)guest.Module?.Tables.Count, WasmEngine.TablesMax, "tables");
+        CheckLimit((ulong?)guest.Module?.Memories.Count, WasmEngine.MemoriesMax, "memories");
         var shape = HasSnapshot ? guest.Shape with { IsStartedByHost = true } : guest.Shape;
         var hash = ComputeHash();
         var module = Cache.Find(hash, shape);
@@ -59,7 +76,7 @@ internal sealed class ModuleLoader(AppPackage package, CheckedGuest guest)
         foreach (
             var warning in new[]
             {
-                EmptyResponses.Find(package.Manifest, shape, guest.Binding.Abi),
+                EmptyResponses.Find(Package.Manifest, shape, guest.Binding.Abi),
                 snapshot?.Warning,
             }
         )
@@ -72,10 +89,20 @@ internal sealed class ModuleLoader(AppPackage package, CheckedGuest guest)
 
         foreach (var warning in bound.Warnings)
         {
-            Log.DeploymentWarning(Logger, package.Manifest.Name, warning);
+            Log.DeploymentWarning(Logger, Package.Manifest.Name, warning);
         }
 
-        return Link(module, bound);
+        return Link(module, bound, version);
+    }
+
+    private static void CheckLimit(ulong? count, ulong limit, string items)
+    {
+        if (count > limit)
+        {
+            throw new NotSupportedException(
+                $"it exceeds a limit of the node: it has {count} {items}; at most {limit} are allowed."
+            );
+        }
     }
 
     /// <summary>
@@ -84,7 +111,7 @@ internal sealed class ModuleLoader(AppPackage package, CheckedGuest guest)
     private byte[] ComputeHash()
     {
         var inputs = HasSnapshot
-            ? $"{package.ContentHash} {ManifestText.Describe(package.Manifest)}"
+            ? $"{Package.ContentHash} {ManifestText.Describe(Package.Manifest)}"
             : "";
         return SHA256.HashData([
             .. SHA256.HashData(guest.Bytes.Span),
@@ -97,7 +124,7 @@ internal sealed class ModuleLoader(AppPackage package, CheckedGuest guest)
     {
         if (guest.Module is not { } source)
         {
-            return CompiledModule.Compile(Engine, guest.Bytes.Span, guest.Shape);
+            return Compile(guest.Bytes.Span, guest.Shape);
         }
 
         Validate();
@@ -120,24 +147,36 @@ internal sealed class ModuleLoader(AppPackage package, CheckedGuest guest)
     }
 
     private CompiledModule Compile(WasmModule module) =>
-        CompiledModule.Compile(Engine, GrowthGuard.Apply(module).Span, module.Shape);
+        Compile(GrowthGuard.Apply(module).Span, module.Shape);
+
+    private CompiledModule Compile(ReadOnlySpan<byte> wasm, ModuleShape shape) =>
+        IsLarge || Compilations.List() is []
+            ? CompiledModule.Compile(Engine, wasm, shape)
+            : CompiledModule.CompileSerially(Engine, wasm, shape);
 
     private CompiledModule TakeSnapshot(WasmModule source)
     {
-        // A large guest continues after its caller has left, so that a retry finds it in the cache.
-        var ct =
-            package.Files[WasmFunctionRuntime.Artifact].Length < Compiling.CompileQueue.LargeBytes
-                ? Cancellation
-                : default;
-        var plan = new SnapshotPlan(package.Manifest, source, guest.Binding);
+        var (initialized, state) = Initialize(
+            new SnapshotPlan(Package.Manifest, source, guest.Binding)
+        );
+        var module = Compile(initialized);
+        module.Metadata = state;
+        return module;
+    }
+
+    private (WasmModule Module, byte[] State) Initialize(SnapshotPlan plan)
+    {
         var probe = new SnapshotProbe(plan);
-        var app = Link(Compile(probe.Module), guest.Binding);
+        using var module = Compile(probe.Module);
+        using var files = new InitializationFiles(Cache.Folder);
+        var app = Link(module, guest.Binding, files.Provide(version));
         try
         {
-            var (initialized, state) = new Initialization(plan, probe, app, Engine).Run(Logger, ct);
-            var module = Compile(initialized);
-            module.Metadata = state;
-            return module;
+            // A large guest continues after its caller has left, so that a retry finds it in the cache.
+            return new Initialization(plan, probe, app, Engine).Run(
+                Logger,
+                IsLarge ? default : Cancellation
+            );
         }
         finally
         {
@@ -145,12 +184,12 @@ internal sealed class ModuleLoader(AppPackage package, CheckedGuest guest)
         }
     }
 
-    private LoadedWasmApp Link(CompiledModule module, ModuleBinding bound)
+    private LoadedWasmApp Link(CompiledModule module, ModuleBinding bound, AppVersion source)
     {
         Engine.Share();
         try
         {
-            return CreateApp(module, bound);
+            return CreateApp(module, bound, source);
         }
         catch
         {

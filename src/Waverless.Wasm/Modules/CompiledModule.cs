@@ -31,15 +31,39 @@ internal sealed unsafe class CompiledModule : SafeHandleZeroOrMinusOneIsInvalid
         WasmEngine engine,
         ReadOnlySpan<byte> wasm,
         ModuleShape shape
+    ) => Compile(engine.Pointer, wasm, shape);
+
+    /// <summary>Compiles a module on the calling thread.</summary>
+    /// <remarks>Wasmtime's own threads begin a module only after all functions of the previous one.</remarks>
+    internal static CompiledModule CompileSerially(
+        WasmEngine engine,
+        ReadOnlySpan<byte> wasm,
+        ModuleShape shape
     )
+    {
+        var compiler = engine.CreateSerialCompiler();
+        try
+        {
+            using var compiled = Compile(compiler, wasm, shape);
+            CompiledModule? loaded = null;
+            compiled.Serialize(code => loaded = Load(engine, code, shape));
+            return loaded!;
+        }
+        finally
+        {
+            EngineNative.Delete(compiler);
+        }
+    }
+
+    private static CompiledModule Compile(nint engine, ReadOnlySpan<byte> wasm, ModuleShape shape)
     {
         nint module = 0;
         fixed (byte* bytes = wasm)
         {
             NativeWasmException.ThrowIfError(
                 shape.IsComponent
-                    ? ComponentNative.New(engine.Pointer, bytes, (nuint)wasm.Length, &module)
-                    : ModuleNative.New(engine.Pointer, bytes, (nuint)wasm.Length, &module)
+                    ? ComponentNative.New(engine, bytes, (nuint)wasm.Length, &module)
+                    : ModuleNative.New(engine, bytes, (nuint)wasm.Length, &module)
             );
         }
 

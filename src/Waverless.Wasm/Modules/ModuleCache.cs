@@ -11,13 +11,12 @@ namespace Waverless.Wasm.Modules;
 /// </summary>
 internal sealed class ModuleCache
 {
-    private readonly WasmEngine _engine;
     private readonly ILogger _logger;
     private readonly CacheFolder? _folder;
 
     internal ModuleCache(WasmEngine engine, WasmOptions options, TimeProvider time, ILogger logger)
     {
-        _engine = engine;
+        Engine = engine;
         _logger = logger;
         if (options.CacheFolder is { } path)
         {
@@ -28,6 +27,11 @@ internal sealed class ModuleCache
             }
         }
     }
+
+    internal WasmEngine Engine { get; }
+
+    /// <summary>Null if nothing is cached.</summary>
+    internal string? Folder => _folder?.Path;
 
     /// <summary>Loads a module from the cache. Returns null if it is missing or invalid.</summary>
     /// <param name="hash">SHA-256 hash of everything that the module was made from.</param>
@@ -47,7 +51,7 @@ internal sealed class ModuleCache
             module.Serialize(code =>
             {
                 var head = new byte[CacheEntry.HeaderBytes + module.Metadata.Length];
-                CacheEntry.WriteHeader(head, _engine.Fingerprint, hash, module.Metadata, code);
+                CacheEntry.WriteHeader(head, Engine.Fingerprint, hash, module.Metadata, code);
                 module.Metadata.CopyTo(head, CacheEntry.HeaderBytes);
                 _folder.Write(NameOf(hash), head, code);
             })
@@ -55,7 +59,7 @@ internal sealed class ModuleCache
     }
 
     private string NameOf(ReadOnlySpan<byte> hash) =>
-        $"{Convert.ToHexStringLower(hash)}.{_engine.Fingerprint}";
+        $"{Convert.ToHexStringLower(hash)}.{Engine.Fingerprint}";
 
     private CompiledModule? Load(CacheFolder from, string name, byte[] hash, ModuleShape shape)
     {
@@ -65,7 +69,7 @@ internal sealed class ModuleCache
             return null;
         }
 
-        var fingerprint = _engine.Fingerprint;
+        var fingerprint = Engine.Fingerprint;
         var code = CacheEntry.Open(
             entry.Span,
             fingerprint,
@@ -77,7 +81,7 @@ internal sealed class ModuleCache
         {
             try
             {
-                var module = CompiledModule.Load(_engine, code, shape);
+                var module = CompiledModule.Load(Engine, code, shape);
                 module.Metadata = metadata;
                 return module;
             }

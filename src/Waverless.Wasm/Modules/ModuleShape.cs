@@ -12,6 +12,12 @@ internal sealed record ModuleShape(
     /// <summary>Initial size of all memories in bytes.</summary>
     internal long MemoryBytes { get; init; }
 
+    /// <summary>Maximum that the exported memory declares, in pages. Null for none.</summary>
+    internal ulong? PagesMax { get; init; }
+
+    /// <summary>Initial size of the largest table.</summary>
+    internal ulong TableElements { get; init; }
+
     /// <summary>Whether the memory that host functions use has 64-bit addresses.</summary>
     internal bool Is64Bit { get; init; }
 

@@ -16,9 +16,6 @@ internal static class UnsupportedFeature
                     + "'-mllvm -wasm-use-legacy-eh=false', or run 'wasm-opt --translate-to-exnref'."
             : Has("threads")
                 ? "it uses threads, which is not supported; build it without threads and shared memory."
-            : Has("minimum element size")
-                ? $"its table is larger than allowed: {failure}; build it with fewer functions "
-                    + "whose address is taken."
             : Has("exceeds the") ? $"it exceeds a limit of the node: {failure}."
             : Has("not enabled")
                 ? $"it needs a WebAssembly feature that is not supported: {failure}."

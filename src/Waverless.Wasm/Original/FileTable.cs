@@ -13,7 +13,12 @@ internal sealed class FileTable
     /// </summary>
     internal const int FilesMax = 64;
 
-    private readonly List<SafeFileHandle> _files = [];
+    private readonly List<(string Name, SafeFileHandle? Handle)> _files = [];
+
+    internal string[] ListNames() => [.. _files.Select(file => file.Name)];
+
+    /// <summary>Adds a file of a snapshot, which is opened at its first read.</summary>
+    internal void Restore(string name) => _files.Add((name, null));
 
     /// <summary>
     /// Opens a file in the app's folder. Returns -1 if the file does not exist, if its name is
@@ -27,12 +32,13 @@ internal sealed class FileTable
                 ? $"open_file: {FilesMax} files are open; the limit is {FilesMax} per "
                     + "invocation."
                 : FilesFolder.ValidateName(name);
-        if (refusal is not null || folder?.Open(Encoding.UTF8.GetString(name)) is not { } file)
+        var text = refusal is null ? Encoding.UTF8.GetString(name) : null;
+        if (text is null || folder?.Open(text) is not { } file)
         {
             return -1;
         }
 
-        _files.Add(file);
+        _files.Add((text, file));
         return _files.Count - 1;
     }
 
@@ -41,7 +47,7 @@ internal sealed class FileTable
     /// this can be less than the length of the buffer.
     /// </summary>
     /// <exception cref="GuestFaultException">The file is not open or cannot be read.</exception>
-    internal int Read(int file, Span<byte> into, long offset)
+    internal int Read(FilesFolder? folder, int file, Span<byte> into, long offset)
     {
         if (file < 0 || file >= _files.Count)
         {
@@ -54,7 +60,10 @@ internal sealed class FileTable
 
         try
         {
-            return RandomAccess.Read(_files[file], into, offset);
+            var (name, handle) = _files[file];
+            handle ??= folder?.Open(name) ?? throw new IOException($"'{name}' no longer exists.");
+            _files[file] = (name, handle);
+            return RandomAccess.Read(handle, into, offset);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -69,7 +78,7 @@ internal sealed class FileTable
     {
         foreach (var file in _files)
         {
-            file.Dispose();
+            file.Handle?.Dispose();
         }
 
         _files.Clear();

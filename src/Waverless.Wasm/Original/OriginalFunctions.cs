@@ -58,7 +58,7 @@ internal static class OriginalFunctions
         {
             guest.ThrowIfInterrupted();
             var part = buffer.Slice(read, Math.Min(ReadChunkBytes, buffer.Length - read));
-            var count = guest.Files.Read(values[0].I32, part, offset + read);
+            var count = guest.Files.Read(guest.App.Files, values[0].I32, part, offset + read);
             read += count;
             if (count < part.Length)
             {

@@ -1,5 +1,6 @@
 using Waverless.Wasm.Components;
 using Waverless.Wasm.Components.Interfaces;
+using Waverless.Wasm.Components.Interfaces.Io;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Components.Parsing;
 using Waverless.Wasm.Files;
@@ -9,8 +10,9 @@ namespace Waverless.Wasm.Snapshots;
 
 /// <summary>The handles that a component holds in its snapshot.</summary>
 /// <remarks>
-/// Standard streams and files of the package are opened again for each instance. Other handles, such as those
-/// of the warm-up request that await the guest's finalizers, can only be dropped.
+/// Standard streams and files of the package are opened again for each instance, with the streams and
+/// pollables that C libraries keep for them. Other handles, such as those of the warm-up request that await
+/// the guest's finalizers, can only be dropped.
 /// </remarks>
 internal sealed class SavedHandles
 {
@@ -28,10 +30,9 @@ internal sealed class SavedHandles
                 (Origin)reader.ReadByte(),
                 null
             );
-            saved.File =
-                saved.Origin == Origin.File
-                    ? new(OpenFile.Load(reader), reader.ReadUInt32())
-                    : null;
+            saved.File = saved.Origin is Origin.File or Origin.FileInput
+                ? new(OpenFile.Load(reader), reader.ReadUInt32())
+                : null;
         }
     }
 
@@ -42,6 +43,9 @@ internal sealed class SavedHandles
         Output,
         Error,
         File,
+        FileInput,
+        InputPollable,
+        ReadyPollable,
     }
 
     internal static void Save(GuestContext guest, BinaryWriter writer, ComponentPlan plan)
@@ -55,13 +59,17 @@ internal sealed class SavedHandles
                 StandardInput => Origin.Input,
                 StandardOutput output => output.IsError ? Origin.Error : Origin.Output,
                 FileResource { File.IsDurable: true } => Origin.File,
+                FileInput { File.IsDurable: true } => Origin.FileInput,
+                Pollable { Source: StandardInput } => Origin.InputPollable,
+                Pollable { Source: StandardOutput or FileInput } => Origin.ReadyPollable,
                 _ => Origin.Expired,
             };
             writer.Write(handle);
             writer.Write(types.IndexOf(type));
             writer.Write((byte)origin);
-            if (origin == Origin.File && value is FileResource file)
+            if (origin is Origin.File or Origin.FileInput)
             {
+                var file = value is FileInput input ? new(input.File) : (FileResource)value;
                 file.File.Save(writer);
                 writer.Write(file.Flags);
             }
@@ -77,6 +85,9 @@ internal sealed class SavedHandles
                 Origin.Input => new StandardInput(),
                 Origin.Output or Origin.Error => new StandardOutput(origin == Origin.Error),
                 Origin.File => new FileResource(file!.File.Copy(), file.Flags),
+                Origin.FileInput => new FileInput(file!.File.Copy()),
+                Origin.InputPollable => Pollable.For(new StandardInput()).As<Pollable>(),
+                Origin.ReadyPollable => Pollable.At(0).As<Pollable>(),
                 _ => HandleTable.Expired,
             };
             guest.States.Get<HandleTable>().Restore(handle, type, value);

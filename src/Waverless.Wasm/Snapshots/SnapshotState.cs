@@ -9,6 +9,7 @@ namespace Waverless.Wasm.Snapshots;
 internal sealed class SnapshotState
 {
     private readonly Descriptor[] _descriptors;
+    private readonly string[] _originalFiles;
     private readonly SavedHandles? _handles;
 
     /// <summary>Reads the bytes of <see cref="Save"/>.</summary>
@@ -33,6 +34,10 @@ internal sealed class SnapshotState
             };
         }
 
+        _originalFiles =
+        [
+            .. Enumerable.Range(0, reader.ReadInt32()).Select(_ => reader.ReadString()),
+        ];
         _handles = binding.Component is { } component ? new(reader, component.Plan) : null;
     }
 
@@ -64,6 +69,9 @@ internal sealed class SnapshotState
             descriptor.File?.Save(writer);
         }
 
+        var names = guest.Files.ListNames();
+        writer.Write(names.Length);
+        Array.ForEach(names, writer.Write);
         if (binding.Component is { } component)
         {
             SavedHandles.Save(guest, writer, component.Plan);
@@ -77,5 +85,9 @@ internal sealed class SnapshotState
     {
         GuestDescriptors.Restore(guest, _descriptors);
         _handles?.Restore(guest);
+        foreach (var name in _originalFiles)
+        {
+            guest.Files.Restore(name);
+        }
     }
 }

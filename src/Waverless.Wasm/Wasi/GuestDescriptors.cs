@@ -119,6 +119,8 @@ internal sealed class GuestDescriptors : IGuestState
             : all.Any(entry => entry.File is { IsDurable: false }) ? "left a temporary file open"
             : all[..descriptors._initialCount]
                 .Any(entry => entry is { File: not null, Preopen: null })
+            || all[1].Kind == DescriptorKind.Error
+            || all[2].Kind == DescriptorKind.Output
                 ? "replaced a standard stream or a preopened folder"
             : null;
     }

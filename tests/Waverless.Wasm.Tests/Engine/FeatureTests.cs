@@ -191,6 +191,41 @@ public sealed class FeatureTests
         Assert.Contains("exceeds a limit", e.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(1_000, PoolPlan.TableElementsMax)]
+    [InlineData(PoolPlan.TableElementsMax + 1_000, WasmEngine.TableElementsMax)]
+    public async Task A_table_grows_to_the_size_of_the_pool_unless_it_starts_larger(
+        int initial,
+        int limit
+    )
+    {
+        await using var app = await LoadAsync(
+            $"(table {initial} funcref)",
+            """
+            (loop (br_if 0 (i32.ne (table.grow (ref.null func) (i32.const 1000)) (i32.const -1))))
+            (drop (memory.grow (i32.const 3)))
+            (call $result (i32.const 0) (table.size))
+            """
+        );
+
+        Assert.Equal(limit, (await app.InvokeAsync("f")).Body.Length);
+    }
+
+    [Fact]
+    public async Task A_refused_growth_names_the_maximum_of_the_module_if_that_is_lower()
+    {
+        await using var app = await WasmApp.LoadTextAsync(
+            $"""(module (memory (export "memory") 1 2) (func (export "f") {Grow} unreachable))""",
+            "f"
+        );
+
+        Assert.Contains(
+            "itself allows only 131072 bytes",
+            (await app.InvokeAsync("f")).Error,
+            default
+        );
+    }
+
     [Fact]
     public async Task A_64_bit_guest_passes_addresses_as_i64()
     {

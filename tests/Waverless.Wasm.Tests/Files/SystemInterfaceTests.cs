@@ -66,6 +66,32 @@ public sealed class SystemInterfaceTests : IAsyncLifetime
         Assert.Contains("http_out", Assert.Single(_app.Host.Logged).Message, default);
     }
 
+    [Theory]
+    [InlineData(false, "")]
+    [InlineData(true, "")]
+    [InlineData(true, "(table 30000 funcref)")]
+    public async Task A_component_that_is_denied_a_socket_fails_with_the_alternative(
+        bool usesApi,
+        string fields
+    )
+    {
+        // The command fails if it gets the error access-denied.
+        const string Run = """
+            (call $socket (i32.const 0) (i32.const 16))
+            (return (i64.eq (i64.load (i32.const 16)) (i64.const 0x100000001)))
+            """;
+        await using var app = await WasmApp.LoadManifestAsync(
+            SystemComponent.Build("", Run, fields),
+            "fns: {f: }",
+            new() { ForcesComponentApi = usesApi }
+        );
+
+        Assert.Matches(
+            "status 1.*Sockets are not available.*http_out",
+            (await app.InvokeAsync("f")).Error
+        );
+    }
+
     [Fact]
     public void Random_bytes_differ_and_are_limited()
     {

@@ -14,8 +14,6 @@ public sealed class SnapshotTests : IDisposable
         (import "wasi_snapshot_preview1" "environ_get" (func $env (param i32 i32) (result i32)))
         (import "wasi_snapshot_preview1" "clock_time_get" (func $clock (param i32 i64 i32) (result i32)))
         (import "wasi_snapshot_preview1" "fd_read" (func $fd_read (param i32 i32 i32 i32) (result i32)))
-        (import "wasi_snapshot_preview1" "path_open"
-          (func $path_open (param i32 i32 i32 i32 i32 i64 i64 i32 i32) (result i32)))
         """;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory(
@@ -153,6 +151,11 @@ public sealed class SnapshotTests : IDisposable
     [InlineData("(call $env (i32.const 0) (i32.const 8))", "", "clean_env")]
     [InlineData("(call $env (i32.const 0) (i32.const 8))", "wasi: {clean_env: true}", null)]
     [InlineData(
+        "(call $env (i32.const 0) (i32.const 8))",
+        "wasi: {clean_env: true}\nsecrets: [key]",
+        "contains the secrets"
+    )]
+    [InlineData(
         "(call $fd_read (i32.const 0) (i32.const 0) (i32.const 1) (i32.const 8))",
         "",
         "standard input"
@@ -255,29 +258,6 @@ public sealed class SnapshotTests : IDisposable
             Assert.Single(second.Loaded.Traits.Warnings),
             StringComparison.Ordinal
         );
-    }
-
-    [Fact]
-    public async Task An_open_file_keeps_its_position_in_each_instance()
-    {
-        const string Read =
-            "(drop (call $fd_read (i32.load (i32.const 16)) (i32.const 0) (i32.const 1) (i32.const 20)))";
-        await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "a"), "onetwosix");
-        var wasm = Build(
-            $"""
-            (drop (call $path_open (i32.const 3) (i32.const 0) (i32.const 8) (i32.const 1) (i32.const 0)
-              (i64.const 2) (i64.const 0) (i32.const 0) (i32.const 16))) {Read}
-            """,
-            Read + "(call $result (i32.const 32) (i32.const 3))",
-            Guests.Integers(0, 32, 3, 'a')
-        );
-        await using var app = await WasmApp.LoadManifestAsync(
-            wasm,
-            Manifest,
-            filesFolder: _folder.FullName
-        );
-
-        Assert.Equal("twotwo", await CallAsync(app) + await CallAsync(app));
     }
 
     [Fact]

@@ -64,12 +64,13 @@ internal sealed class WasmApp : IAsyncDisposable
         string yaml,
         WasmOptions? options = null,
         TimeProvider? time = null,
-        string? filesFolder = null
+        string? filesFolder = null,
+        params KeyValuePair<string, ReadOnlyMemory<byte>>[] files
     )
     {
         var manifest = ManifestReader.Parse(yaml, "app.yaml", "app").Single();
         var version = new AppVersion(
-            AppPackage.Create(manifest, [new("app.wasm", wasm)]),
+            AppPackage.Create(manifest, [new("app.wasm", wasm), .. files]),
             filesFolder
         );
         var runtime = NewRuntime(options, time);

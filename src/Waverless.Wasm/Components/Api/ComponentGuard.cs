@@ -71,6 +71,10 @@ internal sealed class ComponentGuard
 
     internal MemoryShares Shares { get; }
 
+    /// <inheritdoc cref="ModuleShape.TableElements"/>
+    internal ulong TableElements =>
+        _guards.Values.Select(guard => guard.Module.Shape.TableElements).DefaultIfEmpty().Max();
+
     /// <summary>Returns the parsed component with guarded modules and without custom sections.</summary>
     internal ReadOnlyMemory<byte> Rewrite(ReadOnlyMemory<byte> component)
     {

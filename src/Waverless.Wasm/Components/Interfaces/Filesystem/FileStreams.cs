@@ -16,6 +16,8 @@ internal sealed record FileResource(OpenFile File, uint Flags = 0) : IDisposable
 /// <summary>Reads a file from the position of a descriptor that the stream owns.</summary>
 internal sealed class FileInput(OpenFile file) : InputStream
 {
+    internal OpenFile File => file;
+
     public override void Dispose()
     {
         file.Suspend();

@@ -24,6 +24,9 @@ internal sealed class Pollable
 
     private Pollable(IPollSource? source, ulong instant) => (_source, _instant) = (source, instant);
 
+    /// <summary>Null for an instant.</summary>
+    internal IPollSource? Source => _source;
+
     internal static void Declare(WitInterface wit)
     {
         wit.Resource<Pollable>("pollable")
