@@ -1,4 +1,3 @@
-using System.Buffers;
 using Waverless.Invocations;
 using Waverless.Wasm.Host;
 using Waverless.Wasm.Loading;
