@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
+using System.Diagnostics.CodeAnalysis;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Wasm.Instances;
@@ -44,6 +45,7 @@ internal sealed class GuestInput : IGuestState
     internal bool IsArriving => _body is { HasArrived: false };
 
     /// <summary>The read that the guest has asked for in vain. Null if there is none.</summary>
+    [SuppressMessage("Usage", "VSTHRD114", Justification = "Is a state, not an operation.")]
     internal Task? Awaited => _isAwaited ? Reading : null;
 
     private Task? Reading => _body?.Reading;

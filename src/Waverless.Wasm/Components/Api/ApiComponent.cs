@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Waverless.Invocations;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Instances;
@@ -7,6 +8,7 @@ using Waverless.Wasm.Native;
 namespace Waverless.Wasm.Components.Api;
 
 /// <summary>A component that Wasmtime instantiates and calls through its component API.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The caller of Link disposes the linker.")]
 internal sealed class ApiComponent(ComponentPlan plan, MemoryShares shares, ApiFailures failures)
     : LoadedComponent(plan)
 {

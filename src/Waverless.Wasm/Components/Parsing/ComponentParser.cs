@@ -189,7 +189,7 @@ internal sealed class ComponentParser
         }
     }
 
-    private object ReadCoreInstance(ref WasmReader reader, IndexSpaces scope)
+    private ItemSet ReadCoreInstance(ref WasmReader reader, IndexSpaces scope)
     {
         var module = TypeParser.ReadPresence(ref reader)
             ? null

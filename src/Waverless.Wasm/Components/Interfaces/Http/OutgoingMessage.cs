@@ -30,6 +30,7 @@ internal abstract class OutgoingMessage(HttpFields headers) : WasiResource
     {
         IsDropped = true;
         ReleaseHead();
+        base.Dispose();
     }
 
     /// <summary>Returns whether the body may be empty despite a Content-Length.</summary>
