@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
-using System.Diagnostics.CodeAnalysis;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Wasm.Instances;

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Waverless.Wasm.Binary;
 using Waverless.Wasm.Modules;
 
@@ -189,7 +190,8 @@ internal sealed class ComponentParser
         }
     }
 
-    private ItemSet ReadCoreInstance(ref WasmReader reader, IndexSpaces scope)
+    [SuppressMessage("Performance", "CA1859", Justification = "Returns either of two types.")]
+    private object ReadCoreInstance(ref WasmReader reader, IndexSpaces scope)
     {
         var module = TypeParser.ReadPresence(ref reader)
             ? null

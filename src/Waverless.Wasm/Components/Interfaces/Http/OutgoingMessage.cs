@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Waverless.Wasm.Components.Interfaces.Io;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Instances;
@@ -26,11 +27,11 @@ internal abstract class OutgoingMessage(HttpFields headers) : WasiResource
 
     protected bool IsDropped { get; private set; }
 
+    [SuppressMessage("Usage", "CA2215", Justification = "ReleaseHead calls it.")]
     public override void Dispose()
     {
         IsDropped = true;
         ReleaseHead();
-        base.Dispose();
     }
 
     /// <summary>Returns whether the body may be empty despite a Content-Length.</summary>
