@@ -124,6 +124,7 @@ internal static class LogId
     public const int MoreRequestsRefused = 5005;
     public const int OutboundHandlerFailed = 5030;
     public const int HostSettingMissing = 5031;
+    public const int DeploymentWarning = 5050;
     public const int CircuitOpened = 2100;
     public const int LimitUnusable = 2103;
     public const int CreditFailed = 2104;

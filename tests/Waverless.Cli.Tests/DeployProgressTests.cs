@@ -55,6 +55,7 @@ public sealed class DeployProgressTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
+    [ExpectsLog(LogId.DeploymentWarning)]
     public async Task Deploy_warns_of_a_function_that_returns_its_result_as_a_value()
     {
         var folder = Write(

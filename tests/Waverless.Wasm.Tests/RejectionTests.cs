@@ -208,6 +208,13 @@ public sealed class RejectionTests
         Assert.Contains("200001 elements in a table", e.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Compact_imports_are_rejected_as_an_unsupported_feature()
+    {
+        var e = await RefuseTextAsync("""(module (import "env" (item "a" (func))))""");
+        Assert.Contains("not supported: compact imports", e.Message, Ordinal);
+    }
+
     private const StringComparison Ordinal = StringComparison.Ordinal;
 
     private static Task<AppRejectedException> RefuseTextAsync(string wat) =>

@@ -226,6 +226,9 @@ internal sealed class WasmModule
             ExternTypeKind.Memory => (SectionId.Memory, Memories.Count),
             ExternTypeKind.Global => (SectionId.Global, Globals.Count),
             ExternTypeKind.Tag => (SectionId.Tag, TagCount),
+            (ExternTypeKind)0x7e or (ExternTypeKind)0x7f => throw reader.Malformed(
+                "compact imports are not enabled"
+            ),
             _ => throw reader.Malformed("unknown kind of import or export"),
         };
 

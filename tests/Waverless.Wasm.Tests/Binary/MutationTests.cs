@@ -40,6 +40,31 @@ public sealed class MutationTests
         Assert.InRange(valid, 300, 2_700);
     }
 
+    /// <summary>Detects instructions that a new version of Wasmtime enables by default.</summary>
+    [Fact]
+    public void The_decoder_reads_every_instruction_that_Wasmtime_accepts()
+    {
+        var module = WasmModule.Read(
+            Wat.Assemble("(module (memory 1) (table 1 funcref) (tag) (func))")
+        );
+        var valid = Enumerable
+            .Range(0xfb, 5)
+            .SelectMany(prefix => Enumerable.Range(prefix << 16, 0x180))
+            .Concat(Enumerable.Range(0, 0xfb))
+            .Count(code =>
+            {
+                // A zero is an operand, or the instruction 'unreachable'.
+                var editor = new ModuleEditor(module);
+                editor.AddFunction(
+                    0,
+                    new WasmWriter().Bytes(0).Op((Opcode)code).Bytes(new byte[20])
+                );
+                return Check(editor.Finish().ToArray());
+            });
+
+        Assert.InRange(valid, 400, 600);
+    }
+
     /// <summary>Returns whether the module is valid.</summary>
     private static bool Check(byte[] wasm)
     {

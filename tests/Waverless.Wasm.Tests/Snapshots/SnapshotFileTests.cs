@@ -77,7 +77,8 @@ public sealed class SnapshotFileTests : IDisposable
                 """
                 (call $block (global.get $ready))
                 (call $splice (global.get $out) (global.get $in) (i64.const 3) (i32.const 16))
-                (call $splice (global.get $out) (call $stream (global.get $file)) (i64.const 3) (i32.const 16))
+                (call $splice (global.get $out) (call $stream (global.get $file))
+                  (i64.const 3) (i32.const 16))
                 """
             )
         );
