@@ -33,9 +33,16 @@ internal sealed partial class ComponentLoader(
         try
         {
             FusedPart.Require(!options.ForcesComponentApi, "the host requires it");
-            var pooled = new PooledComponent(plan, out var fused) { IsForSpin = isForSpin };
-            var module = WasmModule.Read(fused);
-            return new CheckedGuest(module, Bind(pooled, module.Shape));
+            var pooled = new PooledComponent(plan, isOutline: true, out var outline)
+            {
+                IsForSpin = isForSpin,
+            };
+            var module = WasmModule.Read(outline);
+            return new CheckedGuest(module, Bind(pooled, module.Shape))
+            {
+                Source = bytes,
+                Complete = () => Fuse(plan),
+            };
         }
         catch (Exception e) when (e is NotFusableException or InvalidDataException)
         {
@@ -48,6 +55,7 @@ internal sealed partial class ComponentLoader(
                 );
             }
 
+            CheckShares(guard.Shares);
             LogUsesApi(logger, manifest.Name, e.Message);
             var component = new ApiComponent(plan, guard.Shares, failures)
             {
@@ -60,6 +68,38 @@ internal sealed partial class ComponentLoader(
                 TableElements = guard.TableElements,
             };
             return new CheckedGuest(guard.Rewrite(bytes), shape, Bind(component, shape));
+        }
+    }
+
+    private WasmModule Fuse(ComponentPlan plan)
+    {
+        // Errors then have the offsets of the original modules, and the linker sees only valid code.
+        foreach (var module in plan.Graph.Instances.Select(instance => instance.Module).Distinct())
+        {
+            ModuleValidator.Validate(module.Span, options.DisabledFeatures);
+        }
+
+        try
+        {
+            _ = new PooledComponent(plan, isOutline: false, out var fused);
+            return WasmModule.Read(fused);
+        }
+        catch (NotFusableException e)
+        {
+            throw new NotSupportedException($"{e.Message}.", e);
+        }
+    }
+
+    private void CheckShares(MemoryShares shares)
+    {
+        var function = manifest.Functions.MinBy(function => function.Limits.Memory)!;
+        if (shares.Growing > 1 && shares.RequiredBytes > function.Limits.Memory)
+        {
+            var reason =
+                $"Its {shares.Growing} memories get equal parts of the {function.Limits.Memory} bytes of the "
+                + $"function '{function.Name}', but one starts with {shares.LargestBytes} bytes. "
+                + $"Raise 'limits: memory' above {shares.RequiredBytes} bytes.";
+            throw new AppRejectedException(manifest.Name, AppRejectionCode.LimitExceeded, [reason]);
         }
     }
 

@@ -17,6 +17,12 @@ internal sealed record CheckedGuest(
     /// <summary>Null for a component that runs through the component API.</summary>
     internal WasmModule? Module { get; }
 
+    /// <summary>The component that <see cref="Module"/> is the outline of. Empty for other guests.</summary>
+    internal ReadOnlyMemory<byte> Source { get; init; }
+
+    /// <summary>Returns the module with its code and data. Null unless the module is an outline.</summary>
+    internal Func<WasmModule>? Complete { get; init; }
+
     /// <summary>
     /// Returns the initial size of the largest table, including the table of all functions that
     /// <see cref="Snapshots.SnapshotProbe"/> can add.

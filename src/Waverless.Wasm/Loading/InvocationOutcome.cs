@@ -20,10 +20,12 @@ internal static class InvocationOutcome
     private const int TemporaryFailure = 75;
     private const string RetryAfter = "Retry-After:";
 
-    /// <summary>Returns whether an error is an exhausted heap or an uncaught exception.</summary>
-    internal static bool IsOfHeap(string cause) =>
-        cause.Contains(HeapExhausted, StringComparison.Ordinal)
-        || cause.Contains(Uncaught, StringComparison.Ordinal);
+    internal static bool IsHeapFull(TrapCode code, string cause) =>
+        code == TrapCode.AllocationTooLarge
+        || cause.Contains(HeapExhausted, StringComparison.Ordinal);
+
+    internal static bool IsUncaught(string cause) =>
+        cause.Contains(Uncaught, StringComparison.Ordinal);
 
     internal static InvocationResult Of(
         GuestContext guest,
@@ -132,10 +134,7 @@ internal static class InvocationOutcome
             );
         }
 
-        if (
-            failure.Code == TrapCode.AllocationTooLarge
-            || cause.Contains(HeapExhausted, StringComparison.Ordinal)
-        )
+        if (IsHeapFull(failure.Code, cause))
         {
             return InvocationResult.Fail(
                 InvocationStatus.OutOfMemory,
@@ -144,7 +143,7 @@ internal static class InvocationOutcome
             );
         }
 
-        var isUncaught = cause.Contains(Uncaught, StringComparison.Ordinal);
+        var isUncaught = IsUncaught(cause);
         if (failure.Code == TrapCode.None && !isUncaught)
         {
             return failure.Message.Contains(PoolExhausted, StringComparison.Ordinal)

@@ -115,6 +115,7 @@ internal sealed class ModuleLoader(AppVersion version, CheckedGuest guest)
             : "";
         return SHA256.HashData([
             .. SHA256.HashData(guest.Bytes.Span),
+            .. guest.Source.IsEmpty ? [] : SHA256.HashData(guest.Source.Span),
             (byte)DisabledFeatures,
             .. Encoding.UTF8.GetBytes(inputs),
         ]);
@@ -122,18 +123,18 @@ internal sealed class ModuleLoader(AppVersion version, CheckedGuest guest)
 
     private CompiledModule Build()
     {
-        if (guest.Module is not { } source)
+        if ((guest.Complete?.Invoke() ?? guest.Module) is not { } source)
         {
             return Compile(guest.Bytes.Span, guest.Shape);
         }
 
-        Validate();
+        Validate(source);
         return HasSnapshot ? TakeSnapshot(source) : Compile(source);
     }
 
-    private void Validate()
+    private void Validate(WasmModule source)
     {
-        ModuleValidator.Validate(guest.Bytes.Span, DisabledFeatures);
+        ModuleValidator.Validate(source.Bytes.Span, DisabledFeatures);
         if (
             guest.Shape.Exports.Any(export =>
                 export.Name.StartsWith(ModuleEditor.Reserved, StringComparison.Ordinal)

@@ -1,4 +1,5 @@
 using Waverless.Invocations;
+using Waverless.Wasm.Support;
 
 namespace Waverless.Wasm.Components;
 
@@ -118,6 +119,48 @@ public abstract class ComponentCallTests(bool usesApi)
         var guest = new TestComponent { Fields = "(tag)", PostReturn = postReturn };
 
         Assert.Equal(InvocationStatus.Trapped, (await guest.RunAsync(body, usesApi)).Status);
+    }
+
+    [Fact]
+    public async Task A_stack_trace_has_the_name_or_original_index_of_each_function()
+    {
+        var guest = new TestComponent { Fields = "(func unreachable)" };
+
+        var result = await guest.RunAsync("(call 8)", usesApi);
+
+        Assert.Matches(@"function 8\b.*\n.*!run", result.StackTrace);
+    }
+
+    [Fact]
+    public async Task A_command_copies_a_file_to_its_output_within_its_permit()
+    {
+        var run = $"""
+            (global.set $out (call $stdout))
+            (call $splice (global.get $out) (call $stream (call $open-a)) (i64.const 99) (i32.const 16))
+            (call $permit (global.get $out) (i32.const 16))
+            (return (i32.ne (i32.load (i32.const 24)) (i32.const {(usesApi ? 64 << 10 : 1 << 20)})))
+            """;
+        var files = Directory.CreateTempSubdirectory();
+        try
+        {
+            await File.WriteAllTextAsync(
+                Path.Combine(files.FullName, "a"),
+                "content",
+                TestContext.Current.CancellationToken
+            );
+            await using var app = await WasmApp.LoadManifestAsync(
+                SystemComponent.Build("", run),
+                "fns: {f: }",
+                new() { ForcesComponentApi = usesApi },
+                filesFolder: files.FullName
+            );
+
+            Assert.Equal("content", (await app.InvokeAsync("f")).Text);
+        }
+        finally
+        {
+            files.Delete(recursive: true);
+        }
     }
 
     [Fact]

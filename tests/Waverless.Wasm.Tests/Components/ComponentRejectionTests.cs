@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Wasm.Binary;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Support;
 
@@ -50,6 +51,18 @@ public sealed class ComponentRejectionTests
     [InlineData(Part, Part + "(type (stream u8))", "WASI 0.3")]
     [InlineData(Part, Part + "(import \"m\" (core module))", "complete component")]
     [InlineData(Part, Part + "(component)", "complete component")]
+    [InlineData(
+        Part,
+        Part
+            + "(component $c) (instance (instantiate $c)) (instance (export \"c\" (component $c)))",
+        "complete component"
+    )]
+    [InlineData(
+        Part,
+        "(core module $m (memory 200) (func (drop (memory.grow (i32.const 1)))))"
+            + "(core instance $part (instantiate $m))",
+        "2 memories get equal parts"
+    )]
     public async Task A_mismatch_is_named(string original, string replacement, string reason)
     {
         var guest = new TestComponent();
@@ -123,7 +136,7 @@ public sealed class ComponentRejectionTests
         "(component $0)",
         "(component $NEXT (instance (instantiate $LAST)) (instance (instantiate $LAST)))",
         30,
-        "definitions"
+        "instances of components"
     )]
     public async Task A_component_that_expands_beyond_a_limit_is_rejected(
         string first,
@@ -142,6 +155,59 @@ public sealed class ComponentRejectionTests
         var guest = new TestComponent { Parts = Part + first + string.Concat(steps) + last };
 
         await AssertRejectedAsync(guest, guest.Text(""), reason);
+    }
+
+    [Theory]
+    [InlineData("(func (type $f) (canon lift (core func $realloc)))")]
+    [InlineData("(instance (export \"t\" (type $12)))")]
+    public async Task A_large_type_cannot_be_used_without_end(string use)
+    {
+        var types = Enumerable.Range(0, 12).Select(n => $"(type ${n + 1} (tuple ${n} ${n}))");
+        var guest = new TestComponent
+        {
+            Parts =
+                $"{Part} (type $0 u8) {string.Concat(types)} (type $f (func (result $12)))"
+                + string.Concat(Enumerable.Repeat(use, 700)),
+        };
+
+        await AssertRejectedAsync(guest, guest.Text(""), "types are expanded");
+    }
+
+    [Theory]
+    [InlineData(6, "010101000166", "not of the kind Function")]
+    [InlineData(7, "ffff7f", "500000 definitions")]
+    public async Task An_alias_of_another_sort_or_a_huge_count_is_rejected(
+        byte section,
+        string content,
+        string reason
+    )
+    {
+        var guest = new TestComponent();
+        var bytes = new WasmWriter()
+            .Bytes(Wat.Assemble(guest.Text("")))
+            .Bytes(section)
+            .Sized(Convert.FromHexString(content));
+
+        var rejection = await Assert.ThrowsAsync<AppRejectedException>(() =>
+            guest.LoadAsync(bytes.Span.ToArray(), usesApi: false)
+        );
+
+        Assert.Contains(reason, rejection.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(WasmFeatures.Exceptions, "(tag)")]
+    [InlineData(WasmFeatures.GarbageCollection, "(type (struct))")]
+    [InlineData(WasmFeatures.Memory64, "(memory i64 1)")]
+    [InlineData(WasmFeatures.MultipleMemories, "(memory 1)")]
+    public async Task A_feature_that_the_host_has_turned_off_is_rejected(
+        WasmFeatures feature,
+        string fields
+    )
+    {
+        var guest = new TestComponent { Fields = fields, DisabledFeatures = feature };
+
+        await AssertRejectedAsync(guest, guest.Text(""), $"turned off: {feature}");
     }
 
     [Fact]

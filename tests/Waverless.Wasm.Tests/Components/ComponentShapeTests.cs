@@ -91,6 +91,66 @@ public sealed class ComponentShapeTests
         Assert.Contains("cannot allocate another handle", endless.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("unreachable", "(start 1)", "", false, InvocationStatus.Completed)]
+    [InlineData("unreachable", "", "(call $f)", false, InvocationStatus.Trapped)]
+    [InlineData("unreachable", "(start 0)", "", true, InvocationStatus.Trapped)]
+    [InlineData("unreachable", "(data (i32.const 0) \"a\")", "", true, InvocationStatus.Trapped)]
+    [InlineData("", "", "(call $f)", true, InvocationStatus.Completed)]
+    public async Task A_composition_with_a_stub_runs_as_one_module(
+        string stub,
+        string fields,
+        string body,
+        bool needsApi,
+        InvocationStatus status
+    )
+    {
+        var guest = new TestComponent
+        {
+            Parts = $"""
+                (component $stub
+                  (core module $m (memory 0) (func (export "f") {stub}) (func) {fields})
+                  (core instance $i (instantiate $m))
+                  (func (export "f") (canon lift (core func $i "f"))))
+                (instance $stub (instantiate $stub))
+                (core func $f (canon lower (func $stub "f")))
+                (core instance $part (export "f" (func $f)))
+                """,
+            Fields = """(import "part" "f" (func $f))""",
+        };
+
+        Assert.Equal(status, (await guest.RunAsync(body, usesApi: false, needsApi)).Status);
+        Assert.Equal(status, (await guest.RunAsync(body, usesApi: true)).Status);
+    }
+
+    [Fact]
+    public async Task A_large_module_is_not_copied_for_each_instance()
+    {
+        var guest = new TestComponent
+        {
+            Parts = $"""
+                (core module $m (data "{new string('x', 70_000)}"))
+                (core instance (instantiate $m)) (core instance $part (instantiate $m))
+                """,
+        };
+
+        Assert.Equal("done", (await guest.RunAsync("", usesApi: false, needsApi: true)).Text);
+    }
+
+    [Fact]
+    public async Task A_full_heap_reports_its_share_of_the_limit()
+    {
+        var guest = new TestComponent { Fields = "(type $a (array i8))" };
+
+        var result = await guest.RunAsync(
+            "(drop (array.new_default $a (i32.const 20000000)))",
+            usesApi: true
+        );
+
+        Assert.Equal(InvocationStatus.OutOfMemory, result.Status);
+        Assert.Contains("16711680 of 16777216", result.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task The_component_api_does_not_expand_a_huge_byte_list()
     {
@@ -127,6 +187,10 @@ public sealed class ComponentShapeTests
                 Assert.Equal(CommitMode.Atomic, app.Loaded.Traits.DefaultCommit);
                 Assert.Single(cache.GetFiles());
             }
+
+            var changed = Wat.Assemble(guest.Text("(i32.store8 (i32.const 8) (i32.const 103))"));
+            await using var next = await guest.LoadAsync(changed, usesApi, cache.FullName);
+            Assert.Equal("gone", (await next.InvokeAsync("f")).Text);
         }
         finally
         {

@@ -14,6 +14,7 @@ internal static class SystemComponent
     [
         ("stdout", "stdout", "get-stdout", "(result i32)"),
         ("subscribe", "io", "[method]output-stream.subscribe", "(param i32) (result i32)"),
+        ("permit", "io", "[method]output-stream.check-write", "(param i32 i32)"),
         ("block", "poll", "[method]pollable.block", "(param i32)"),
         ("skip", "io", "[method]input-stream.skip", "(param i32 i64 i32)"),
         ("splice", "io", "[method]output-stream.splice", "(param i32 i32 i64 i32)"),
@@ -35,6 +36,8 @@ internal static class SystemComponent
           (export "stream-error" (type $e (eq $v)))
           (export "[method]output-stream.subscribe"
             (func (param "self" (borrow $o)) (result (own $pollable))))
+          (export "[method]output-stream.check-write"
+            (func (param "self" (borrow $o)) (result (result u64 (error $e)))))
           (export "[method]input-stream.skip"
             (func (param "self" (borrow $i)) (param "len" u64) (result (result u64 (error $e)))))
           (export "[method]output-stream.splice" (func (param "self" (borrow $o)) (param "src" (borrow $i))

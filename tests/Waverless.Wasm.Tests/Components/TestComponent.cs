@@ -53,6 +53,8 @@ internal sealed class TestComponent
 
     internal string Realloc { get; init; } = Allocate;
 
+    internal WasmFeatures DisabledFeatures { get; init; }
+
     internal string PostReturn { get; init; } = "";
 
     internal string StringEncoding { get; init; } = "utf8";
@@ -126,6 +128,7 @@ internal sealed class TestComponent
             ComponentWorld = world,
             ForcesComponentApi = usesApi,
             CacheFolder = cache,
+            DisabledFeatures = DisabledFeatures,
         };
         return WasmApp.LoadAsync(component, [Function], options: options);
     }

@@ -56,7 +56,11 @@ internal sealed class ApiFailures
         {
             guest.Fail(_guards[(int)guard](guest));
         }
-        else if (code < 0 && isOfCall && !InvocationOutcome.IsOfHeap(cause))
+        else if (InvocationOutcome.IsHeapFull((TrapCode)code, cause))
+        {
+            guest.Fail(ApiComponent.OutOfMemory(guest));
+        }
+        else if (code < 0 && isOfCall && !InvocationOutcome.IsUncaught(cause))
         {
             cause = cause.Contains("fuel", StringComparison.Ordinal)
                 ? "one call passes too much data to the host; pass the data in parts of 2 MiB or less"

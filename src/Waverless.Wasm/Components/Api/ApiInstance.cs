@@ -30,6 +30,14 @@ internal sealed unsafe class ApiInstance : IGuestState, IComponentExport
         _values.Begin(context, handles);
         var lifted = _values.ReadItems(parameters, arguments, (nuint)parameters.Items.Length);
         handles.EndLift();
+
+        // The function may wait for long, and each byte of a native list takes 32.
+        for (var index = 0; index < parameters.Items.Length; index++)
+        {
+            ComponentNative.DeleteValue(arguments + index);
+            arguments[index] = default;
+        }
+
         var value = function.Call!(guest, lifted.Items);
         if (type is not null)
         {

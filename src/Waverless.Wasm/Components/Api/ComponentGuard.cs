@@ -23,6 +23,8 @@ internal sealed class ComponentGuard
     /// <summary>Maximum number of tables in all core instances.</summary>
     internal const int TablesMax = 64;
 
+    private static readonly ReadOnlyMemory<byte> EmptyModule = WasmModule.Header.ToArray();
+
     private readonly Dictionary<ReadOnlyMemory<byte>, ModuleGuard> _guards = [];
     private readonly Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> _guarded;
 
@@ -78,28 +80,50 @@ internal sealed class ComponentGuard
     /// <summary>Returns the parsed component with guarded modules and without custom sections.</summary>
     internal ReadOnlyMemory<byte> Rewrite(ReadOnlyMemory<byte> component)
     {
-        var reader = new WasmReader(component.Span);
-        var output = new WasmWriter(component.Length).Bytes(
-            reader.ReadBytes(ComponentParser.Header.Length)
-        );
+        List<ReadOnlyMemory<byte>> pieces = [];
+        var output = new WasmWriter(Collect(component, pieces));
+        pieces.ForEach(piece => output.Bytes(piece.Span));
+        return output.Memory;
+    }
+
+    /// <summary>Lists a component's bytes without copying them for each level. Returns their count.</summary>
+    private int Collect(ReadOnlyMemory<byte> component, List<ReadOnlyMemory<byte>> pieces)
+    {
+        var total = ComponentParser.Header.Length;
+        var reader = new WasmReader(component.Span) { Position = total };
+        pieces.Add(component[..total]);
         while (!reader.IsAtEnd)
         {
             var id = reader.ReadByte();
             var length = reader.ReadSized().Length;
             var content = component.Slice(reader.Position - length, length);
-            if (id != 0)
+            if (id == 0)
             {
-                content = id switch
-                {
-                    ComponentParser.ComponentSection => Rewrite(content),
-                    ComponentParser.ModuleSection => _guarded.GetValueOrDefault(content, content),
-                    _ => content,
-                };
-                output.Bytes(id).Sized(content.Span);
+                continue;
             }
+
+            var head = pieces.Count;
+            pieces.Add(default);
+            if (id == ComponentParser.ComponentSection)
+            {
+                length = Collect(content, pieces);
+            }
+            else
+            {
+                // A module without an instance was not validated, so Wasmtime must not compile it.
+                pieces.Add(
+                    id == ComponentParser.ModuleSection
+                        ? _guarded.GetValueOrDefault(content, EmptyModule)
+                        : content
+                );
+                length = pieces[^1].Length;
+            }
+
+            pieces[head] = new WasmWriter(8).Bytes(id).Unsigned(length).Memory;
+            total += pieces[head].Length + length;
         }
 
-        return output.Memory;
+        return total;
     }
 
     private static IEnumerable<SizeLimits> MemoriesOf(WasmModule module) =>

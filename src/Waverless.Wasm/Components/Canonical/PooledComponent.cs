@@ -18,12 +18,13 @@ internal sealed unsafe class PooledComponent : LoadedComponent
     private readonly List<CanonicalFunction> _entries;
 
     /// <param name="plan">The checked component.</param>
+    /// <param name="isOutline">Whether the module has only its declarations.</param>
     /// <param name="module">The core module that replaces the component.</param>
     /// <exception cref="NotFusableException">The component needs the component API.</exception>
-    internal PooledComponent(ComponentPlan plan, out byte[] module)
+    internal PooledComponent(ComponentPlan plan, bool isOutline, out ReadOnlyMemory<byte> module)
         : base(plan)
     {
-        var fuser = new ModuleFuser(plan.Graph);
+        var fuser = new ModuleFuser(plan.Graph, isOutline);
         _imports = fuser.Imports.ConvertAll(import => (import, BindImport(fuser, import)));
         _entries = plan.Entries.ConvertAll(entry => BindExport(fuser, entry));
         module = fuser.Finish();
@@ -74,7 +75,6 @@ internal sealed unsafe class PooledComponent : LoadedComponent
         var (target, options) = (LoweredFunction)import.Source;
         if (target is not ImportedFunction { Host: { } function } imported)
         {
-            FusedPart.Require(target is ImportedFunction);
             return target;
         }
 
@@ -153,6 +153,9 @@ internal sealed unsafe class PooledComponent : LoadedComponent
                     return 0;
                 case ImportedFunction unserved:
                     throw HostImport.Unserved(unserved);
+                case LiftedFunction:
+                    // The function belongs to a stub.
+                    return TrapNative.NewCode(TrapCode.UnreachableCodeReached);
                 default:
                     instance.Handles.Drop(guest, (WitResource)target, (uint)values->I32);
                     return 0;

@@ -1,4 +1,5 @@
 using Waverless.Wasm.Binary;
+using Waverless.Wasm.Modules;
 
 namespace Waverless.Wasm.Components.Fusing;
 
@@ -38,7 +39,7 @@ internal sealed class CodeRelocator(FusedPart part, FusedSections fused)
             {
                 var constant = part.At(IndexKind.Global, _decoder.Operands[0].Value).Constant;
                 FusedPart.Require(
-                    output.Span.Length + constant?.Length <= limit,
+                    output.Span.Length + constant?.Length <= Math.Min(limit, WasmBinary.BytesMax),
                     "it has long constants"
                 );
                 output.Bytes(constant);

@@ -43,7 +43,7 @@ internal sealed class FusedPart
     internal FusedPart(ReadOnlyMemory<byte> module)
     {
         var reader = new WasmReader(module.Span);
-        Require(reader.ReadBytes(8).SequenceEqual(FusedSections.Header));
+        Require(reader.ReadBytes(8).SequenceEqual(WasmModule.Header));
         var last = -1;
         while (!reader.IsAtEnd)
         {
@@ -91,6 +91,7 @@ internal sealed class FusedPart
 
     internal void ForEach(SectionId id, EntryReader read)
     {
+        Require(CountOf(id) <= WasmModule.ItemsMax);
         var reader = Open(id);
         for (var count = _sections.ContainsKey(id) ? reader.ReadU32() : 0; count > 0; count--)
         {

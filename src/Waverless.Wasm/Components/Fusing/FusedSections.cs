@@ -22,9 +22,6 @@ internal sealed class FusedSections
         SectionId.Data,
     ];
 
-    // Wasmtime accepts no more entries in a section.
-    private const int EntriesAccepted = 1_000_000;
-
     // The letters of WitType.Flat, in the descending order of the types' codes.
     private const string Letters = "iIfF";
 
@@ -33,8 +30,6 @@ internal sealed class FusedSections
     ];
     private readonly Dictionary<string, Entity> _types = new(StringComparer.Ordinal);
     private readonly uint[] _counts = new uint[(int)IndexKind.Data + 1];
-
-    internal static ReadOnlySpan<byte> Header => "\0asm\u0001\0\0\0"u8;
 
     internal static ReadOnlySpan<byte> NameSection => "\u0004name"u8;
 
@@ -54,7 +49,7 @@ internal sealed class FusedSections
 
     internal uint NextIndex(IndexKind space)
     {
-        FusedPart.Require(CountOf(space) < EntriesAccepted, "it has too many definitions");
+        FusedPart.Require(CountOf(space) < WasmModule.ItemsMax, "it has too many definitions");
         return _counts[(int)space]++;
     }
 
@@ -96,7 +91,7 @@ internal sealed class FusedSections
         entry.Unsigned(entity.Index);
     }
 
-    internal byte[] ToArray()
+    internal ReadOnlyMemory<byte> Finish()
     {
         if (Referenced.Count > 0)
         {
@@ -111,7 +106,7 @@ internal sealed class FusedSections
 
         _sections[(int)SectionId.DataCount] = (CountOf(IndexKind.Data), new WasmWriter());
         var module = new WasmWriter();
-        module.Bytes(Header);
+        module.Bytes(WasmModule.Header);
         foreach (var id in Order)
         {
             Write(module, (byte)id, id);
@@ -122,7 +117,7 @@ internal sealed class FusedSections
         Write(names, 1, SectionId.Custom);
         module.Bytes((byte)SectionId.Custom);
         module.Sized(names.Span);
-        return module.Span.ToArray();
+        return module.Memory;
     }
 
     private void Write(WasmWriter into, byte code, SectionId id)

@@ -25,18 +25,29 @@ internal sealed class ModuleFuser
 
     private const int SegmentsAccepted = 100_000;
 
+    // Each instance gets a copy of its module's code, whereas the component API compiles a module once.
+    private const int RepeatedBytesAccepted = 64 << 10;
+
     private readonly FusedSections _fused = new();
     private readonly Dictionary<CoreInstance, FusedPart> _parts = [];
     private readonly Dictionary<object, Entity> _imports = [];
     private readonly Dictionary<uint, FusedExport> _exports = [];
 
+    /// <param name="graph">The component.</param>
+    /// <param name="isOutline">Omits code, data and names, which a cached module does not need.</param>
     /// <exception cref="NotFusableException">The component has another shape.</exception>
-    internal ModuleFuser(ComponentGraph graph)
+    internal ModuleFuser(ComponentGraph graph, bool isOutline)
     {
-        FusedPart.Require(graph.Adapters == 0, "it is composed of several components");
+        var instances = StubComponents.Remove(graph);
+        var modules = instances.ConvertAll(instance => instance.Module);
+        FusedPart.Require(
+            modules.Sum(module => module.Length) - modules.Distinct().Sum(module => module.Length)
+                <= RepeatedBytesAccepted,
+            "it has several instances of a large module"
+        );
 
         // Imported functions have the lowest indexes, so all of them are numbered first.
-        foreach (var instance in graph.Instances)
+        foreach (var instance in instances)
         {
             var part = _parts[instance] = new FusedPart(instance.Module);
             part.ForEach(
@@ -46,13 +57,13 @@ internal sealed class ModuleFuser
             ForEachImport(instance, AddImport);
         }
 
-        foreach (var instance in graph.Instances)
+        foreach (var (number, instance) in instances.Index())
         {
             ForEachImport(
                 instance,
                 (source, type) => _parts[instance][type.Space].Add(Resolve(source, type))
             );
-            new PartCopier(_parts[instance], _fused).Copy();
+            new PartCopier(_parts[instance], _fused, isOutline).Copy(number);
         }
 
         FusedPart.Require(_fused.CountOf(IndexKind.Memory) <= 1, "it has several memories");
@@ -61,8 +72,9 @@ internal sealed class ModuleFuser
             "it has many tables"
         );
         FusedPart.Require(
-            _fused.CountOf(IndexKind.Data) <= SegmentsAccepted,
-            "it has many data segments"
+            _fused.CountOf(IndexKind.Data) <= SegmentsAccepted
+                && _fused.CountOf(IndexKind.Element) < SegmentsAccepted,
+            "it has many segments"
         );
     }
 
@@ -97,7 +109,7 @@ internal sealed class ModuleFuser
     internal bool IsMemory(CoreExport? item) =>
         item is not null && Find(item)?.Space == IndexKind.Memory;
 
-    internal byte[] Finish()
+    internal ReadOnlyMemory<byte> Finish()
     {
         if (_fused.CountOf(IndexKind.Memory) > 0)
         {
@@ -114,7 +126,7 @@ internal sealed class ModuleFuser
             );
         }
 
-        return _fused.ToArray();
+        return _fused.Finish();
     }
 
     private Entity ReadType(ref WasmReader reader)
@@ -169,7 +181,7 @@ internal sealed class ModuleFuser
 
     private Entity? Find(object source) =>
         source is CoreExport export
-            ? _parts[export.Instance].Exports.GetValueOrDefault(export.Name)
+            ? _parts.GetValueOrDefault(export.Instance)?.Exports.GetValueOrDefault(export.Name)
             : _imports.GetValueOrDefault(source);
 
     private Entity Resolve(object? source, Entity type) =>

@@ -3,7 +3,7 @@ using Waverless.Wasm.Binary;
 namespace Waverless.Wasm.Components.Fusing;
 
 /// <summary>Adds the definitions of a core instance with resolved imports to the fused module.</summary>
-internal sealed class PartCopier(FusedPart part, FusedSections fused)
+internal sealed class PartCopier(FusedPart part, FusedSections fused, bool isOutline)
 {
     private readonly CodeRelocator _code = new(part, fused);
     private readonly WasmWriter _body = new();
@@ -14,7 +14,8 @@ internal sealed class PartCopier(FusedPart part, FusedSections fused)
     /// <summary>Whether an earlier start function exists, which must not see later segments.</summary>
     private bool IsDeferred => !fused.Initializer.Span.IsEmpty;
 
-    internal void Copy()
+    /// <summary>Copies the instance, which has the given number in stack traces.</summary>
+    internal void Copy(int number)
     {
         Define(SectionId.Function, IndexKind.Function);
         Define(SectionId.Table, IndexKind.Table);
@@ -27,13 +28,16 @@ internal sealed class PartCopier(FusedPart part, FusedSections fused)
         part.ForEach(SectionId.Export, ReadExport);
         part.ForEach(SectionId.Element, CopyElements);
         part.ForEach(SectionId.Data, CopyData);
-        part.ForEach(SectionId.Code, CopyFunction);
         if (part.Open(SectionId.Start) is { IsAtEnd: false } start)
         {
             fused.Initializer.Op(Opcode.Call, part.At(IndexKind.Function, start.ReadU32()).Index);
         }
 
-        CopyNames();
+        if (!isOutline)
+        {
+            part.ForEach(SectionId.Code, CopyFunction);
+            CopyNames(number);
+        }
     }
 
     private void Define(SectionId id, IndexKind space) =>
@@ -122,7 +126,7 @@ internal sealed class PartCopier(FusedPart part, FusedSections fused)
         var entry = fused.Add(SectionId.Data);
         var deferred = CopyMode(flags, IndexKind.Memory, ref reader, entry);
         var bytes = reader.ReadSized();
-        entry.Sized(bytes);
+        entry.Sized(isOutline ? [] : bytes);
         Initialize(deferred, part.At(IndexKind.Data, _data++), bytes.Length);
     }
 
@@ -175,25 +179,44 @@ internal sealed class PartCopier(FusedPart part, FusedSections fused)
         fused.Add(SectionId.Code).Sized(_body.Span);
     }
 
-    /// <summary>Keeps the names of functions for stack traces.</summary>
-    private void CopyNames()
+    /// <summary>Keeps the name of each function for stack traces, or else its original index.</summary>
+    private void CopyNames(int number)
     {
-        var section = part.Open(SectionId.Custom);
-        while (!section.IsAtEnd)
+        var names = ReadNames();
+        for (var index = _importedFunctions; index < names.Length; index++)
         {
-            var isOfFunctions = section.ReadByte() == 1;
-            var names = new WasmReader(section.ReadSized());
-            for (var count = isOfFunctions ? names.ReadU32() : 0; count > 0; count--)
+            fused
+                .Add(SectionId.Custom)
+                .Unsigned(part.At(IndexKind.Function, index).Index)
+                .Name(names[index] ?? $"<function {index} of instance {number}>");
+        }
+    }
+
+    private string?[] ReadNames()
+    {
+        var names = new string?[part[IndexKind.Function].Count];
+        try
+        {
+            var section = part.Open(SectionId.Custom);
+            while (!section.IsAtEnd)
             {
-                var index = names.ReadU32();
-                var name = names.ReadSized();
-                if (index >= _importedFunctions && index < part[IndexKind.Function].Count)
+                var isOfFunctions = section.ReadByte() == 1;
+                var entries = new WasmReader(section.ReadSized());
+                for (var count = isOfFunctions ? entries.ReadU32() : 0; count > 0; count--)
                 {
-                    var entry = fused.Add(SectionId.Custom);
-                    entry.Unsigned(part.At(IndexKind.Function, index).Index);
-                    entry.Sized(name);
+                    var (index, name) = (entries.ReadU32(), entries.ReadName());
+                    if (index < names.Length)
+                    {
+                        names[index] = name;
+                    }
                 }
             }
         }
+        catch (InvalidDataException)
+        {
+            // A malformed custom section does not make a module invalid.
+        }
+
+        return names;
     }
 }

@@ -12,12 +12,19 @@ internal sealed class ComponentGraph
     /// <summary>Instances of core modules, in the order of their creation.</summary>
     internal List<CoreInstance> Instances { get; } = [];
 
-    /// <summary>Number of functions through which one part of the component calls another.</summary>
-    internal int Adapters { get; set; }
+    /// <summary>The functions through which one part of the component calls another.</summary>
+    internal List<CoreExport> Callees { get; } = [];
 }
 
 /// <summary>The exports of an instance or instance type, or the arguments of an instantiation.</summary>
-internal sealed class ItemSet() : OrderedDictionary<string, object>(StringComparer.Ordinal);
+internal sealed class ItemSet() : OrderedDictionary<string, object>(StringComparer.Ordinal)
+{
+    /// <summary>Size of the items' types when all their references are expanded.</summary>
+    internal long Parts { get; set; }
+}
+
+/// <summary>A module or a component, with the scope that its outer aliases refer to.</summary>
+internal sealed record Definition(Sort Sort, ReadOnlyMemory<byte> Bytes, IndexSpaces? Outer);
 
 /// <summary>A resource type that a component imports or defines.</summary>
 internal sealed class GuestResource

@@ -20,6 +20,12 @@ internal sealed class ComponentParser
     /// <summary>Maximum number of instances of core modules.</summary>
     internal const int CoreInstancesMax = 256;
 
+    /// <summary>Maximum number of instances of nested components.</summary>
+    internal const int InstancesMax = 1_000;
+
+    /// <summary>Maximum number of parts of all types, counted for each use of a type.</summary>
+    internal const int TypePartsMax = 5_000_000;
+
     /// <summary>Maximum number of functions through which the parts call each other.</summary>
     internal const int AdaptersMax = 4_096;
 
@@ -34,6 +40,8 @@ internal sealed class ComponentParser
     private readonly HashSet<ReadOnlyMemory<byte>> _instantiated = [];
     private long _definitions;
     private long _bytes;
+    private long _parts;
+    private int _instances;
 
     private ComponentParser() { }
 
@@ -44,7 +52,11 @@ internal sealed class ComponentParser
     internal static ComponentGraph Parse(ReadOnlyMemory<byte> component)
     {
         var parser = new ComponentParser();
-        parser._graph.Exports = parser.Instantiate(new Definition(component, null), null, 0);
+        parser._graph.Exports = parser.Instantiate(
+            new Definition(Sort.Component, component, null),
+            null,
+            0
+        );
         return parser._defined.IsSubsetOf(parser._instantiated) ? parser._graph : throw OpenParts();
     }
 
@@ -88,7 +100,14 @@ internal sealed class ComponentParser
 
     internal void Add(ItemSet items, string name, object item)
     {
+        // A component that leaves its parent could nest deeper than its instances do.
+        if (item is Definition)
+        {
+            throw OpenParts();
+        }
+
         Count(1);
+        items.Parts += CountUse(item) + CountUse(name);
         if (!items.TryAdd(name, item))
         {
             throw new InvalidDataException("two imports, exports or arguments have the same name");
@@ -107,6 +126,24 @@ internal sealed class ComponentParser
                 : item
         );
 
+    /// <summary>Counts and returns the parts of an item's type, which Wasmtime visits at each use.</summary>
+    internal long CountUse(object item)
+    {
+        var parts = item switch
+        {
+            string name => GuestType.PartsOf(name),
+            GuestType type => type.Parts,
+            GuestSignature signature => signature.Parts,
+            ImportedFunction function => function.Signature.Parts,
+            LiftedFunction function => function.Signature.Parts,
+            InstanceType type => type.Exports.Parts,
+            ItemSet items => items.Parts,
+            _ => 1,
+        };
+        Limit(_parts += parts, TypePartsMax, "parts when its types are expanded");
+        return parts;
+    }
+
     private void Count(long count) => Limit(_definitions += count, DefinitionsMax, "definitions");
 
     private void CountBytes(int count) =>
@@ -115,6 +152,7 @@ internal sealed class ComponentParser
     private ItemSet Instantiate(Definition component, ItemSet? arguments, int depth)
     {
         Limit(depth, DepthMax, "levels of nesting");
+        Limit(_instances++, InstancesMax, "instances of components");
         _instantiated.Add(component.Bytes);
         var reader = new WasmReader(component.Bytes.Span);
         if (!reader.ReadBytes(8).SequenceEqual(Header))
@@ -131,10 +169,8 @@ internal sealed class ComponentParser
             var bytes = component.Bytes.Slice(reader.Position - length, length);
             if (id is ModuleSection or ComponentSection)
             {
-                frame.Scope.Add(
-                    id == ModuleSection ? Sort.CoreModule : Sort.Component,
-                    new Definition(bytes, frame.Scope)
-                );
+                var sort = id == ModuleSection ? Sort.CoreModule : Sort.Component;
+                frame.Scope.Add(sort, new Definition(sort, bytes, frame.Scope));
                 _defined.Add(id == ComponentSection ? bytes : component.Bytes);
             }
             else if (id != 0)
@@ -295,10 +331,12 @@ internal sealed class ComponentParser
         if (code == 0)
         {
             var signature = scope.Get<GuestSignature>(Sort.Type, reader.ReadU32());
+            CountUse(signature);
             scope.Add(Sort.Function, new LiftedFunction((CoreExport)target, options, signature));
             return;
         }
 
+        CountUse(target);
         if (target is ImportedFunction imported)
         {
             imported.IsUsed = true;
@@ -314,8 +352,9 @@ internal sealed class ComponentParser
     /// <summary>Wasmtime panics if its adapters are too large, or copy overlapping strings.</summary>
     private void AddAdapter(LiftedFunction callee, CanonicalOptions caller)
     {
-        Limit(++_graph.Adapters, AdaptersMax, "calls between its parts");
-        Count(callee.Signature.Parameters.Parts + (callee.Signature.Result?.Parts ?? 0));
+        _graph.Callees.Add(callee.Core);
+        Limit(_graph.Callees.Count, AdaptersMax, "calls between its parts");
+        Count(callee.Signature.Parts);
         if (caller.Memory?.Instance.Scope == callee.Core.Instance.Scope)
         {
             throw new NotSupportedException(
@@ -343,9 +382,6 @@ internal sealed class ComponentParser
 
         return options;
     }
-
-    /// <summary>A module or a component, with the scope that its outer aliases refer to.</summary>
-    private sealed record Definition(ReadOnlyMemory<byte> Bytes, IndexSpaces? Outer);
 
     /// <summary>A component during its instantiation. The outermost has no arguments.</summary>
     private sealed record Frame(IndexSpaces Scope, ItemSet? Arguments, ItemSet Exports, int Depth);

@@ -24,7 +24,7 @@ internal sealed class GuestType
     )
     {
         (_kind, _names, _items, _resource) = (kind, names, items, resource);
-        Parts = 1 + names.Sum(name => 1L + (name.Length / NameCharsPerPart));
+        Parts = 1 + names.Sum(PartsOf);
         HasPointers = kind is WitKind.String or WitKind.List;
         foreach (var item in items.OfType<GuestType>())
         {
@@ -42,12 +42,14 @@ internal sealed class GuestType
     /// <summary>Whether the type contains a string or a list.</summary>
     internal bool HasPointers { get; }
 
+    internal static long PartsOf(string name) => 1 + (name.Length / NameCharsPerPart);
+
     internal static bool Matches(GuestType? guest, WitType? host) =>
         guest is null || host is null
             ? guest is null && host is null
             : guest._kind == host.Kind
                 && guest._resource?.Host == host.Resource
-                && guest._names.SequenceEqual(host.Names)
+                && (host.Kind == WitKind.Tuple || guest._names.SequenceEqual(host.Names))
                 && guest._items.Length == host.Items.Length
                 && guest._items.Zip(host.Items, Matches).All(isEqual => isEqual);
 }
@@ -55,6 +57,8 @@ internal sealed class GuestType
 /// <summary>A function type as a component declares it. The parameters are a tuple.</summary>
 internal sealed record GuestSignature(GuestType Parameters, GuestType? Result)
 {
+    internal long Parts => Parameters.Parts + (Result?.Parts ?? 0);
+
     internal bool Matches(WitSignature host) =>
         GuestType.Matches(Parameters, host.Parameters) && GuestType.Matches(Result, host.Result);
 }

@@ -38,7 +38,25 @@ internal sealed class IndexSpaces(IndexSpaces? outer)
             var code => throw ComponentParser.Unknown("core sort", (int)code),
         };
 
-    internal void Add(Sort sort, object item) => (_spaces[(int)sort] ??= []).Add(item);
+    /// <remarks>Items in the wrong space could form chains that are too long for recursion.</remarks>
+    internal void Add(Sort sort, object item)
+    {
+        var fits = item switch
+        {
+            CoreExport => sort <= Sort.CoreTag,
+            LoweredFunction or ResourceFunction => sort == Sort.CoreFunction,
+            ImportedFunction or LiftedFunction => sort == Sort.Function,
+            CoreInstance => sort == Sort.CoreInstance,
+            ItemSet => sort is Sort.CoreInstance or Sort.Instance,
+            Definition definition => sort == definition.Sort,
+            _ => sort == Sort.Type,
+        };
+        (_spaces[(int)sort] ??= []).Add(
+            fits
+                ? item
+                : throw new InvalidDataException($"an alias or argument is not of the kind {sort}")
+        );
+    }
 
     internal T Get<T>(Sort sort, long index) =>
         _spaces[(int)sort] is { } items

@@ -53,7 +53,7 @@ internal readonly struct TypeParser(ComponentParser parser, IndexSpaces scope, i
     internal object ReadExtern(ref WasmReader reader, out Sort sort)
     {
         sort = IndexSpaces.ReadSort(ref reader);
-        return sort switch
+        var item = sort switch
         {
             Sort.Function => new ImportedFunction(
                 scope.Get<GuestSignature>(Sort.Type, reader.ReadU32())
@@ -64,6 +64,8 @@ internal readonly struct TypeParser(ComponentParser parser, IndexSpaces scope, i
             Sort.Instance => Instantiate(scope.Get<InstanceType>(Sort.Type, reader.ReadU32())),
             _ => throw ComponentParser.OpenParts(),
         };
+        parser.CountUse(item);
+        return item;
     }
 
     private static GuestType Primitive(int code) =>
@@ -104,9 +106,10 @@ internal readonly struct TypeParser(ComponentParser parser, IndexSpaces scope, i
     private GuestSignature ReadSignature(ref WasmReader reader)
     {
         var parameters = new GuestType?[parser.ReadCount(ref reader)];
+        var names = new string[parameters.Length];
         for (var index = 0; index < parameters.Length; index++)
         {
-            reader.ReadName();
+            names[index] = reader.ReadName();
             parameters[index] = ReadValue(ref reader);
         }
 
@@ -116,7 +119,7 @@ internal readonly struct TypeParser(ComponentParser parser, IndexSpaces scope, i
             ComponentParser.Expect(ref reader, 0, "number of results");
         }
 
-        return new GuestSignature(new GuestType(WitKind.Tuple, [], parameters), result);
+        return new GuestSignature(new GuestType(WitKind.Tuple, names, parameters), result);
     }
 
     private InstanceType ReadInstanceType(ref WasmReader reader)

@@ -16,7 +16,7 @@ internal static class FilesystemInterface
     private const uint MutateFlag = 32;
 
     /// <summary>Largest result of <c>read</c>. The guest reads the rest with further calls.</summary>
-    private const int ReadBytes = 16 << 20;
+    private const int ReadBytes = 1 << 20;
 
     internal static void DeclarePreopens(WitInterface wit)
     {

@@ -21,7 +21,7 @@ internal static class StreamsInterface
             .Method(
                 "check-write",
                 $"() -> {Count}",
-                (guest, self, _) => Result(self, Room(guest, self, isBlocking: false))
+                (guest, self, _) => Result(self, Permit(guest, self))
             );
         DeclareTransfers(input, output, isBlocking: false);
         DeclareTransfers(input, output, isBlocking: true);
@@ -98,6 +98,13 @@ internal static class StreamsInterface
 
         return default;
     }
+
+    /// <summary>The component API expands each byte to about 80, so its guests write small parts.</summary>
+    private static int Permit(GuestContext guest, OutputStream stream) =>
+        Math.Min(
+            Room(guest, stream, isBlocking: false),
+            guest.App.Component is Api.ApiComponent ? InputStream.ReadBytesMax : int.MaxValue
+        );
 
     private static int Room(GuestContext guest, OutputStream stream, bool isBlocking)
     {
