@@ -63,6 +63,13 @@ public sealed class ComponentRejectionTests
             + "(core instance $part (instantiate $m))",
         "2 memories get equal parts"
     )]
+    [InlineData(
+        Part,
+        Part + "(type (instance (export \"m\" (core module))))",
+        "complete component"
+    )]
+    [InlineData(Part, Part + "(type (map u8 u8))", "maps or lists")]
+    [InlineData(Part, Part + "(type (list u8 4))", "maps or lists")]
     public async Task A_mismatch_is_named(string original, string replacement, string reason)
     {
         var guest = new TestComponent();

@@ -9,6 +9,7 @@ namespace Waverless.Wasm.Components.Api;
 internal sealed class ApiFailures
 {
     private const string GuardPrefix = "waverless-guard-";
+    private const string TrapPrefix = "wasm trap: ";
 
     // Wasmtime's messages, in the order of the trap codes.
     private static readonly string[] Traps =
@@ -46,7 +47,7 @@ internal sealed class ApiFailures
     {
         var failure = NativeFailure.Take(error, trap: 0);
         var cause = failure.Cause;
-        var code = Array.FindIndex(Traps, trap => cause == $"wasm trap: {trap}");
+        var code = Array.FindIndex(Traps, trap => cause == TrapPrefix + trap);
         if (
             code == (int)TrapCode.UnreachableCodeReached
             && failure.Message.Split(GuardPrefix, 2) is [_, var rest]
@@ -60,11 +61,15 @@ internal sealed class ApiFailures
         {
             guest.Fail(ApiComponent.OutOfMemory(guest));
         }
-        else if (code < 0 && isOfCall && !InvocationOutcome.IsUncaught(cause))
+        else if (
+            code < 0
+            && (isOfCall || cause.StartsWith(TrapPrefix, StringComparison.Ordinal))
+            && !InvocationOutcome.IsUncaught(cause)
+        )
         {
             cause = cause.Contains("fuel", StringComparison.Ordinal)
                 ? "one call passes too much data to the host; pass the data in parts of 2 MiB or less"
-                : cause;
+                : cause.Replace(TrapPrefix, "", StringComparison.Ordinal);
             guest.Fail(
                 new GuestFaultException(
                     InvocationStatus.Trapped,

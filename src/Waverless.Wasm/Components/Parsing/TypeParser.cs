@@ -73,6 +73,9 @@ internal readonly struct TypeParser(ComponentParser parser, IndexSpaces scope, i
         {
             >= LastPrimitive and <= FirstPrimitive => new((WitKind)(FirstPrimitive - code), [], []),
             0x3e or 0x43 or 0x64 or 0x65 or 0x66 => throw ComponentParser.Async(),
+            0x63 or 0x67 => throw new NotSupportedException(
+                "it uses maps or lists of a fixed length, which WASI 0.2 lacks. Use list<T> instead."
+            ),
             _ => throw ComponentParser.Unknown("type", code),
         };
 
@@ -130,6 +133,8 @@ internal readonly struct TypeParser(ComponentParser parser, IndexSpaces scope, i
         {
             switch (reader.ReadByte())
             {
+                case 0:
+                    throw ComponentParser.OpenParts();
                 case 1:
                     scope.Add(Sort.Type, ReadDefinition(ref reader));
                     break;
