@@ -17,6 +17,8 @@ rustc --edition 2021 --target wasm32-unknown-unknown --crate-type cdylib -O -C p
   -C strip=symbols -C link-arg=-zstack-size=16384 -o "$work/core.wasm" http_component/http_component.rs
 component http_component
 
-"${CLANG:-clang-19}" --target=wasm32 -nostdlib -ffreestanding -Oz -Wall -Wextra -Werror -Wno-unused-value \
-  -fno-ident -Wl,--no-entry,--strip-all -o "$work/core.wasm" wasi_interfaces/wasi_interfaces.c
-component wasi_interfaces
+for guest in wasi_interfaces http_candidate; do
+  "${CLANG:-clang-19}" --target=wasm32 -nostdlib -ffreestanding -Oz -Wall -Wextra -Werror -Wno-unused-value \
+    -fno-ident -Wl,--no-entry,--strip-all -o "$work/core.wasm" "$guest/$guest.c"
+  component "$guest"
+done

@@ -37,7 +37,7 @@ internal static class FunctionResponder
         bool isExact = false
     )
     {
-        if (!result.IsCompleted)
+        if (!result.IsCompleted && !(isExact && result.HasErrorPage))
         {
             return FailAsync(context, result);
         }

@@ -70,7 +70,7 @@ internal sealed class GuestSink(
             return FunctionResponder.FailAsync(context, StatusTable.Failed, _invalidHead);
         }
 
-        if (!result.IsCompleted)
+        if (!result.IsCompleted && !result.HasErrorPage)
         {
             context.Abort();
             return Task.CompletedTask;

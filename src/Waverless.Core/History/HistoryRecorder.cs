@@ -86,7 +86,7 @@ internal sealed class HistoryRecorder(
             call.Event?.Kind.IsKeyChange() == true ? null : sensitive,
             ref isMasked
         );
-        if (payload.Reader is not null && function.App.Loaded.Traits.IsSandboxed)
+        if (payload.Reader is not null)
         {
             // A replay must not take the missing bytes of a stream for an empty body.
             input = new(

@@ -112,9 +112,10 @@ internal static class InvocationOutcome
             message += $" Standard error: {errors}";
         }
 
-        return InvocationResult.Fail(status, message) with
+        return result with
         {
-            StackTrace = result.StackTrace,
+            Status = status,
+            Error = message,
         };
     }
 

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Authorization.Policy;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.AspNetCore.Guests;
 using Waverless.AspNetCore.Hosts;
 using Waverless.Hosting;
 using Waverless.Invocations;
@@ -82,6 +83,34 @@ public sealed class FunctionAccessTests
 
         Assert.Equal(HttpStatusCode.Unauthorized, response.StatusCode);
         Assert.Empty(await response.Content.ReadAsStringAsync());
+    }
+
+    [Fact]
+    public async Task The_function_policy_covers_all_paths_and_methods_of_a_guest()
+    {
+        await using var node = await StartAsync(Add, http => http.FunctionPolicy = "admins");
+        await node.Client.DeployAsync(
+            "default: web\nfns: {web: {http.any: }, old: {http.get: {call: indirect}}}"
+        );
+
+        foreach (
+            var line in (string[])
+                [
+                    "GET /app/web/a",
+                    "OPTIONS /app/web",
+                    "PURGE /app/a/b",
+                    "PUT /app/a",
+                    "GET /app/old/a",
+                ]
+        )
+        {
+            Assert.Equal("401", await node.Client.AskAsync(line));
+            Assert.Equal("403", await node.Client.AskAsync(line, null, ("User", "bob")));
+            Assert.Equal(
+                "in",
+                await node.Client.AskAsync($"{line}?print=in", null, ("User", "ada"))
+            );
+        }
     }
 
     [Fact]

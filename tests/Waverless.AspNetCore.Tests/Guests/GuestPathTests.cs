@@ -135,6 +135,50 @@ public sealed class GuestPathTests
         );
     }
 
+    [Fact]
+    public async Task A_request_whose_path_is_too_long_for_the_history_is_not_replayed()
+    {
+        await using var node = await WebGuest.StartAsync(Manifest);
+        await node.Client.AskAsync($"DELETE /app/web/{new string('a', 2000)}");
+
+        using var replay = await node.Client.CallAsync(
+            $"POST {await node.Client.FindInvocationAsync()}/replay"
+        );
+
+        Assert.Matches("not fully recorded", await replay.Content.ReadAsStringAsync());
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.DeployedWithWarning)]
+    public async Task A_method_without_call_stays_closed_and_its_deployment_warns()
+    {
+        await using var node = await WebNode.StartAsync(_ => { });
+
+        using var upload = await node.Client.UploadAsync(
+            "fns: {web: {http.get: {answer: cgi}, rpc: }}",
+            "command"
+        );
+
+        Assert.True(upload.IsSuccessStatusCode);
+        Assert.Matches("no request starts", await upload.Content.ReadAsStringAsync());
+        Assert.Equal("404", await node.Client.AskAsync("GET /app/web"));
+    }
+
+    [Fact]
+    public async Task Direct_calls_with_any_method_reach_a_process_and_a_guest()
+    {
+        const string Direct = "fns: {shown: {http.any: {call: direct}}}";
+        await using var node = await DirectNode.StartAsync();
+        await DirectNode.DeployAsync(node.Client, "tested", DirectNode.Package(manifest: Direct));
+        await node.Client.DeployAsync(Direct);
+
+        Assert.Matches(
+            "^PURGE /tested/shown/a",
+            await node.Client.AskAsync("PURGE /tested/shown/a")
+        );
+        Assert.Equal("/app/shown;/a;", await node.Client.AskAsync($"PURGE /app/shown/a{Paths}"));
+    }
+
     [Theory]
     [InlineData("paths: true", "cannot read the path")]
     [InlineData("stream: true", "needs a WASI command")]

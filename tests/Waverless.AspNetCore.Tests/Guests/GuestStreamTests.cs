@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
 
 namespace Waverless.AspNetCore.Guests;
@@ -31,6 +32,21 @@ public sealed class GuestStreamTests
             "409",
             await node.Client.AskAsync($"POST {await node.Client.FindInvocationAsync()}/replay")
         );
+    }
+
+    [Fact]
+    public async Task The_streamed_input_of_a_dotnet_function_is_not_replayed_as_empty()
+    {
+        await using var node = await WebNode.StartAsync(waverless =>
+            waverless.AddFunction("app/read", (Stream body) => body.CopyToAsync(Stream.Null))
+        );
+        await node.Client.AskAsync("POST /app/read", [1, 2, 3], Chunked);
+
+        using var replay = await node.Client.CallAsync(
+            $"POST {await node.Client.FindInvocationAsync()}/replay"
+        );
+
+        Assert.Matches("was streamed", await replay.Content.ReadAsStringAsync());
     }
 
     [Fact]

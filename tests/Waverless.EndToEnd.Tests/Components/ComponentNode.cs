@@ -43,6 +43,8 @@ public abstract class ComponentNode(bool usesApi) : IAsyncLifetime
         Node.Services.GetRequiredService<IConfiguration>()["Waverless:Secrets:wasi:token"] =
             "opensesame";
         var manifest = $$"""
+            shares:
+              reader: {a: [get], "a{*}": [get]}
             fns:
               web:
                 http.any: {}

@@ -129,6 +129,52 @@ public abstract class IncomingHandlerTests(ComponentNode fixture)
         Assert.Contains("POST / with 422: refuse", refused.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("Location", "utf-8", "/grün?a=%20", "/gr%C3%BCn?a=%20")]
+    [InlineData("Location", "latin1", "/grün", "/gr%C3%BCn")]
+    [InlineData(
+        "Content-Disposition",
+        "utf-8",
+        "attachment; filename=\"5 €.txt\"",
+        "attachment; filename=\"5 %E2%82%AC.txt\"; filename*=utf-8''5%20%E2%82%AC.txt"
+    )]
+    [InlineData("X-Color", "utf-8", "grün", null)]
+    public async Task Only_URLs_and_file_names_in_headers_are_converted_to_ASCII(
+        string name,
+        string encoding,
+        string value,
+        string? sent
+    )
+    {
+        using var content = new StringContent(value, Encoding.GetEncoding(encoding));
+
+        using var response = await Node.Client.PostAsync($"/wasi/web/header?{name}", content);
+
+        var headers = response.Headers.NonValidated.Concat(response.Content.Headers.NonValidated);
+        Assert.Equal(
+            sent,
+            headers.Where(one => one.Key == name).Select(one => $"{one.Value}").SingleOrDefault()
+        );
+        Assert.Equal(sent is not null, response.IsSuccessStatusCode);
+    }
+
+    [Fact]
+    public async Task A_component_for_the_release_candidate_sends_requests_and_responds()
+    {
+        var manifest = $"fns: {{web: {{http.any: , http_out: ['{fixture.Server}']}}}}";
+        await Node.DeployAsync("old", Zip.App(manifest, TestApps.Wasm("http_candidate")));
+
+        using var response = await Node.CallAsync($"old/web/{fixture.Server}/echo");
+        using var late = await Node.CallAsync($"old/web/{fixture.Server}/silent");
+        using var denied = await Node.CallAsync($"old/web/{Node.Address.Authority}/echo");
+
+        Assert.Equal("tea", await response.Content.ReadAsStringAsync());
+        Assert.Equal(HttpStatusCode.Created, response.StatusCode);
+        Assert.Equal(["1", "2"], response.Headers.GetValues("x-a"));
+        Assert.Matches("-timeout", await late.Content.ReadAsStringAsync());
+        Assert.Matches("HTTP-request-denied", await denied.Content.ReadAsStringAsync());
+    }
+
     [Fact]
     public async Task A_Rust_component_greets_and_echoes_a_large_body()
     {

@@ -64,6 +64,60 @@ public abstract class KeyValueTests(ComponentNode fixture)
         Assert.Equal("199"u8, value.WrittenSpan);
     }
 
+    [Theory]
+    [InlineData("404", "written")]
+    [InlineData("503", "written")]
+    [InlineData("500", null)]
+    [InlineData("500s", null)]
+    public async Task Only_the_status_500_undoes_the_writes_and_the_client_gets_the_page(
+        string status,
+        string? stored
+    )
+    {
+        using var response = await Node.CallAsync(
+            $"wasi/web/write-and-respond?web-{status}",
+            status
+        );
+
+        Assert.Equal(status[..3], $"{(int)response.StatusCode}");
+        Assert.Equal("page", await response.Content.ReadAsStringAsync());
+        Assert.Equal(stored, await fixture.Store.GetTextAsync($"web-{status}/a"));
+    }
+
+    [Fact]
+    public async Task A_queued_request_with_a_client_error_commits_like_a_direct_one()
+    {
+        using var request = new HttpRequestMessage(
+            HttpMethod.Post,
+            "/wasi/web/write-and-respond?web-queued"
+        );
+        request.Headers.Add("Prefer", "respond-async");
+        request.Content = new StringContent("404");
+
+        using var response = await Node.Client.SendAsync(request);
+
+        Assert.Equal(202, (int)response.StatusCode);
+        await Eventually.HoldsAsync(async () =>
+            await fixture.Store.GetTextAsync("web-queued/a") == "written"
+        );
+    }
+
+    [Fact]
+    public async Task A_bucket_of_another_app_has_only_the_shared_keys()
+    {
+        const string Manifest =
+            "fns: {web: {http.any: , kvs: {'@wasi/a': [get], '@wasi/a{*}': [get]}}}";
+        await Node.DeployAsync("reader", Zip.App(Manifest, TestApps.Wasm("wasi_interfaces")));
+        await fixture.Store.CommitAsync(
+            new KvBatch().Set("a", "shared"u8).Set("ab", "1"u8).Set("b", "1"u8)
+        );
+
+        Assert.Equal("shared", await Node.TextAsync("reader/web/read?@wasi"));
+        Assert.Equal("a ab a ab a ab ", await Node.TextAsync("reader/web/list?@wasi"));
+        using var write = await Node.CallAsync("reader/web/count?@wasi");
+        Assert.False(write.IsSuccessStatusCode);
+    }
+
     [Fact]
     public async Task Listing_returns_each_readable_key_once_across_patterns_and_pages()
     {

@@ -303,7 +303,13 @@ __attribute__((export_name("wasi:http/incoming-handler@0.2.12#handle"))) void ha
   if (IS(path, "/")) {
     input_read(input(), 100, &r);
     Text payload = text(1);
-    say(payload), response_set_status(response, IS(payload, "refuse") ? 422 : 200);
+    if (payload.length > 3 && equal((Text){payload.at, 3}, S("in_"))) {
+      OK(kv_set(OK(kv_open(S("seen"), &r)), T(payload), S("1"), &r));
+    }
+    if (IS(payload, "nap")) block(after(5000 * MS));
+    if (payload.length > 4 && equal((Text){payload.at, 4}, S("127."))) {
+      query = payload, receive(start(call(GET), 0));
+    } else say(payload), response_set_status(response, IS(payload, "refuse") ? 422 : 200);
   }
   ROUTE("fields") fields();
   ROUTE("streams") streams();
@@ -341,6 +347,16 @@ __attribute__((export_name("wasi:http/incoming-handler@0.2.12#handle"))) void ha
   ROUTE("list") list();
   ROUTE("count") OK(kv_increment(bucket(), S("a"), 1, &r)), number(r.l[1]);
   ROUTE("write-and-fail") return kv_set(bucket(), S("a"), S("written"), &r);
+  ROUTE("write-and-respond") {
+    // The body is the status. A fourth byte makes the response start early.
+    input_read(input(), 4, &r);
+    Text status = text(1);
+    OK(kv_set(bucket(), S("a"), S("written"), &r)), say((Text){S("page")});
+    response_set_status(response, (status.at[0] - '0') * 100 + status.at[2] - '0');
+    if (status.length > 3) send(), block(after(50 * MS));
+  }
+  ROUTE("read") OK(kv_get(bucket(), S("a"), &r)), say(text(2));
+  ROUTE("header") input_read(input(), 100, &r), OK(fields_append(headers, T(query), T(text(1)), &r));
   ROUTE("config") config();
   ROUTE("log") log_write(3, S("orders"), T(query));
   ROUTE("invalid-calls") invalid_calls();

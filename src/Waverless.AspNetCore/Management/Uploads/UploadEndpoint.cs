@@ -128,7 +128,9 @@ internal sealed class UploadEndpoint(WaverlessHttpOptions options, NodeAccess no
         var apps = deployed.Select(app => new DeploymentInfo(
             app.Manifest.Name,
             app.ContentHash,
-            node.Catalog.Apps.GetValueOrDefault(app.Manifest.Name)?.Traits.Warnings
+            app.SettingWarnings.AddRange(
+                node.Catalog.Apps.GetValueOrDefault(app.Manifest.Name)?.Traits.Warnings ?? []
+            )
                 is [_, ..] warnings
                 ? [.. warnings]
                 : null

@@ -45,10 +45,16 @@ internal static class HttpReader
         var fields = Fields.Of(entry.Value, ManifestKeys.HttpCall, what, context.Errors);
         if (!isAny && (fields["call"] ?? fields["paths"] ?? fields["stream"]) is null)
         {
+            const string Expected = "call: direct or call: indirect";
             if (entry.Value is YamlMapping { Entries.IsEmpty: true } or YamlScalar { IsNull: true })
             {
-                const string Expected = "call: direct or call: indirect";
                 context.Errors.Add(entry.Key, $"{what} has no 'call'", Expected);
+            }
+            else
+            {
+                // A trigger would expose a function that was unreachable in 1.0.0.
+                var reason = $"{what} has no 'call', so no request starts the function";
+                context.Errors.AddWarning(entry.Key, reason, Expected);
             }
 
             return null;

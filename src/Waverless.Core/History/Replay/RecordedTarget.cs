@@ -136,5 +136,9 @@ internal static class RecordedTarget
     public static bool LacksQuery(HistoryEntry entry) =>
         entry.Cause.Path is { } path
         && path.Contains('?', StringComparison.Ordinal)
-        && (entry.IsRedacted || entry.IsMasked || path.Length >= HistoryLimits.TextCharsMax - 1);
+        && (entry.IsRedacted || entry.IsMasked || IsTruncated(entry));
+
+    /// <summary>Returns whether the target was too long for the history.</summary>
+    public static bool IsTruncated(HistoryEntry entry) =>
+        entry.Cause.Path?.Length >= HistoryLimits.TextCharsMax - 1;
 }

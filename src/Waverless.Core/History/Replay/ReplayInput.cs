@@ -23,6 +23,8 @@ internal static class ReplayInput
         : entry.IsMasked
             ? $"The input of '{entry.Id}' contains sensitive fields, whose values are not stored; "
                 + "expected the complete input in the body."
+        : entry.Input.Bytes.IsEmpty
+            ? $"The input of '{entry.Id}' was streamed and is not stored; expected the input in the body."
         : $"The input of '{entry.Id}' is incomplete: {entry.Input.Bytes.Length} of {entry.Input.Length} "
             + "bytes are stored; expected the complete input in the body.";
 }

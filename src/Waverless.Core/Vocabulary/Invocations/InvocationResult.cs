@@ -48,6 +48,9 @@ public readonly record struct InvocationResult(
         init => _details = value ?? _details;
     }
 
+    /// <summary>Whether the function has failed, but has written its own error response.</summary>
+    internal bool HasErrorPage => Status == InvocationStatus.Failed && HttpStatus == 500;
+
     /// <summary>Status and headers of the HTTP response. Null if the function has set none.</summary>
     internal ResponseHead? Head
     {

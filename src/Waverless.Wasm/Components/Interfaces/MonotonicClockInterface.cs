@@ -21,12 +21,22 @@ internal static class MonotonicClockInterface
         wit.Function(
             "subscribe-duration",
             "(u64) -> pollable",
+            (guest, arguments) => After(guest, arguments[0].U64)
+        );
+
+        // The function of 0.2.0-rc-2023-10-18.
+        wit.Function(
+            "subscribe",
+            "(when: u64, absolute: bool) -> pollable",
             (guest, arguments) =>
-                Pollable.At(ulong.CreateSaturating((UInt128)Now(guest) + arguments[0].U64))
+                arguments[1].Bool ? Pollable.At(arguments[0].U64) : After(guest, arguments[0].U64)
         );
     }
 
     /// <summary>Returns the time in nanoseconds.</summary>
     internal static ulong Now(GuestContext guest) =>
         WasiClock.Now(guest, WasiClock.Monotonic)!.Value;
+
+    private static WitValue After(GuestContext guest, ulong duration) =>
+        Pollable.At(ulong.CreateSaturating((UInt128)Now(guest) + duration));
 }

@@ -119,6 +119,8 @@ internal sealed class ReplayCalls(FunctionRunner runner, FunctionFinder finder, 
                 ? "has 'value: at_event', and the value at that time is not recorded"
             : RecordedTarget.LacksQuery(entry)
                 ? "reads the query string, which was not fully recorded"
+            : function.App.Loaded.Traits.ReadsRequests && RecordedTarget.IsTruncated(entry)
+                ? "reads the path, which was not fully recorded"
             : null;
         return reason is not null
                 ? InvocationResult.Fail(

@@ -140,6 +140,14 @@ internal static class FilesystemInterface
                 "descriptor",
                 Open
             )
+            // In 0.2.0-rc-2023-10-18, the guest also passes permissions, which its files do not have.
+            .Add(
+                "open-at",
+                "(path-flags, string, open-flags, descriptor-flags, "
+                    + "flags { readable, writable, executable })",
+                "descriptor",
+                Open
+            )
             .Add("read-directory", "()", "directory-entry-stream", (_, file, _) => List(file))
             .Add("create-directory-at", "(string)", "_", Change(FolderChanges.CreateFolder))
             .Add("remove-directory-at", "(string)", "_", Change(FolderChanges.RemoveFolder))

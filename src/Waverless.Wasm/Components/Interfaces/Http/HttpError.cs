@@ -88,11 +88,13 @@ internal sealed record HttpError(WitValue Code, string Message)
                 .Equals(wanted, StringComparison.OrdinalIgnoreCase);
     }
 
+    internal static string NameOf(WitValue code) => Names[code.Case];
+
     /// <summary>Describes an error code from a guest.</summary>
     internal static string Describe(WitValue code) =>
         code.Case == Names.Length - 1 && code.Payload.IsSome
             ? $"'{Names[^1]}': {Shorten(GuestArguments.Excerpt(code.Payload.Payload.Span))}"
-            : $"'{Names[code.Case]}'.";
+            : $"'{NameOf(code)}'.";
 
     internal static string Shorten(string text) => text[..Math.Min(text.Length, MessageCharsMax)];
 

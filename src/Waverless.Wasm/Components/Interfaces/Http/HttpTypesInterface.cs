@@ -37,6 +37,7 @@ internal static class HttpTypesInterface
         RequestOptions.Declare(wit);
         FutureResponse.Declare(wit);
         IncomingResponse.Declare(wit);
+        new CandidateHttp(wit).DeclareTypes();
     }
 
     internal static WitValue ToCase(string[] names, string text) =>

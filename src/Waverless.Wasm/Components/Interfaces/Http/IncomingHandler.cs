@@ -32,25 +32,27 @@ internal sealed class IncomingHandler()
             return null;
         }
 
-        var fault = outparam.FindFault(guest);
-
-        // Other callers do not see the status, and would take an error page for the result.
-        if (
-            fault is null
-            && guest.Call.Trigger != TriggerKind.Http
-            && outparam.Response!.Status is >= 400 and var status
-        )
+        if (outparam.FindFault(guest) is { } fault)
         {
-            fault =
-                $"responded to {request.Method} {request.PathWithQuery} with {status}: "
-                + guest.Output.ResultExcerpt;
+            return Fail(guest, fault);
         }
 
-        return fault is null
-            ? GuestResponse.Complete(guest)
-            : InvocationResult.Fail(
-                InvocationStatus.Failed,
-                $"{guest.Call.Address} {fault}\n{guest.Output.ReadErrors(guest.Host)}".TrimEnd()
-            );
+        // Web frameworks turn an uncaught exception into 500, which must not commit half of a transaction.
+        // Callers without HTTP do not see the status, and would take any error page for the result.
+        var status = outparam.Response!.Status;
+        if (request.IsHttp ? status != 500 : status < 400)
+        {
+            return GuestResponse.Complete(guest);
+        }
+
+        var target = request.IsHttp ? "" : " to POST /";
+        var failure = Fail(guest, $"responded{target} with {status}: {guest.Output.ResultExcerpt}");
+        var page = GuestResponse.Complete(guest);
+        return !page.IsCompleted ? page
+            : guest.Call.Trigger != TriggerKind.Http ? failure
+            : page with { Status = failure.Status, Error = failure.Error };
     }
+
+    private static InvocationResult Fail(GuestContext guest, string fault) =>
+        InvocationResult.Fail(InvocationStatus.Failed, $"{guest.Call.Address} {fault}");
 }

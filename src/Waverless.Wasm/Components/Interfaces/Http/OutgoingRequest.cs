@@ -113,6 +113,7 @@ internal sealed class OutgoingRequest(HttpFields headers) : OutgoingMessage(head
                         arguments[1].IsSome ? arguments[1].Payload.As<RequestOptions>() : null
                     )
         );
+        new CandidateHttp(wit).DeclareHandler();
     }
 
     internal override HttpError? Write(GuestContext guest, ReadOnlySpan<byte> bytes)

@@ -43,7 +43,7 @@ internal sealed class OutgoingResponse(HttpFields headers) : OutgoingMessage(hea
         {
             // A forbidden header here is one of the node's own, which a proxy can have received.
             if (
-                _target.AddHeader(name, value)
+                _target.AddHeader(name, AsciiHeaders.Encode(name, value))
                 is not (HeadChange.Done or HeadChange.Forbidden)
                     and var change
             )
@@ -51,7 +51,7 @@ internal sealed class OutgoingResponse(HttpFields headers) : OutgoingMessage(hea
                 throw Refused(
                     change,
                     $"header '{HttpError.Shorten(name)}'",
-                    "ASCII text, and one number for Content-Length"
+                    "ASCII text (percent-encode other characters), and one number for Content-Length"
                 );
             }
         }

@@ -3,9 +3,10 @@ using Waverless.Wasm.Components.Model;
 namespace Waverless.Wasm.Components.Interfaces.Http;
 
 /// <summary>The resource <c>request-options</c>.</summary>
-internal sealed class RequestOptions
+/// <param name="timeouts">The three timeouts, each an option of nanoseconds.</param>
+internal sealed class RequestOptions(WitValue[] timeouts)
 {
-    private readonly WitValue[] _timeouts = [WitValue.None, WitValue.None, WitValue.None];
+    private readonly WitValue[] _timeouts = timeouts;
 
     internal TimeSpan? ConnectTimeout => Get(0);
 
@@ -16,7 +17,11 @@ internal sealed class RequestOptions
     internal static void Declare(WitInterface wit)
     {
         var options = wit.Resource<RequestOptions>("request-options")
-            .Constructor("()", (_, _) => WitValue.Own(new RequestOptions()));
+            .Constructor(
+                "()",
+                (_, _) =>
+                    WitValue.Own(new RequestOptions([WitValue.None, WitValue.None, WitValue.None]))
+            );
         foreach (var (index, name) in "connect first-byte between-bytes".Split().Index())
         {
             options.Method(

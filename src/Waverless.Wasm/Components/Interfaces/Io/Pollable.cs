@@ -1,6 +1,7 @@
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
+using Waverless.Wasm.Wasi;
 
 namespace Waverless.Wasm.Components.Interfaces.Io;
 
@@ -32,10 +33,15 @@ internal sealed class Pollable
         wit.Resource<Pollable>("pollable")
             .Method("ready", "() -> bool", (guest, self, _) => self.IsReady(guest))
             .Method("block", "()", (guest, self, _) => self.Block(guest));
+        const string Signature = "(list<borrow<pollable>>) -> list<u32>";
+        wit.Function("poll", Signature, (guest, arguments) => Poll(guest, arguments[0].Items));
+
+        // The functions of 0.2.0-rc-2023-10-18.
+        wit.Function("poll-list", Signature, (guest, arguments) => Poll(guest, arguments[0].Items));
         wit.Function(
-            "poll",
-            "(list<borrow<pollable>>) -> list<u32>",
-            (guest, arguments) => Poll(guest, arguments[0].Items)
+            "poll-one",
+            "(borrow<pollable>)",
+            (guest, arguments) => arguments[0].As<Pollable>().Block(guest)
         );
     }
 
@@ -125,10 +131,27 @@ internal sealed class Pollable
         var allowed = guest.Call.Deadline.Remaining(guest.App.Time).TotalMilliseconds;
         var milliseconds = Math.Ceiling(Math.Min((instant - now) / 1e6, allowed));
         var delay = TimeSpan.FromMilliseconds(Math.Clamp(milliseconds, 1, int.MaxValue));
-        using var timer = CancellationTokenSource.CreateLinkedTokenSource(guest.Cancellation);
-        tasks.Add(Task.Delay(delay, guest.App.Time, timer.Token));
-        _ = HostWait.For(guest, new ValueTask<Task>(Task.WhenAny(tasks)));
-        timer.Cancel();
+        if (tasks.Count == 0)
+        {
+            WasiPoll.Wait(guest, input: null, delay);
+        }
+        else
+        {
+            WaitForAny(guest, tasks, delay);
+        }
+
         guest.ThrowIfInterrupted();
+    }
+
+    // The test host would take Task.Delay for a sleep, and move its clock past the deadline of a request.
+    private static void WaitForAny(GuestContext guest, HashSet<Task> tasks, TimeSpan timeout)
+    {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var cancellation = guest.Cancellation.UnsafeRegister(End, ended);
+        using var timer = guest.App.Time.CreateTimer(End, ended, timeout, Timeout.InfiniteTimeSpan);
+        tasks.Add(ended.Task);
+        _ = HostWait.For(guest, new ValueTask<Task>(Task.WhenAny(tasks)));
+
+        static void End(object? source) => ((TaskCompletionSource)source!).TrySetResult();
     }
 }

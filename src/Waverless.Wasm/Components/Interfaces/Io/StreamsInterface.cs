@@ -25,6 +25,13 @@ internal static class StreamsInterface
             );
         DeclareTransfers(input, output, isBlocking: false);
         DeclareTransfers(input, output, isBlocking: true);
+
+        // In 0.2.0-rc-2023-10-18, the error belongs to this interface.
+        wit.Function(
+            "[method]error.to-debug-string",
+            "(borrow<error>) -> string",
+            (_, arguments) => arguments[0].As<IoError>().Message
+        );
     }
 
     private static void DeclareTransfers(
