@@ -164,17 +164,18 @@ public sealed class RecordedCallTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
+    [InlineData(false, 0)]
+    [InlineData(false, 1_000)]
+    [InlineData(true, 0)]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public void A_rerun_that_makes_a_different_call_fails_as_Diverged(bool isEvent)
+    public void A_rerun_that_makes_a_different_call_fails_as_Diverged(bool isEvent, int length)
     {
         AddCallee(CommitMode.Atomic);
         AddCaller(
             f => isEvent ? f.OnSet("in") : f.Post(),
             async call =>
             {
-                await call.CallAsync("app/callee", $"run {_callerRuns}");
+                await call.CallAsync("app/callee", $"run {_callerRuns}".PadLeft(length));
                 await call.GetAsync("k");
                 await _sim.DelayAsync(100);
                 await call.SetAsync("out", "x");

@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Unicode;
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -15,6 +17,9 @@ namespace Waverless.Transactions;
 /// </remarks>
 internal sealed class CallLog(Invocation caller)
 {
+    /// <summary>Maximum size of a call that <see cref="Identify"/> copies instead of hashing it.</summary>
+    private const int CopiedBytesMax = 512;
+
     private static ReadOnlySpan<byte> KeyPrefix => "call/"u8;
 
     // Creating the native state takes longer than hashing a small payload.
@@ -22,7 +27,7 @@ internal sealed class CallLog(Invocation caller)
     private static IncrementalHash? _idleHash;
 
     private readonly Lock _lock = new();
-    private readonly SortedDictionary<int, RecordedCall> _calls = [];
+    private readonly Dictionary<int, RecordedCall> _calls = [];
     private int _next;
     private int _stored;
 
@@ -122,8 +127,43 @@ internal sealed class CallLog(Invocation caller)
     {
         lock (_lock)
         {
-            return [.. _calls.Where(call => call.Value.DeadlineMs != 0).Select(call => call.Key)];
+            return
+            [
+                .. _calls
+                    .Where(call => call.Value.DeadlineMs != 0)
+                    .Select(call => call.Key)
+                    .Order(),
+            ];
         }
+    }
+
+    /// <summary>
+    /// Returns bytes that are equal only for equal calls: the hash, or a copy of a short call that is never
+    /// stored. A copy is longer than a hash.
+    /// </summary>
+    public byte[] Identify(FunctionAddress callee, in Payload payload, string? partitionKey)
+    {
+        Span<byte> copy = stackalloc byte[CopiedBytesMax];
+        var bytes = payload.Bytes;
+        if (
+            IsDurable
+            || partitionKey is not null
+            || !Utf8.TryWrite(
+                copy,
+                $"{callee.App}/{callee.Function}\0{payload.ContentType}\0",
+                out var head
+            )
+            || head + bytes.Length > CopiedBytesMax
+        )
+        {
+            return HashOf(callee, payload, partitionKey);
+        }
+
+        var identity = new byte[head + bytes.Length + RecordedCall.HashBytes];
+        copy[..head].CopyTo(identity);
+        bytes.CopyTo(identity.AsSpan(head));
+        identity[^1] = payload.IsPresent ? (byte)1 : (byte)0;
+        return identity;
     }
 
     /// <summary>Returns the hash of a call's target and payload.</summary>

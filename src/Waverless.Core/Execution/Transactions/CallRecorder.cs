@@ -31,14 +31,21 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
     {
         var ordinal = log.Next();
         using var lease = runner.Budget.Open(payload);
-        var read = await PayloadReader.ReadAsync(payload, BodyMaxOf(callee), lease, ct);
-        if (read.Rejection is { } refusal)
+        if (payload.Reader is not null)
         {
-            return refusal;
+            var read = await PayloadReader.ReadAsync(payload, BodyMaxOf(callee), lease, ct);
+            if (read.Rejection is { } refusal)
+            {
+                return refusal;
+            }
+
+            payload = read.Payload;
         }
 
-        var hash = CallLog.HashOf(callee, read.Payload, partitionKey);
-        if ((log.Find(ordinal) ?? await ReadStoredAsync(ordinal, ct)) is { } known)
+        var hash = log.Identify(callee, payload, partitionKey);
+        var known =
+            log.Find(ordinal) ?? (log.IsDurable ? await ReadStoredAsync(ordinal, ct) : null);
+        if (known is not null)
         {
             log.EnsureMatches(ordinal, callee, hash, known);
             log.Record(ordinal, known);
@@ -64,7 +71,7 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
                     PartitionKey = partitionKey,
                 },
                 callee,
-                read.Payload,
+                payload,
                 idempotencyKey,
                 trace,
                 slot,
@@ -78,7 +85,12 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
 
         if (result.IsCompleted)
         {
-            await RecordAsync(ordinal, hash, slot, result);
+            var call = RecordedCall.Of(hash, result);
+            log.Record(ordinal, slot is null ? call : call with { DeadlineMs = slot.DeadlineMs });
+            if (slot is { IsRecorded: false })
+            {
+                await StoreAsync(slot, result);
+            }
         }
 
         return result;
@@ -93,11 +105,6 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
 
     private async ValueTask<RecordedCall?> ReadStoredAsync(int ordinal, CancellationToken ct)
     {
-        if (!log.IsDurable)
-        {
-            return null;
-        }
-
         var into = new ArrayBufferWriter<byte>();
         var key = new KvKey(log.KeyOf(ordinal));
         var read = await runner.Commits.Engine.GetAsync(
@@ -115,20 +122,8 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
             : null;
     }
 
-    private async ValueTask RecordAsync(
-        int ordinal,
-        byte[] hash,
-        ResultSlot? slot,
-        InvocationResult result
-    )
+    private async ValueTask StoreAsync(ResultSlot slot, InvocationResult result)
     {
-        var call = RecordedCall.Of(hash, result) with { DeadlineMs = slot?.DeadlineMs ?? 0 };
-        log.Record(ordinal, call);
-        if (slot is null or { IsRecorded: true })
-        {
-            return;
-        }
-
         var commit = new Commit();
         slot.AppendTo(commit, result);
         var committed = await runner.Commits.CommitAsync(

@@ -5,7 +5,7 @@ using Waverless.Invocations;
 namespace Waverless.Transactions;
 
 /// <summary>A call of another function with its result.</summary>
-/// <param name="Hash">Hash of the call's target and payload.</param>
+/// <param name="Hash">The call's target and payload, from <see cref="CallLog.Identify"/>.</param>
 /// <param name="Result">
 /// Result of the call. Null if it was too long to be recorded. The call is then repeated.
 /// </param>
