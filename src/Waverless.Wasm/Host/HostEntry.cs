@@ -26,8 +26,7 @@ internal static unsafe class HostEntry
         {
             guest = GuestOf(caller, out var context);
             guest.EnterHost(caller, context);
-            HostFunctions.All[(int)function].Run(guest, new Span<RawValue>(values, (int)count));
-            return 0;
+            return HostFunctions.All[(int)function].Run(guest, new(values, (int)count));
         }
         catch (Exception e)
         {
@@ -86,6 +85,7 @@ internal static unsafe class HostEntry
         return GuestContext.From(StoreNative.State(context));
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     internal static nint NewTrap()
     {
         // The trap's message is never read, because the actual failure is stored in the GuestContext.

@@ -14,6 +14,11 @@ internal sealed record HostFunction(
 )
 {
     /// <summary>
+    /// Whether the guest stops when the function returns. An exception takes longer than many commands.
+    /// </summary>
+    internal bool EndsGuest { get; init; }
+
+    /// <summary>
     /// Creates a host function. The signature has the format of
     /// <see cref="FunctionSignature.Parse"/>.
     /// </summary>
@@ -24,10 +29,12 @@ internal sealed record HostFunction(
         HostCall call
     ) => new(module, name, FunctionSignature.Parse(signature), call);
 
-    internal void Run(GuestContext guest, Span<RawValue> values)
+    /// <summary>Returns a trap, or 0 if the guest continues.</summary>
+    internal nint Run(GuestContext guest, Span<RawValue> values)
     {
         guest.States.Find<InitializationCalls>()?.Observe(guest, Module + "." + Name, values);
         Call(guest, values);
+        return EndsGuest ? HostEntry.NewTrap() : 0;
     }
 }
 

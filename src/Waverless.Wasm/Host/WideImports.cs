@@ -73,8 +73,7 @@ internal static unsafe class WideImports
             var context = InstanceNative.CallerContext(caller);
             guest = GuestContext.From(StoreNative.State(context));
             guest.EnterHost(caller, context);
-            ((Target)HostImport.TargetOf(state)).Run(guest, new(values, (int)count));
-            return 0;
+            return ((Target)HostImport.TargetOf(state)).Run(guest, new(values, (int)count));
         }
         catch (Exception e)
         {
@@ -85,7 +84,7 @@ internal static unsafe class WideImports
 
     private sealed record Target(HostFunction Function, FunctionSignature Used)
     {
-        internal void Run(GuestContext guest, Span<RawValue> values)
+        internal nint Run(GuestContext guest, Span<RawValue> values)
         {
             for (var index = 0; index < Used.Parameters.Length; index++)
             {
@@ -102,11 +101,13 @@ internal static unsafe class WideImports
                 }
             }
 
-            Function.Run(guest, values);
+            var trap = Function.Run(guest, values);
             if (Used.Results is [var result] && result != Function.Signature.Results[0])
             {
                 values[0].I64 = values[0].I32;
             }
+
+            return trap;
         }
     }
 }

@@ -30,7 +30,7 @@ internal sealed class GuestRequest : IGuestState
     /// <summary>
     /// Path below the function as the client encoded it, such as <c>/orders/7</c>. Empty if there is none.
     /// </summary>
-    internal string Path => Target.Path;
+    internal string Path => IsHttp ? Target.Path : "";
 
     /// <summary>Query string without the question mark.</summary>
     internal string Query => _request?.Query ?? "";

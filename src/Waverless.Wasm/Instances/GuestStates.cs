@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Waverless.Wasm.Instances;
 
 /// <summary>State that a group of host functions keeps during an invocation.</summary>
@@ -18,7 +20,13 @@ internal sealed class GuestStates
     private readonly Stack<int> _used = [];
     private (IGuestState? State, bool IsUsed)[] _slots = [];
 
+    // Inlining makes the index a constant. Shared generic code would look it up in each host call.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal T Get<T>()
+        where T : class, IGuestState, new() => Find<T>() ?? Use<T>();
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private T Use<T>()
         where T : class, IGuestState, new()
     {
         var index = Kind<T>.Index;
@@ -28,16 +36,14 @@ internal sealed class GuestStates
         }
 
         ref var slot = ref _slots[index];
-        if (!slot.IsUsed)
-        {
-            slot = (slot.State ?? new T(), true);
-            _used.Push(index);
-        }
-
-        return (T)slot.State!;
+        var state = (T)(slot.State ??= new T());
+        slot.IsUsed = true;
+        _used.Push(index);
+        return state;
     }
 
     /// <summary>Returns a state. Null if the invocation has not used the state.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal T? Find<T>()
         where T : class, IGuestState =>
         Kind<T>.Index is var index && index < _slots.Length && _slots[index].IsUsed

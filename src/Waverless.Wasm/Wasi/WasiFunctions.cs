@@ -70,8 +70,11 @@ internal static class WasiFunctions
             Module,
             "proc_exit",
             "i:",
-            static (guest, values) => throw Exit(guest, values[0].I32)
-        ),
+            static (guest, values) => guest.Fail(Exit(guest, values[0].I32))
+        ) with
+        {
+            EndsGuest = true,
+        },
     ];
 
     /// <summary>Returns the exception that ends the guest. The exit code determines the result.</summary>
