@@ -17,6 +17,9 @@ internal sealed class ComponentHttpRow : IRow
             ComponentServer.Endpoints
         );
         var load = new HttpLoad(Connections, ComponentServer.Route, Body: "", "hello");
+
+        // The first pass lets both servers finish their tiered compilation.
+        load.Measure(servers.Ports, out var earlyErrors);
         var rates = load.Measure(servers.Ports, out var errors);
         return
         [
@@ -26,7 +29,7 @@ internal sealed class ComponentHttpRow : IRow
                 rates[1],
                 Bar.RatioAtLeast(0.6),
                 "minimal API, text",
-                errors
+                earlyErrors + errors
             ),
         ];
     }

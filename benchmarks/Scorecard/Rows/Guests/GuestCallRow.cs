@@ -27,19 +27,19 @@ internal sealed class GuestCallRow : IRow
 
         return
         [
-            await Caller(Calls)
-                .CompareAsync(
-                    "call from guest to guest",
-                    direct,
-                    Bar.RatioAtMost(1.5),
-                    $"a direct invocation of the called guest; {Calls} calls in an invocation"
-                ),
             await Caller(1)
                 .CompareAsync(
                     "fresh guest that makes one call",
                     direct,
                     Bar.None,
                     "the same; two instances against one"
+                ),
+            await Caller(Calls)
+                .CompareAsync(
+                    "call from guest to guest",
+                    direct,
+                    Bar.RatioAtMost(1.5),
+                    $"a direct invocation of the called guest; {Calls} calls in an invocation"
                 ),
         ];
     }
