@@ -79,6 +79,23 @@ public sealed class OverloadTests
         Assert.NotEqual("waverless-guest", await node.CallAsync("held/quick"));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_fast_guest_calls_a_fast_guest_on_the_calling_thread_if_the_stack_has_room(
+        bool hasRoom
+    )
+    {
+        var runtime = new HeldRuntime { HasStackRoom = hasRoom };
+        await using var node = await StartAsync(runtime, time: new FakeTimeProvider());
+        for (var i = 0; i < FunctionStatistics.SamplesMin; i++)
+        {
+            Assert.Equal("waverless-guest", await node.CallAsync("held/relay"));
+        }
+
+        Assert.Equal(hasRoom, await node.CallAsync("held/relay") != "waverless-guest");
+    }
+
     private static async Task<TestNode> StartAsync(
         HeldRuntime runtime,
         Action<WaverlessOptions>? configure = null,

@@ -88,6 +88,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
         Traits = OwnedTraits with
         {
             Warnings = binding.Warnings,
+            HasStackRoom = () => NativeStack.HasRoomFor(StackBytesMax + NativeStack.ReserveBytes),
             ReadsRequests = module.Shape.Imports.Any(import =>
                 import.Name == VariableFunction.Name
                 || (binding.Abi == GuestAbi.Command && import.Name == "environ_get")

@@ -7,7 +7,7 @@ namespace Waverless.Hosting.Support;
 /// <summary>
 /// A synchronous runtime whose functions wait until the test releases them, like a guest in a host
 /// call. <c>hold</c> waits, <c>nest</c> calls <c>hold</c>, <c>block</c> blocks its thread, and
-/// <c>quick</c> returns the name of its thread.
+/// <c>quick</c> returns the name of its thread. <c>relay</c> calls <c>quick</c>.
 /// </summary>
 internal sealed class HeldRuntime : IFunctionRuntime
 {
@@ -21,10 +21,13 @@ internal sealed class HeldRuntime : IFunctionRuntime
         fns:
           hold: {http.post: {call: indirect}, rpc: }
           nest: {http.post: {call: indirect}}
-          quick: {http.post: {call: indirect}}
+          quick: {http.post: {call: indirect}, rpc: }
+          relay: {http.post: {call: indirect}}
         """;
 
     public string Name => "held";
+
+    public bool HasStackRoom { get; init; }
 
     public static AppPackage Package(string app = "held") =>
         TestPackages.Of(app, Manifest, ("app.jar", "held"));
@@ -48,7 +51,11 @@ internal sealed class HeldRuntime : IFunctionRuntime
     private sealed class HeldApp(HeldRuntime runtime) : ILoadedApp
     {
         public AppTraits Traits { get; } =
-            new(InstanceKind.Owned, true, CommitMode.Atomic) { EnforcesDeadlines = true };
+            new(InstanceKind.Owned, true, CommitMode.Atomic)
+            {
+                EnforcesDeadlines = true,
+                HasStackRoom = () => runtime.HasStackRoom,
+            };
 
         public ValueTask WarmAsync(int instances, CancellationToken ct) => default;
 
@@ -61,9 +68,12 @@ internal sealed class HeldRuntime : IFunctionRuntime
                 call.Function.Name switch
                 {
                     "hold" => Hold(host, ct),
-                    "nest" => host.Wait(
+                    "nest" or "relay" => host.Wait(
                         host.CallAsync(
-                            new FunctionAddress(call.Address.App, "hold"),
+                            new FunctionAddress(
+                                call.Address.App,
+                                call.Function.Name == "nest" ? "hold" : "quick"
+                            ),
                             default,
                             null,
                             ct

@@ -88,6 +88,9 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// <summary>Whether the runtime applies <c>http_out</c>, <c>secrets</c> and <c>wasi</c>.</summary>
     internal bool IsSandboxed { get; init; }
 
+    /// <summary>Returns whether this thread has enough stack for a function. Null if unknown.</summary>
+    internal Func<bool>? HasStackRoom { get; init; }
+
     /// <summary>Probable mistakes in the app, for the user who deploys it.</summary>
     internal ImmutableArray<string> Warnings { get; init; } = [];
 

@@ -14,6 +14,9 @@ internal sealed class CallStarter(
     IdempotentCalls idempotency
 )
 {
+    [ThreadStatic]
+    private static int t_inlineGuests;
+
     /// <summary>Runs a call, unless a call with the same idempotency key has a stored response.</summary>
     public ValueTask<InvocationResult> RunOnceAsync(
         DeployedFunction function,
@@ -136,12 +139,23 @@ internal sealed class CallStarter(
         }
 
         // A guest that reads a stream or sends requests waits for the network, which needs the thread pool.
-        return
-            !isNested
-            && invocation.Payload.Reader is null
+        var isShort =
+            invocation.Payload.Reader is null
             && function.Manifest.HttpOut.IsEmpty
-            && function.Statistics.IsShort
-            && threads.TryEnterInline()
+            && function.Statistics.IsShort;
+
+        // Otherwise the calling guest would block this thread, and need a guest thread for its later runs.
+        if (
+            isNested
+            && isShort
+            && t_inlineGuests > 0
+            && function.App.Loaded.Traits.HasStackRoom?.Invoke() == true
+        )
+        {
+            return ResultOf(runner.RunAsync(function, call, now));
+        }
+
+        return !isNested && isShort && threads.TryEnterInline()
             ? RunInline(function, call, now)
             : RunOnThreadAsync(function, call);
     }
@@ -152,12 +166,14 @@ internal sealed class CallStarter(
         long now
     )
     {
+        t_inlineGuests++;
         try
         {
             return ResultOf(runner.RunAsync(function, call, now));
         }
         finally
         {
+            t_inlineGuests--;
             threads.ExitInline();
         }
     }
