@@ -15,6 +15,7 @@ public sealed partial class LimitsShownTests
         "Messages and idempotency keys",
         "Timers and expiry",
         "Guests",
+        "Components",
         "Processes",
         "Packages and HTTP",
         "Management",
