@@ -73,6 +73,8 @@ internal sealed class DeadlockDetector(
             _isRunning = true;
         }
 
+        // The loop outlives the invocation that starts it, so it must not inherit that context.
+        using var detached = ExecutionContext.SuppressFlow();
         health.Observe(
             Task.Factory.StartNew(
                     RunAsync,

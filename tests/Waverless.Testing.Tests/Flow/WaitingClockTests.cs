@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Kv;
+using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.Testing.Flow;
@@ -31,6 +32,30 @@ public sealed class WaitingClockTests
         await host.AdvanceAsync(TimeSpan.FromSeconds(40));
 
         Assert.Equal(TimeSpan.FromSeconds(2), starts.ElementAt(1) - starts.First());
+    }
+
+    [Fact]
+    public async Task The_clock_waits_for_slow_work_after_a_function_has_used_a_lock()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.AddFunction(
+                    "app/lock",
+                    async (FunctionContext context) =>
+                    {
+                        await context.LockAsync("total");
+                    },
+                    f => f.Writes("total")
+                )
+                .AddFunction("app/slow", () => Task.Delay(300), f => f.OnMessage())
+        );
+        var start = host.Time.GetUtcNow();
+        await host.Invoke("app/lock");
+        await host.Store("app").CommitAsync(new KvBatch().Enqueue("slow", "a"u8));
+
+        await host.AdvanceAsync(TimeSpan.FromSeconds(1));
+        await host.RunUntilIdleAsync();
+
+        Assert.Equal(start, Assert.Single(host.Invocations.Of("app/slow")).Time);
     }
 
     [Fact]

@@ -326,7 +326,10 @@ internal sealed class LockLeases
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private void Start(Func<Task> work) =>
+    private void Start(Func<Task> work)
+    {
+        // The work outlives the invocation that starts it, so it must not inherit that context.
+        using var detached = ExecutionContext.SuppressFlow();
         _health.Observe(
             Task.Factory.StartNew(
                     work,
@@ -337,6 +340,7 @@ internal sealed class LockLeases
                 .Unwrap(),
             "locks"
         );
+    }
 
     private void Renew(LockHolder holder)
     {
