@@ -22,3 +22,8 @@ for guest in wasi_interfaces http_candidate; do
     -fno-ident -Wl,--no-entry,--strip-all -o "$work/core.wasm" "$guest/$guest.c"
   component "$guest"
 done
+
+cp ../../sdk/wit/waverless.wit "$work/wit/deps"
+"${CLANG:-clang-19}" --target=wasm32 -nostdlib -ffreestanding -Oz -mbulk-memory -Wall -Werror -Wno-unused-value \
+  -fno-ident -Wl,--no-entry,--strip-all -o "$work/core.wasm" platform_component/platform_component.c
+component platform_component

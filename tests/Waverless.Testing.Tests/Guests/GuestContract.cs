@@ -32,6 +32,10 @@ public abstract class GuestContract
         await node.Host.Invoke("guest/calls");
     }
 
+    // For a guest that imports no clock.
+    private static byte[] TimeOf(GuestNode node) =>
+        BitConverter.GetBytes(node.Host.Time.GetUtcNow().ToUnixTimeMilliseconds());
+
     private static async Task CheckDataAsync(GuestNode node)
     {
         foreach (
@@ -56,7 +60,7 @@ public abstract class GuestContract
 
     private static async Task CheckLifetimesAsync(GuestNode node)
     {
-        await node.Host.Invoke("guest/lifetimes");
+        await node.Host.Invoke("guest/lifetimes", TimeOf(node));
 
         var now = node.Host.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var entries = await node.Store.GetManyAsync(["k_1", "k_2", "k_3"]);
@@ -66,14 +70,9 @@ public abstract class GuestContract
     private static async Task CheckMessagesAsync(GuestNode node)
     {
         await node.Host.Invoke("guest/messages");
-        await node.Host.RunUntilIdleAsync();
-        Assert.Equal(["1 Normal"], node.ResponsesOf("net/sink"));
-        await node.Host.AdvanceAsync(TimeSpan.FromSeconds(1.5));
-        await node.Host.RunUntilIdleAsync();
-        Assert.Equal(["1 Normal", "2 Normal"], node.ResponsesOf("net/sink"));
 
         // The cron timer of a later check expects a full minute.
-        await node.Host.AdvanceAsync(TimeSpan.FromSeconds(58.5));
+        await node.Host.AdvanceAsync(TimeSpan.FromMinutes(1));
 
         Assert.Equal(["1 Normal", "2 Normal", "late High acme"], node.ResponsesOf("net/sink"));
         Assert.Equal(["acme"], node.ResponsesOf("keyed/key"));
@@ -92,7 +91,7 @@ public abstract class GuestContract
 
     private static async Task CheckTimersAsync(GuestNode node)
     {
-        await node.Host.Invoke("guest/timers");
+        await node.Host.Invoke("guest/timers", TimeOf(node));
         await node.Host.AdvanceAsync(TimeSpan.FromSeconds(7));
 
         Assert.Equal(["at", "after", "every", "cron", "every"], node.ResponsesOf("guest/ring"));

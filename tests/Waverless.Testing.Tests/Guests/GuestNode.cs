@@ -17,14 +17,14 @@ namespace Waverless.Testing.Guests;
 /// <summary>A host with a conformance guest as the app "guest", and the functions that it uses.</summary>
 public sealed class GuestNode : IAsyncDisposable
 {
-    private readonly Warnings _warnings = new();
+    private readonly LineLog _log = new();
     private readonly WebApplication _web;
 
     private GuestNode()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Logging.ClearProviders().AddProvider(_warnings);
+        builder.Logging.ClearProviders().AddProvider(_log);
         builder.Configuration["Waverless:Secrets:guest:token"] = "test-token";
         builder.Services.AddWaverless(AddFunctions);
         builder.Services.AddWaverlessTesting();
@@ -47,7 +47,7 @@ public sealed class GuestNode : IAsyncDisposable
 
     internal Uri Url => new(_web.Urls.Single());
 
-    internal IEnumerable<string> LoggedWarnings => _warnings.Lines;
+    internal string Logged => string.Join('\n', _log.Lines);
 
     /// <summary>Starts a node. The settings are added to the app's manifest.</summary>
     internal static async Task<GuestNode> StartAsync(
@@ -87,7 +87,7 @@ public sealed class GuestNode : IAsyncDisposable
     {
         await _web.StopAsync();
         await _web.DisposeAsync();
-        _warnings.Dispose();
+        _log.Dispose();
     }
 
     private void AddFunctions(IWaverlessBuilder waverless)
@@ -120,6 +120,7 @@ public sealed class GuestNode : IAsyncDisposable
                 (FunctionContext context) => context.PartitionKey,
                 f => f.Rpc().OnMessage().PartitionBy("tenant", header: "X-Tenant")
             )
+            .AddWorkflow("net/private", (WorkflowContext _, int start) => Task.FromResult(start))
             .AddWorkflow(
                 "net/flow",
                 async (WorkflowContext flow, int start) =>
@@ -127,13 +128,13 @@ public sealed class GuestNode : IAsyncDisposable
             );
     }
 
-    private sealed class Warnings : TextLog
+    private sealed class LineLog : TextLog
     {
         internal ConcurrentQueue<string> Lines { get; } = [];
 
-        public override bool IsEnabled(LogLevel logLevel) => logLevel == LogLevel.Warning;
+        public override bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
 
         protected override void Hear(LogLevel level, int id, string text, Exception? exception) =>
-            Lines.Enqueue(text);
+            Lines.Enqueue($"{level}: {text}");
     }
 }

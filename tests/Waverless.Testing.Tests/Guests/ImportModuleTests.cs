@@ -30,10 +30,7 @@ public sealed class ImportModuleTests : GuestContract
             Assert.Null((await node.TryAsync(function)).Error);
         }
 
-        Assert.Contains(
-            node.LoggedWarnings,
-            line => line.Contains("stock is low", StringComparison.Ordinal)
-        );
+        Assert.Matches("Warning: .*stock is low", node.Logged);
     }
 
     [Theory]

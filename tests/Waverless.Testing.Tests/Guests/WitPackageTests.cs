@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Waverless.Testing.Guests;
 
-/// <summary>Runs a JavaScript component that is built from sdk/wit.</summary>
+/// <summary>Runs a JavaScript component that is built from sdk/wit, through the component API.</summary>
 public sealed class WitPackageTests : GuestContract
 {
     private const string Tool = "componentize-qjs";
@@ -24,7 +24,7 @@ public sealed class WitPackageTests : GuestContract
             using var tool = Process.Start(
                 new ProcessStartInfo(
                     Tool,
-                    "--sync --wit waverless.wit --world app --js app.js -o app.wasm"
+                    "--sync --wit waverless.wit --world app --js app.js -o script.wasm"
                 )
                 {
                     WorkingDirectory = folder,
@@ -40,6 +40,6 @@ public sealed class WitPackageTests : GuestContract
             Assert.Skip($"{Tool} is not on the PATH.");
         }
 
-        return await File.ReadAllBytesAsync(Path.Combine(folder, "app.wasm"));
+        return await File.ReadAllBytesAsync(Path.Combine(folder, "script.wasm"));
     }
 }
