@@ -24,12 +24,14 @@ var (
 )
 
 // output calls an import once, and returns its whole result. An empty result is not nil.
-func output(call func(out *byte, size int32) int32) ([]byte, error) {
+func output(call func(out *byte, size int32) int32) ([]byte, error) { return outputWith(check, call) }
+
+func outputWith(toError func(int32) error, call func(out *byte, size int32) int32) ([]byte, error) {
 	resultLock.Lock()
 	length := call(&first[0], firstBytes)
 	if length < 0 {
 		resultLock.Unlock()
-		return nil, check(length)
+		return nil, toError(length)
 	}
 
 	defer resultLock.Unlock()
@@ -54,6 +56,21 @@ func check(result int32) error {
 	message, _ := output(func(out *byte, size int32) int32 { return rawErrorRead(out, size) })
 	return &Error{Status: Status(result), Message: view(message)}
 }
+
+// checkWrite is for the errors that the node requires a guest to handle. Go lets a program drop a result
+// without a warning, so the error is read, which marks it as handled, only when the program inspects it.
+func checkWrite(result int32) error {
+	if result >= 0 {
+		return nil
+	}
+	return &pendingError{sync.OnceValue(func() error { return check(result) })}
+}
+
+type pendingError struct{ read func() error }
+
+func (e *pendingError) Error() string { return e.read().Error() }
+
+func (e *pendingError) Unwrap() error { return e.read() }
 
 // lookup calls an import whose only expected error is ErrAbsent, for which it returns nil.
 func lookup(call func(out *byte, size int32) int32) []byte {
@@ -212,11 +229,13 @@ func (s stream) Read(into []byte) (int, error) {
 	if count == 0 {
 		return 0, io.EOF
 	}
-	return int(max(count, 0)), check(count)
+	return int(max(count, 0)), checkWrite(count)
 }
 
-func (s stream) Write(bytes []byte) (int, error) {
-	if err := check(rawStreamWrite(int32(s), view(bytes))); err != nil {
+func (s stream) Write(bytes []byte) (int, error) { return s.write(check, bytes) }
+
+func (s stream) write(toError func(int32) error, bytes []byte) (int, error) {
+	if err := toError(rawStreamWrite(int32(s), view(bytes))); err != nil {
 		return 0, err
 	}
 	return len(bytes), nil

@@ -31,16 +31,18 @@ func (b *Batch) RequirePresent(key string) error { return b.RequireRevision(key,
 
 // RequireRevision adds the condition that a key has this revision.
 func (b *Batch) RequireRevision(key string, revision int64) error {
-	return check(rawBatchRequire(b.target(), key, revision))
+	return checkWrite(rawBatchRequire(b.target(), key, revision))
 }
 
 // Commit writes the batch, and returns the revision, which is 0 in a transaction. It fails with
 // ErrConditionFailed if a condition is not met, and with the error of a write that was not added.
 func (b *Batch) Commit() (int64, error) {
 	var outcome int64
-	err := check(rawBatchCommit(b.release(), &outcome))
-	if detail, ok := err.(*Error); ok && detail.Status == ErrConditionFailed {
-		detail.FailedCondition, outcome = int(outcome), 0
+	result := rawBatchCommit(b.release(), &outcome)
+	if Status(result) != ErrConditionFailed {
+		return outcome, checkWrite(result)
 	}
-	return outcome, err
+	detail := check(result).(*Error)
+	detail.FailedCondition = int(outcome)
+	return 0, detail
 }

@@ -68,13 +68,15 @@ func CreateBlob(key string, options *BlobOptions) (*BlobWriter, error) {
 	}
 	handle := rawBlobCreate(key, view(f))
 	if handle < 0 {
-		return nil, check(handle)
+		return nil, checkWrite(handle)
 	}
 	return &BlobWriter{resource{handle: handle}}, nil
 }
 
 // Write implements io.Writer.
-func (w *BlobWriter) Write(bytes []byte) (int, error) { return stream(w.blob.handle).Write(bytes) }
+func (w *BlobWriter) Write(bytes []byte) (int, error) {
+	return stream(w.blob.handle).write(checkWrite, bytes)
+}
 
 // Discard drops the blob. It has no effect after [SetBlob], so you can defer it.
 func (w *BlobWriter) Discard() error { return w.blob.Close() }
@@ -83,5 +85,5 @@ func (w *BlobWriter) Discard() error { return w.blob.Close() }
 func (b *Batch) SetBlob(blob *BlobWriter, lifetime time.Duration) error {
 	var f fields
 	f.duration(tagLifetimeMs, lifetime)
-	return check(rawBlobSet(b.target(), blob.blob.release(), view(f)))
+	return checkWrite(rawBlobSet(b.target(), blob.blob.release(), view(f)))
 }

@@ -88,12 +88,21 @@ func Fetch(method, url string, options *FetchOptions) (*Response, error) {
 	return &Response{resource{handle: handle}, status, decodePairs(field(handle, tagHeaders))}, nil
 }
 
+// A body in memory up to this size is sent with its length, and again after a redirect.
+const wholeBytesMax = 1 << 20
+
 func send(request int32, body io.Reader) (int, error) {
-	if body != nil {
+	var whole []byte
+	if sized, ok := body.(interface{ Len() int }); ok && sized.Len() <= wholeBytesMax {
+		var err error
+		if whole, err = io.ReadAll(body); err != nil {
+			return 0, err
+		}
+	} else if body != nil {
 		if _, err := io.Copy(stream(request), body); err != nil {
 			return 0, err
 		}
 	}
-	status := rawHTTPSend(request, "")
+	status := rawHTTPSend(request, view(whole))
 	return int(status), check(status)
 }

@@ -71,4 +71,4 @@ func PeekEvents() (events []Event) {
 }
 
 // FailEvent discards the writes of the current event, which is retried. It needs "batch".
-func FailEvent(reason string) error { return check(rawEventFail(reason)) }
+func FailEvent(reason string) error { return checkWrite(rawEventFail(reason)) }

@@ -94,7 +94,7 @@ func Respond(bytes []byte) error {
 // StartResponse sets the status, from 200 to 599, and the headers. The transaction commits with any
 // status.
 func StartResponse(status int, headers ...Pair) error {
-	return check(rawResponseStart(int32(status), encodePairs(headers)))
+	return checkWrite(rawResponseStart(int32(status), encodePairs(headers)))
 }
 
 // Flush sends the response so far, if the response can be streamed.

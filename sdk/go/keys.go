@@ -113,12 +113,12 @@ func (b *Batch) Set(key string, value []byte, options *SetOptions) error {
 		f.duration(tagLifetimeMs, options.Lifetime)
 		f.time(tagExpiresAtMs, options.ExpiresAt)
 	}
-	return check(rawKvSet(b.target(), key, view(value), view(f)))
+	return checkWrite(rawKvSet(b.target(), key, view(value), view(f)))
 }
 
 // Delete deletes a key, if it exists.
 func (b *Batch) Delete(key string) error {
-	return check(rawKvDelete(b.target(), key))
+	return checkWrite(rawKvDelete(b.target(), key))
 }
 
 // KeyLock is a lock on a key. Close and the end of the invocation release it.
@@ -136,7 +136,7 @@ func LockShared(key string) (*KeyLock, error) { return newLock(rawLockAcquire(ke
 
 func newLock(handle int32) (*KeyLock, error) {
 	if handle < 0 {
-		return nil, check(handle)
+		return nil, checkWrite(handle)
 	}
 	epoch, revision := number(field(handle, tagEpoch)), number(field(handle, tagRevision))
 	return &KeyLock{resource{handle: handle}, epoch, revision}, nil

@@ -52,7 +52,7 @@ func (b *Batch) Enqueue(function string, payload []byte, options *EnqueueOptions
 		f.duration(tagDebounceQuietMs, options.Debounce.Quiet)
 		f.duration(tagDebounceMaxMs, options.Debounce.Longest)
 	}
-	return check(rawMessageSend(b.target(), function, view(payload), view(f)))
+	return checkWrite(rawMessageSend(b.target(), function, view(payload), view(f)))
 }
 
 // JobOptions are the options of [EnqueueJob].
@@ -79,7 +79,7 @@ func (b *Batch) EnqueueJob(function string, payload []byte, options *JobOptions)
 		f.text(tagOnFailure, options.OnFailure)
 	}
 	batch := b.target()
-	id, err := output(func(out *byte, size int32) int32 {
+	id, err := outputWith(checkWrite, func(out *byte, size int32) int32 {
 		return rawJobEnqueue(batch, function, view(payload), view(f), out, size)
 	})
 	return view(id), err
@@ -123,12 +123,12 @@ func (b *Batch) SetTimer(name, function string, payload []byte, schedule Schedul
 	f.text(tagZone, schedule.Zone)
 	f.number(tagMisfire, int64(schedule.Misfire))
 	f.flag(tagOverlap, schedule.Overlap)
-	return check(rawTimerSet(b.target(), name, function, view(payload), view(f)))
+	return checkWrite(rawTimerSet(b.target(), name, function, view(payload), view(f)))
 }
 
 // DeleteTimer deletes a timer, if it exists.
 func (b *Batch) DeleteTimer(name string) error {
-	return check(rawTimerDelete(b.target(), name))
+	return checkWrite(rawTimerDelete(b.target(), name))
 }
 
 // WorkflowOptions are the options of [StartWorkflow].
@@ -152,7 +152,7 @@ func (b *Batch) StartWorkflow(function string, input []byte, options *WorkflowOp
 		f.flag(tagRestart, options.Restart)
 	}
 	batch := b.target()
-	id, err := output(func(out *byte, size int32) int32 {
+	id, err := outputWith(checkWrite, func(out *byte, size int32) int32 {
 		return rawWorkflowStart(batch, function, view(input), view(f), out, size)
 	})
 	return view(id), err
@@ -160,10 +160,10 @@ func (b *Batch) StartWorkflow(function string, input []byte, options *WorkflowOp
 
 // SignalWorkflow sends an event to a running workflow. The data is JSON or empty.
 func (b *Batch) SignalWorkflow(function, id, name string, data []byte) error {
-	return check(rawWorkflowSignal(b.target(), function, id, name, view(data)))
+	return checkWrite(rawWorkflowSignal(b.target(), function, id, name, view(data)))
 }
 
 // CancelWorkflow cancels a workflow.
 func (b *Batch) CancelWorkflow(function, id string) error {
-	return check(rawWorkflowCancel(b.target(), function, id))
+	return checkWrite(rawWorkflowCancel(b.target(), function, id))
 }

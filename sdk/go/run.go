@@ -9,8 +9,11 @@
 //
 // A function is a transaction. An error or a panic discards its writes and messages.
 //
-// Operations return an [*Error]. A pointer to options can be nil, and an option with the zero value
-// has its default. While an operation waits, no other goroutine runs.
+// errors.As finds an [*Error] in the error of each operation. A failed write fails the invocation,
+// unless you inspect its error with errors.Is, errors.As or Error before the next operation.
+//
+// A pointer to options can be nil, and an option with the zero value has its default. While an
+// operation waits, no other goroutine runs.
 package waverless
 
 import (

@@ -65,6 +65,12 @@ public sealed class GuestSdkTests : IAsyncLifetime
         var failure = (await _tool.RunAsync("invoke", "guest/boom")).Error;
         Assert.True(failure.Contains(Panic, StringComparison.Ordinal), failure);
         Assert.True(failure.Contains($"{source}:{line}", StringComparison.Ordinal), failure);
+        if (language == "go")
+        {
+            var ignored = await _tool.RunAsync("invoke", "guest/boom", "ignore");
+            Assert.Contains("did not handle this error", ignored.Error);
+        }
+
         Assert.DoesNotContain("discarded", await RunAsync("kv", "scan", "guest", "seen/"));
     }
 
@@ -109,6 +115,7 @@ public sealed class GuestSdkTests : IAsyncLifetime
         await context.Request.Body.CopyToAsync(body, context.RequestAborted);
         context.Response.StatusCode = StatusCodes.Status202Accepted;
         context.Response.Headers["X-Out"] = context.Request.Headers["X-In"];
+        context.Response.Headers["X-Length"] = context.Request.Headers["Content-Length"];
         await context.Response.Body.WriteAsync(body.ToArray(), context.RequestAborted);
     }
 
@@ -167,10 +174,7 @@ public sealed class GuestSdkTests : IAsyncLifetime
         Assert.Contains("2100-01-01T00:00:00", timers);
         Assert.Contains("-02-29T03:00:00", timers);
 
-        Assert.Equal(
-            "42",
-            (await WaitAsync("named", WorkflowState.Succeeded)).Result?.Text
-        );
+        Assert.Equal("42", (await WaitAsync("named", WorkflowState.Succeeded)).Result?.Text);
         await WaitAsync(unnamed, WorkflowState.Cancelled);
     }
 

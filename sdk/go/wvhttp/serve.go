@@ -94,6 +94,10 @@ func (w *responseWriter) start(first []byte) {
 	if !hasType && len(first) > 0 && w.final.Get("Content-Encoding") == "" {
 		w.final.Set("Content-Type", http.DetectContentType(first))
 	}
+	// Handlers for server-sent events often set these headers, but the connection belongs to the node.
+	for _, name := range []string{"Connection", "Keep-Alive", "Transfer-Encoding"} {
+		w.final.Del(name)
+	}
 	w.err = waverless.StartResponse(w.status, toPairs(w.final)...)
 }
 

@@ -43,7 +43,7 @@ export function toEvent({ id, trigger, attempt, payload, change, timer }) {
   };
 }
 
-/** Keeps no state, because an instance can be reused for another invocation. */
+/** Keeps no state, because one object is created during the build and serves all invocations. */
 export class Platform extends Writes {
   get app() { return context.current().app; }
   get function() { return context.current().name; }

@@ -117,7 +117,7 @@ internal sealed class GuestFailures : IGuestState
         return new(
             failure.Status,
             $"{function}: {failure.Message} The guest did not handle this error. To continue after an "
-                + "error, call error_read."
+                + "error, inspect it through the SDK, or call error_read."
         );
     }
 }

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	wv "waverless"
@@ -188,6 +189,8 @@ func outbound() {
 	assert(reply.StatusCode == 202 && reply.Header.Get("x-out") == "tea")
 	must(io.Copy(wv.Output, reply.Body))
 	check(reply.Body.Close())
+	sized := must(wv.Fetch("PUT", config("url"), &wv.FetchOptions{Body: bytes.NewBufferString("tea")}))
+	assert(strings.Contains(strings.ToLower(fmt.Sprint(sized.Headers)), "{x-length 3}"))
 }
 
 func init() {
@@ -196,6 +199,7 @@ func init() {
 		w.Header().Set("X-Out", r.Header.Get("x-in"))
 		// Instances of one snapshot must not share the seed of the runtime.
 		w.Header().Set("X-Random", fmt.Sprint(rand.Uint64()))
+		w.Header().Set("Connection", "keep-alive")
 		w.WriteHeader(201)
 		must(w.Write(must(io.ReadAll(r.Body))))
 		w.(http.Flusher).Flush()
@@ -227,5 +231,9 @@ func later() { wv.Fail(wv.RetryLater(7 * time.Second)) }
 //go:wasmexport boom
 func boom() {
 	seen("discarded", []byte("panic"))
+	if string(must(wv.Payload())) == "ignore" {
+		wv.Set("undeclared", nil, nil)
+		return
+	}
 	panic("the order has no customer")
 }
