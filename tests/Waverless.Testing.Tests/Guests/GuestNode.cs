@@ -56,6 +56,8 @@ public sealed class GuestNode : IAsyncDisposable
         Action<WebApplication>? map = null
     )
     {
+        // The manifest lists a secret that has no value.
+        NodeLog.Expect(LogId.HostSettingMissing);
         var node = new GuestNode();
         map?.Invoke(node._web);
         await node._web.StartAsync();
