@@ -1,13 +1,14 @@
-using Waverless.Apps;
-
 namespace Waverless.Concurrency;
 
 /// <summary>Work that counts together when guest threads are scarce.</summary>
-/// <param name="Function">Function of the work. <c>default</c> for work that gets no spare threads.</param>
+/// <remarks>Work with the <c>default</c> value gets no spare threads.</remarks>
+/// <param name="App">Name of the app.</param>
+/// <param name="Function">Name of the function.</param>
 /// <param name="IsEvents">Whether the work is a drain, which waits for its slot on the thread.</param>
 /// <param name="Depth">Number of guests on this node that wait for the work through HTTP requests.</param>
 internal readonly record struct ThreadShare(
-    FunctionAddress Function,
+    string App,
+    string Function,
     bool IsEvents = false,
     int Depth = 0
 );

@@ -201,7 +201,8 @@ public sealed class Invocation
     /// <summary>The calling invocation. Null if there is none on this node.</summary>
     internal Invocation? Parent { get; init; }
 
-    internal ThreadShare ThreadShare => new(Address, Depth: Request?.Sender?.Depth ?? 0);
+    internal ThreadShare ThreadShare =>
+        new(Address.App, Address.Function, Depth: Request?.Sender?.Depth ?? 0);
 
     /// <summary>Whether the invocation shares the concurrency slot of one of its callers.</summary>
     internal bool SharesSlot { get; init; }

@@ -69,9 +69,9 @@ internal sealed class GuestQueue(int regularMax, int spareMax)
             return;
         }
 
-        if (ticket.IsSpare && --_sparesOfApps[group.Share.Function.App] == 0)
+        if (ticket.IsSpare && --_sparesOfApps[group.Share.App] == 0)
         {
-            _sparesOfApps.Remove(group.Share.Function.App);
+            _sparesOfApps.Remove(group.Share.App);
         }
 
         ticket = default;
@@ -137,7 +137,7 @@ internal sealed class GuestQueue(int regularMax, int spareMax)
 
         // An app gets a quarter of the spare threads, or half for the first threads of its functions.
         return share.Depth > 0
-            || _sparesOfApps.GetValueOrDefault(share.Function.App) * (group.Admitted == 0 ? 2 : 4)
+            || _sparesOfApps.GetValueOrDefault(share.App) * (group.Admitted == 0 ? 2 : 4)
                 < spareMax;
     }
 
@@ -146,11 +146,7 @@ internal sealed class GuestQueue(int regularMax, int spareMax)
         var isSpare = _admitted++ >= regularMax;
         if (isSpare)
         {
-            CollectionsMarshal.GetValueRefOrAddDefault(
-                _sparesOfApps,
-                group.Share.Function.App,
-                out _
-            )++;
+            CollectionsMarshal.GetValueRefOrAddDefault(_sparesOfApps, group.Share.App, out _)++;
         }
 
         group.Admitted++;

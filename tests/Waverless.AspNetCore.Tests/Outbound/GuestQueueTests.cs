@@ -55,7 +55,7 @@ public sealed class GuestQueueTests
             End(0);
         }
 
-        Assert.Equal(4, _running.Count(ticket => ticket.Work.Share.Function.App == "b"));
+        Assert.Equal(4, _running.Count(ticket => ticket.Work.Share.App == "b"));
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class GuestQueueTests
     {
         for (var count = 0; count < 300; count++)
         {
-            _queue.Enqueue(new Work(new(new(app, function), isEvents, depth)));
+            _queue.Enqueue(new Work(new(app, function, isEvents, depth)));
         }
 
         return StartReady();

@@ -231,7 +231,7 @@ internal sealed class LaneDispatcher(
 /// <summary>Work item that runs the next events of a function on a guest thread.</summary>
 internal sealed class GuestDrain(FunctionQueue queue, LaneDispatcher dispatcher) : IThreadWork
 {
-    public ThreadShare Share => new(queue.Address, IsEvents: true);
+    public ThreadShare Share => new(queue.Address.App, queue.Address.Function, IsEvents: true);
 
     public void Run() => dispatcher.RunGuestTurn(queue);
 }
