@@ -32,6 +32,7 @@ namespace Waverless.Cluster;
 internal sealed class ClusterMember : IClusterMember
 {
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LoadTimeout = TimeSpan.FromMinutes(10);
 
     private readonly ClusterConnection _connection;
     private readonly NodeServices _services;
@@ -168,12 +169,7 @@ internal sealed class ClusterMember : IClusterMember
         _services.Tasks.Start(() => Catalog.RunAsync(_connection.Stopping));
         // If catching up with the cluster takes too long, the node starts with its local state. The
         // node applies the cluster's deployments as soon as the metadata can be reached.
-        await using var timer = _time.CreateTimer(
-            static state => ((ClusterMember)state!).SkipCatchUp(),
-            this,
-            CatchUpTimeout,
-            Timeout.InfiniteTimeSpan
-        );
+        await using var timer = StartCatchUpTimer();
         await Triggers!.CaughtUp;
         await Catalog.CaughtUp;
         await _rules.CaughtUp;
@@ -219,6 +215,27 @@ internal sealed class ClusterMember : IClusterMember
             _services.Deadlines.Drop(partition);
             _services.Handover.Drop(partition);
         }
+    }
+
+    private ITimer StartCatchUpTimer()
+    {
+        var began = _time.GetTimestamp();
+        var checkedAt = began;
+        return _time.CreateTimer(
+            _ =>
+            {
+                // With a database, the other nodes serve the shards until this node has compiled their apps.
+                var isLoading = Leases is not null && _services.Deployer.WasLoadingAfter(checkedAt);
+                checkedAt = _time.GetTimestamp();
+                if (!isLoading || _time.GetElapsedTime(began) >= LoadTimeout)
+                {
+                    SkipCatchUp();
+                }
+            },
+            null,
+            CatchUpTimeout,
+            CatchUpTimeout
+        );
     }
 
     private void SkipCatchUp()

@@ -42,6 +42,10 @@ internal sealed class NodeFolders : IDisposable
             _isTemporary || dataFolder is null
                 ? Path.Combine(dataFolder ?? Path.GetTempPath(), $"waverless-{Guid.NewGuid():N}")
                 : dataFolder;
+        CompiledCode =
+            dataFolder is null && !isDisposable
+                ? null
+                : Path.Combine(dataFolder ?? _root, "compiled");
         Files = new AppFiles(() => Path.Combine(Root, "files"));
         Packages = new PackageFolder(UploadsOf(_root), logger, problems, time);
         Removals = _isTemporary ? new(null) : RemovalsOf(_root);
@@ -77,7 +81,11 @@ internal sealed class NodeFolders : IDisposable
     /// <summary>Folder with the uploaded packages.</summary>
     public string Uploads => UploadsOf(_root);
 
-    public string? CompiledCode => _isTemporary ? null : Path.Combine(_root, "compiled");
+    /// <summary>
+    /// Cache of compiled guests. In a data folder, the cache outlives a node with a database too. Null for a
+    /// node in memory.
+    /// </summary>
+    public string? CompiledCode { get; }
 
     /// <summary>Folder with the files of apps that run as processes.</summary>
     public string Processes => Path.Combine(_root, "processes");

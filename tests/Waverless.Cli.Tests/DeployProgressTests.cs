@@ -42,14 +42,14 @@ public sealed class DeployProgressTests(ToolNode node) : IClassFixture<ToolNode>
         var polls = time.Timers;
         await Eventually.HoldsAsync(() => time.Timers > polls + 1);
         Assert.Matches(
-            @"Compiling 'other' \(.+\): about \d+ % after",
+            @"Compiling 'other' \(.+\) on node 1: about \d+ % after",
             (await node.Tool.RunAsync("apps")).Error
         );
 
         finish.Release();
         await Assert.ThrowsAsync<FormatException>(() => other);
         var shown = (await deploying).Ends(ExitCode.Ok).Error;
-        Assert.Matches(@"Compiling 'large' \(.+\): waiting for another app", shown);
+        Assert.Matches(@"Compiling 'large' \(.+\) on node 1: waiting for another app", shown);
         Assert.DoesNotContain("'other'", shown);
         Assert.DoesNotContain("Compiling", (await node.Tool.RunAsync("apps")).Error);
     }

@@ -44,6 +44,24 @@ public sealed class TestHostTests
         Assert.True(Directory.Exists(root));
     }
 
+    [Theory]
+    [InlineData("data")]
+    [InlineData(null)]
+    public void A_node_with_a_database_caches_compiled_code_in_its_data_folder_or_its_own(
+        string? data
+    )
+    {
+        using var folders = new NodeFolders(
+            data,
+            NullLogger<NodeFolders>.Instance,
+            new AppProblems(),
+            TimeProvider.System,
+            isDisposable: true
+        );
+
+        Assert.Equal(data ?? folders.Root, Path.GetDirectoryName(folders.CompiledCode));
+    }
+
     [Fact]
     public async Task A_node_in_memory_starts_and_calls_functions_without_any_folder()
     {

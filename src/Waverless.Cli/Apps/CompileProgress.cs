@@ -18,7 +18,7 @@ internal sealed class CompileProgress(Action<string> report, TimeProvider time)
             .OrderBy(one => one.Progress)
             .DistinctBy(one => one.App)
             .Select(one =>
-                $"Compiling '{one.App}' ({Units.Bytes(one.Bytes)}): "
+                $"Compiling '{one.App}' ({Units.Bytes(one.Bytes)}) on node {one.Node}: "
                 + (
                     one.ElapsedMs is null
                         ? "waiting for another app"

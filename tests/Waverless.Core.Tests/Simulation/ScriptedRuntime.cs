@@ -23,6 +23,9 @@ internal sealed class ScriptedRuntime : IFunctionRuntime
     /// <summary>Replaces a loaded app, given its name.</summary>
     public Func<string, ILoadedApp, ILoadedApp>? Wrap { get; set; }
 
+    /// <summary>Runs during each load.</summary>
+    public Func<Task>? Compile { get; set; }
+
     /// <summary>Called for each invocation.</summary>
     public Action<Invocation>? Began { get; set; }
 
@@ -41,13 +44,14 @@ internal sealed class ScriptedRuntime : IFunctionRuntime
 
     public bool Recognizes(AppPackage package) => _apps.ContainsKey(package.Manifest.Name);
 
-    public ValueTask<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct)
+    public async ValueTask<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct)
     {
+        await (Compile?.Invoke() ?? Task.CompletedTask);
         var scripts = version.Package.Manifest.Functions.Select(function =>
             _apps[version.App].Scripts[function.Name]
         );
         var app = new ScriptedApp(this, version.App, [.. scripts]);
-        return new(Wrap?.Invoke(version.App, app) ?? app);
+        return Wrap?.Invoke(version.App, app) ?? app;
     }
 
     private sealed class ScriptedApp(ScriptedRuntime runtime, string app, Script[] scripts)

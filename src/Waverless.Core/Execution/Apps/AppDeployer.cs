@@ -41,6 +41,8 @@ internal sealed class AppDeployer(
     private readonly HashSet<Task> _retiring = [];
     private readonly HashSet<DeployedApp> _replaced = [];
     private bool _isStopping;
+    private int _loading;
+    private long _loadEnded = long.MinValue;
 
     /// <summary>Metrics that count deployments and rejections.</summary>
     public required DeploymentMetrics Metrics { get; init; }
@@ -173,6 +175,10 @@ internal sealed class AppDeployer(
     /// </summary>
     public string? RuntimeOf(AppPackage package) => loader.RuntimeFor(package)?.Name;
 
+    /// <summary>Returns whether a runtime was loading an app at any time after a timestamp.</summary>
+    public bool WasLoadingAfter(long timestamp) =>
+        Volatile.Read(ref _loading) > 0 || Volatile.Read(ref _loadEnded) > timestamp;
+
     /// <summary>Returns whether any version of an app has running or waiting invocations.</summary>
     public bool IsBusy(string app) =>
         catalog.Current.Apps.GetValueOrDefault(app)?.Active > 0 || ReplacedOf(app).Count > 0;
@@ -276,12 +282,21 @@ internal sealed class AppDeployer(
         }
     }
 
-    private Task<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct)
+    private async Task<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct)
     {
         // Wake a guest thread while the artifact is loading. A deployment is often followed by a
         // call, and the first calls of a function run on a guest thread.
         threads.ExpectWork();
-        return loader.LoadAsync(version, ct);
+        Interlocked.Increment(ref _loading);
+        try
+        {
+            return await loader.LoadAsync(version, ct);
+        }
+        finally
+        {
+            Volatile.Write(ref _loadEnded, time.GetTimestamp());
+            Interlocked.Decrement(ref _loading);
+        }
     }
 
     private async Task<DeployedApp> PrepareAsync(
