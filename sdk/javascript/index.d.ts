@@ -70,7 +70,7 @@ export interface Call extends Platform, Event, Content {
   /** Settings from `config` in the manifest. */
   readonly config: Readonly<Record<string, string>>;
 
-  /** Sends a request to a host in `http_out`. A status such as 404 is no error. */
+  /** Sends a request to a host in `http_out`. A status such as 404 is no error. Redirects are not followed. */
   fetch(url: string, options?: FetchOptions): FetchResponse;
   /** Writes a line to the node's log. */
   log(message: unknown, severity?: Severity): void;

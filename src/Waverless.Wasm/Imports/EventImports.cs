@@ -53,7 +53,7 @@ internal static class EventImports
             Field.Attempt => result.Number(item.Attempt),
             Field.Key => result.Bytes(item.Key?.Utf8),
             Field.Revision => item.Key is not null && result.Number((long)item.Revision),
-            Field.Value => result.Bytes(item.Value),
+            Field.Value => result.Bytes(BlobValues.AtEvent(item.Value)),
             Field.Payload => item.Key is null && result.Bytes(item.Payload),
             Field.Name => result.Text(TimerFiring.Of(item)?.Name),
             Field.AtMs => result.Number(TimerFiring.Of(item)?.Scheduled.ToUnixTimeMilliseconds()),

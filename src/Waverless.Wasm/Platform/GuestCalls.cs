@@ -53,6 +53,7 @@ internal sealed class GuestCalls : IGuestState
         new(result.Status, result.Error ?? $"The call ended with {result.Status}.")
         {
             Throttle = result.Throttle,
+            IsOfDependency = true,
         };
 
     public void Clear() => Latest = null;

@@ -20,6 +20,7 @@ internal sealed class GuestFailures : IGuestState
 {
     private (PlatformFailure Failure, FailureImpact Impact, string Function)? _unhandled;
     private InvocationResult? _retry;
+    private PlatformFailure? _ofDependency;
 
     /// <summary>Null if the guest has received no error.</summary>
     internal PlatformFailure? Latest { get; private set; }
@@ -53,6 +54,7 @@ internal sealed class GuestFailures : IGuestState
         Latest = _unhandled is { Impact: FailureImpact.BlocksSuccess }
             ? throw Unhandled()
             : failure;
+        _ofDependency = failure.IsOfDependency ? failure : _ofDependency;
     }
 
     internal void Record(PlatformFailure failure, FailureImpact impact, string function)
@@ -91,6 +93,16 @@ internal sealed class GuestFailures : IGuestState
             return throttle.ToResult(message);
         }
 
+        // An SDK passes an error on with its code and message, to which it can add a place or a stack.
+        if (
+            _ofDependency is { } cause
+            && cause.Error == error
+            && message.Contains(cause.Message, StringComparison.Ordinal)
+        )
+        {
+            return InvocationResult.Fail(InvocationStatus.Failed, message);
+        }
+
         var isAllowed =
             status
                 is InvocationStatus.NotFound
@@ -109,7 +121,7 @@ internal sealed class GuestFailures : IGuestState
         return new GuestFaultException(result.Status, result.Error!);
     }
 
-    public void Clear() => (_unhandled, _retry, Latest) = (null, null, null);
+    public void Clear() => (_unhandled, _retry, _ofDependency, Latest) = (null, null, null, null);
 
     private GuestFaultException Unhandled()
     {

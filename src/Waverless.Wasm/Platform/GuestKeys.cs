@@ -10,8 +10,36 @@ internal sealed class GuestKeys : IGuestState
 {
     private byte[] _key = new byte[256];
 
-    /// <summary>Reads a value into a buffer, without allocating.</summary>
-    internal static KvRead Get(GuestContext guest, ReadOnlySpan<byte> key, IBufferWriter<byte> into)
+    /// <summary>Appends a value to a buffer. Allocates only for a blob.</summary>
+    internal static KvRead Get(GuestContext guest, ReadOnlySpan<byte> key, ByteBuffer into)
+    {
+        var start = into.Length;
+        var read = GetStored(guest, key, into);
+        if (BlobDescriptor.Decode(into.Written[start..]) is null)
+        {
+            return read;
+        }
+
+        var blob = BlobValues.Resolve(
+            guest,
+            new KvEntry(GuestArguments.Key(key), into.Memory[start..], read.Number, read.DeadlineMs)
+        );
+        into.Truncate(start);
+        if (blob is not { Value: var content })
+        {
+            return default;
+        }
+
+        into.Write(content.Span);
+        return read with { Length = content.Length };
+    }
+
+    /// <summary>Reads a value, or the descriptor of a blob.</summary>
+    internal static KvRead GetStored(
+        GuestContext guest,
+        ReadOnlySpan<byte> key,
+        IBufferWriter<byte> into
+    )
     {
         ref var copy = ref guest.States.Get<GuestKeys>()._key;
         if (!key.TryCopyTo(copy))
@@ -38,12 +66,13 @@ internal sealed class GuestKeys : IGuestState
     internal static IReadOnlyList<KvEntry?> GetMany(GuestContext guest, List<KvKey> keys)
     {
         long bytes = 0;
-        return HostWait.For(
+        var entries = HostWait.For(
             guest,
             guest.Host is INodeHost node
                 ? node.GetManyAsync(keys, Count, guest.Cancellation)
                 : guest.Host.GetManyAsync(keys, guest.Cancellation)
         );
+        return BlobValues.Resolve(guest, entries);
 
         void Count(int length)
         {
@@ -57,7 +86,7 @@ internal sealed class GuestKeys : IGuestState
     }
 
     internal static KvPage Scan(GuestContext guest, in GuestScan scan) =>
-        HostWait.For(guest, guest.Host.ScanAsync(scan.ToRange(), guest.Cancellation));
+        BlobValues.Resolve(guest, PartitionedScan.Read(guest, scan.ToRange()));
 
     internal static PlatformException ResultTooLarge() =>
         PlatformException.TooLarge(

@@ -33,13 +33,19 @@ internal sealed record PlatformFailure(PlatformError Error, string Message)
     /// <summary>Whether the node has refused an operation of this invocation.</summary>
     internal bool IsRefusal { get; private init; }
 
+    /// <summary>Whether the status describes a called function or a secret, not this invocation.</summary>
+    internal bool IsOfDependency { get; init; }
+
     /// <summary>Returns the failure for an exception. Null if the invocation must end.</summary>
     internal static PlatformFailure? From(Exception exception) =>
         exception switch
         {
             PlatformException own => own.Failure,
             OutboundException http => OfRequest(http.Error, http.Message),
-            MissingSecretException missing => new(InvocationStatus.NotFound, missing.Message),
+            MissingSecretException missing => new(InvocationStatus.NotFound, missing.Message)
+            {
+                IsOfDependency = true,
+            },
             InvocationRefusedException refused when CanContinueAfter(refused.Status) => new(
                 refused.Status,
                 refused.Message

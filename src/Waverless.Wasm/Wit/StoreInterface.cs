@@ -80,9 +80,15 @@ internal static class StoreInterface
     {
         var key = GuestArguments.Key(arguments[0].Span);
         var value = new ArrayBufferWriter<byte>();
-        var read = GuestKeys.Get(guest, key.Span, value);
-        return read.Found
-            ? WitValue.Some(ToValue(new(key, value.WrittenMemory, read.Number, read.DeadlineMs)))
+        var read = GuestKeys.GetStored(guest, key.Span, value);
+        return
+            read.Found
+            && BlobValues.Resolve(
+                guest,
+                new KvEntry(key, value.WrittenMemory, read.Number, read.DeadlineMs)
+            )
+                is { } entry
+            ? WitValue.Some(ToValue(entry))
             : WitValue.None;
     }
 

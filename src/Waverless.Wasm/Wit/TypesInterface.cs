@@ -82,7 +82,7 @@ internal static class TypesInterface
                     WitValue.Record(
                         WitValue.Bytes(key.Utf8),
                         item.Revision,
-                        PlatformValues.Option(item.Value)
+                        PlatformValues.Option(BlobValues.AtEvent(item.Value))
                     )
                 )
                 : WitValue.None,

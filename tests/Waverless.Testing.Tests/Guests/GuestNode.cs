@@ -76,6 +76,16 @@ public sealed class GuestNode : IAsyncDisposable
         return node;
     }
 
+    /// <summary>Starts a node with another guest, which also lists a secret that has no value.</summary>
+    internal static async Task<GuestNode> StartAsync(AppSource guest)
+    {
+        NodeLog.Expect(LogId.HostSettingMissing);
+        var node = new GuestNode();
+        await node._web.StartAsync();
+        await node.Host.Apps.DeployAsync("guest", guest);
+        return node;
+    }
+
     internal Task<InvocationResult> TryAsync(string function, byte[]? input = null) =>
         Host
             .Services.GetRequiredService<IFunctionInvoker>()

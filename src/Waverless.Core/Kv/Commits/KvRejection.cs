@@ -36,6 +36,11 @@ internal static class KvRejection
                 + "partition with 'commit: immediate', or enqueue a message to the other partition."
         );
 
+    public static string OutsideHome(ReadOnlySpan<byte> key, PartitionId home, PartitionId owner) =>
+        $"The invocation and the key {KeyText.Format(key)} are in {home} and {owner}; expected one "
+        + "partition. Give the call, message or job the partition key of that data: without one, a "
+        + "function runs in partition 0. Or use 'commit: immediate'.";
+
     public static CommitResult Backlog(string app, long backlog, long max) =>
         CommitResult.Rejected(
             CommitRejection.Overloaded,

@@ -67,7 +67,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
             {
                 throw new InvocationRefusedException(
                     InvocationStatus.PermissionDenied,
-                    KvRejection.CrossPartition(home, partition).Reason!
+                    KvRejection.OutsideHome(operation.Key, home, partition)
                 );
             }
         }

@@ -63,7 +63,7 @@ internal sealed class InvocationBlobs(InvocationRun run)
         {
             throw new InvocationRefusedException(
                 InvocationStatus.PermissionDenied,
-                KvRejection.CrossPartition(run.Call.Home, partition).Reason!
+                KvRejection.OutsideHome(key.Span, run.Call.Home, partition)
             );
         }
 

@@ -71,6 +71,13 @@ internal sealed class Bucket(byte[] prefix)
     internal WitValue Get(GuestContext guest, WitValue key) =>
         Read(guest, Locate(key), out var value).Found ? WitValue.Some(value) : WitValue.None;
 
+    internal bool Contains(GuestContext guest, WitValue key)
+    {
+        var value = guest.States.Get<Buffers>().Value;
+        value.Truncate(0);
+        return GuestKeys.GetStored(guest, Locate(key), value).Found;
+    }
+
     internal IReadOnlyList<KvEntry?> GetMany(GuestContext guest, ReadOnlySpan<WitValue> keys)
     {
         List<KvKey> located = [];

@@ -106,7 +106,7 @@ internal sealed class BucketListing : IGuestState
 
                 guest.ThrowIfInterrupted();
                 var rest = range with { From = start, Limit = KeysPerPage };
-                var page = HostWait.For(guest, guest.Host.ScanAsync(rest, guest.Cancellation));
+                var page = PartitionedScan.Read(guest, rest);
                 keys.AddRange(
                     page.Entries.Where(entry => Utf8.IsValid(entry.Key.Span))
                         .Select(entry =>

@@ -134,7 +134,7 @@ internal static class KeyValueInterfaces
             .Method(
                 "exists",
                 "(string) -> result<bool, error>",
-                errors.Catch((guest, self, arguments) => self.Get(guest, arguments[0]).IsSome)
+                errors.Catch((guest, self, arguments) => self.Contains(guest, arguments[0]))
             )
             .Method(
                 "set",
