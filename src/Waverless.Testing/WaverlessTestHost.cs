@@ -164,7 +164,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     /// <summary>Calls a function and waits for its response.</summary>
     /// <param name="function">
     /// Address of the function, as <c>app/function</c>. Route values and query parameters follow as a
-    /// query string: <c>hr/claims?id=7&amp;page=2</c>.
+    /// query string: <c>hr/claims?id=7&amp;page=2</c>. A guest also takes a path: <c>shop/web/orders/7</c>.
     /// </param>
     /// <param name="payload">
     /// Input of the function. Text and bytes are passed unchanged, and other objects as JSON.
@@ -190,7 +190,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     /// </summary>
     /// <param name="function">
     /// Address of the function, as <c>app/function</c>. Route values and query parameters follow as a
-    /// query string: <c>hr/claims?id=7&amp;page=2</c>.
+    /// query string: <c>hr/claims?id=7&amp;page=2</c>. A guest also takes a path: <c>shop/web/orders/7</c>.
     /// </param>
     /// <param name="user">The user that the function receives.</param>
     /// <param name="payload">
@@ -336,30 +336,17 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         return await _idle.WithTimeoutAsync(running, ct);
     }
 
-    private static FunctionAddress AddressOf(string function)
-    {
-        ArgumentNullException.ThrowIfNull(function);
-        return FunctionAddress.Parse(function.Split('?')[0]);
-    }
-
     private T? Read<T>(string function, in InvocationResult result) =>
-        _session.Recorder.Json.Read<T>(AddressOf(function), result.Body.Span, result.ContentType);
+        _session.Recorder.Json.Read<T>(
+            CallTarget.Parse(function).Address,
+            result.Body.Span,
+            result.ContentType
+        );
 
     private InvocationRequest ToRequest(string function, object? input, ClaimsPrincipal? user)
     {
-        var address = AddressOf(function);
-        var payload = ToPayload(address, input);
-        if (function.Split('?', 2) is [_, var query])
-        {
-            // A line break would end the query string in the encoded arguments.
-            payload = RequestInput.ToPayload(
-                [],
-                query.Replace("\n", "%0A", StringComparison.Ordinal),
-                payload
-            );
-        }
-
-        return user is null ? new(address, payload) : new(address, payload) { User = user };
+        var target = CallTarget.Parse(function);
+        return target.ToRequest(_node.Catalog.Current, ToPayload(target.Address, input), user);
     }
 
     private Payload ToPayload(FunctionAddress function, object? payload) =>

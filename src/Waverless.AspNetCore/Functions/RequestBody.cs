@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.Metadata;
@@ -196,6 +197,21 @@ internal readonly struct RequestBody
     /// response was written, because a function can return the same bytes that it received.
     /// </summary>
     public void Release() => _reader?.AdvanceTo(_end);
+
+    /// <summary>
+    /// Ends the connection of a client that has left during its upload. Kestrel could otherwise look for
+    /// another request, and warn that the failed read is still in progress.
+    /// </summary>
+    public static void CloseIfAbandoned(HttpContext context)
+    {
+        if (
+            context.RequestAborted.IsCancellationRequested
+            && HttpProtocol.IsHttp11(context.Request.Protocol)
+        )
+        {
+            context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+        }
+    }
 
     public static bool HasBody(HttpContext context) =>
         context.Request.ContentLength is { } length

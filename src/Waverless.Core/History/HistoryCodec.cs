@@ -111,6 +111,7 @@ internal static class HistoryCodec
             IsCold = head.IsCold,
             IsRedacted = head.IsRedacted,
             IsMasked = head.IsMasked,
+            LacksCaller = head.LacksCaller,
             Outcome = head.Outcome,
             Error = error.Length == 0 ? null : error,
             StackTrace = stackTrace,

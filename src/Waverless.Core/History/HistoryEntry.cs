@@ -74,6 +74,9 @@ internal sealed record HistoryEntry
     /// </summary>
     public bool IsMasked { get; init; }
 
+    /// <summary>Whether a guest could read headers, a user or a key that are not recorded.</summary>
+    public bool LacksCaller { get; init; }
+
     /// <summary>End time in Unix microseconds.</summary>
     public long EndedMicros => StartedMicros + DurationMicros;
 

@@ -23,6 +23,9 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
     /// <summary>Flag of a record that ends with a partition key.</summary>
     public const byte Keyed = 8;
 
+    /// <summary>Flag for <see cref="HistoryEntry.LacksCaller"/>.</summary>
+    public const byte WithoutCaller = 16;
+
     private readonly ReadOnlySpan<byte> _record = record;
 
     /// <summary>Whether the record has a header in a supported version.</summary>
@@ -39,6 +42,8 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
     public bool IsMasked => (_record[3] & Masked) != 0;
 
     public bool HasKey => (_record[3] & Keyed) != 0;
+
+    public bool LacksCaller => (_record[3] & WithoutCaller) != 0;
 
     public int Attempt => BinaryPrimitives.ReadInt32LittleEndian(_record[4..]);
 
@@ -75,6 +80,7 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
                 | (entry.IsRedacted ? Redacted : 0)
                 | (entry.IsMasked ? Masked : 0)
                 | (entry.PartitionKey is null ? 0 : Keyed)
+                | (entry.LacksCaller ? WithoutCaller : 0)
             )
         );
         to.WriteFixed(entry.Attempt);

@@ -112,6 +112,7 @@ internal sealed class HistoryRecorder(
                 : output;
         }
 
+        var key = isFull && sensitive is null ? RecordedCaller.KeyOf(function, call) : null;
         var ended = failure ?? result;
         return new HistoryEntry
         {
@@ -121,10 +122,8 @@ internal sealed class HistoryRecorder(
             Trigger = call.Trigger,
             Cause = CauseOf(call, isFull, sensitive, ref isMasked),
             Partition = call.Home.Number,
-            PartitionKey =
-                isFull && sensitive is null && function.App.Declared.IsKeyed
-                    ? call.PartitionKey
-                    : null,
+            PartitionKey = key,
+            LacksCaller = RecordedCaller.IsIncomplete(function, call, key),
             Attempt = call.Attempt,
             StartedMicros = nowMicros - micros,
             DurationMicros = micros,

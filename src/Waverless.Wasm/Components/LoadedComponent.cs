@@ -22,7 +22,7 @@ internal abstract class LoadedComponent(ComponentPlan plan)
 
     internal AppTraits AddTraits(AppTraits traits, AppManifest manifest)
     {
-        traits = traits with { DefaultCommit = CommitMode.Atomic };
+        traits = traits with { DefaultCommit = CommitMode.Atomic, ReplayNeedsCaller = true };
         traits = plan.Imported.Aggregate(
             traits,
             (sum, imported) => imported.AddTraits?.Invoke(sum) ?? sum
@@ -56,7 +56,7 @@ internal abstract class LoadedComponent(ComponentPlan plan)
     )
     {
         failure = default;
-        var entry = _entries[(int)guest.Call.Trigger];
+        var entry = _entries[(int)TriggerOf(guest)];
         if (entry < 0)
         {
             return InvocationResult.Fail(
@@ -82,4 +82,11 @@ internal abstract class LoadedComponent(ComponentPlan plan)
         int entry,
         out NativeFailure failure
     );
+
+    /// <summary>A queued request uses the export for HTTP, unless it is a part of a batch.</summary>
+    private static TriggerKind TriggerOf(GuestContext guest) =>
+        guest.Call is { Trigger: TriggerKind.Message or TriggerKind.Host, IsBatch: false }
+        && GuestRequest.Of(guest).IsHttp
+            ? TriggerKind.Http
+            : guest.Call.Trigger;
 }

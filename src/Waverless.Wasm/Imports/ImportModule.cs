@@ -88,6 +88,7 @@ internal static class ImportModule
                 traits = traits with
                 {
                     DefaultCommit = CommitMode.Atomic,
+                    ReplayNeedsCaller = true,
                     ReadsRequests =
                         traits.ReadsRequests || import.Name is "field_get" or "header_get",
                     ReadsUser = traits.ReadsUser || import.Name == "field_get",

@@ -175,6 +175,19 @@ public sealed class ImportModuleTests : GuestContract
     }
 
     [Fact]
+    public async Task The_test_host_passes_a_path_and_a_query_beside_the_payload()
+    {
+        await using var node = await StartAsync();
+        byte[] tags = [48, 49, 50, 51];
+
+        var described = await node.Host.Invoke("guest/describe/a/b?c=d/e", tags);
+
+        Assert.StartsWith("POST|/guest/describe/a/b|/a/b|c=d/e", described.Text);
+        Assert.Equal("tea", (await node.Host.Invoke("guest/sized?a=1", "tea")).Text);
+        await Assert.ThrowsAsync<FormatException>(() => node.Host.Invoke("net/count/a"));
+    }
+
+    [Fact]
     public async Task Outbound_requests_stream_their_bodies_and_have_typed_errors()
     {
         await using var other = await StartAsync();

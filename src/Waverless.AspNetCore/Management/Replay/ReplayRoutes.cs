@@ -1,3 +1,4 @@
+using System.Buffers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -75,36 +76,61 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
         var result = await node.Replays.ReplayAsync(entry, payload, replay, ct);
         var took = time.GetElapsedTime(began);
         var sensitive = SensitiveFields.Of(node.Catalog, entry.Function);
+        var secrets = node
+            .Catalog.Apps.GetValueOrDefault(entry.Function.App)
+            ?.Loaded.Traits.Secrets;
+        var output = HistoryPayload.OfResponse(result, sensitive, secrets: null);
+        if (secrets?.Apply(output.Bytes) is { } masked)
+        {
+            output = output with
+            {
+                Bytes = new(masked),
+                Length = output.Length - output.Bytes.Length + masked.Length,
+            };
+        }
+
         var response = new ReplayInfo(
             HistoryNames.Of(result.Status),
             result.Error,
             took.TotalMilliseconds,
-            HistoryDescriptions.Describe(
-                HistoryPayload.OfResponse(result, sensitive, secrets: null)
-            ),
-            preview is null ? null : [.. WritesOf(preview)],
-            preview is null ? null : [.. MessagesOf(preview)]
+            HistoryDescriptions.Describe(output),
+            preview is null ? null : [.. WritesOf(preview, secrets)],
+            preview is null ? null : [.. MessagesOf(preview, secrets)]
         );
         await ManagementResponse.WriteAsync(context, response);
     }
 
-    private static IEnumerable<ReplayWriteInfo> WritesOf(CommitPreview preview) =>
-        preview.Writes.Select(write => new ReplayWriteInfo(
+    private static IEnumerable<ReplayWriteInfo> WritesOf(
+        CommitPreview preview,
+        SecretMask? secrets
+    ) =>
+        from write in preview.Writes
+        let key = Mask(write.Key.Utf8, secrets)
+        let value = Mask(write.Value, secrets)
+        select new ReplayWriteInfo(
             write.Value is null ? "delete" : "set",
-            UserData.TextOf(write.Key.Span),
-            UserData.BinaryOf(write.Key.Span),
-            write.Value is null ? null : UserData.TextOf(write.Value),
-            UserData.BinaryOf(write.Value),
+            UserData.TextOf(key.Span),
+            UserData.BinaryOf(key.Span),
+            write.Value is null ? null : UserData.TextOf(value.Span),
+            UserData.BinaryOf(value.Span),
             write.Value?.Length
-        ));
+        );
 
-    private static IEnumerable<ReplayMessageInfo> MessagesOf(CommitPreview preview) =>
-        preview.Messages.Select(message => new ReplayMessageInfo(
+    private static IEnumerable<ReplayMessageInfo> MessagesOf(
+        CommitPreview preview,
+        SecretMask? secrets
+    ) =>
+        from message in preview.Messages
+        let payload = Mask(message.Payload, secrets)
+        select new ReplayMessageInfo(
             message.Resolve(preview.App).ToString(),
-            UserData.TextOf(message.Payload.Span),
-            UserData.BinaryOf(message.Payload.Span),
+            UserData.TextOf(payload.Span),
+            UserData.BinaryOf(payload.Span),
             message.Options.Delay > TimeSpan.Zero ? message.Options.Delay.TotalMilliseconds : null
-        ));
+        );
+
+    private static ReadOnlyMemory<byte> Mask(ReadOnlyMemory<byte> bytes, SecretMask? secrets) =>
+        secrets?.Apply(new ReadOnlySequence<byte>(bytes)) ?? bytes;
 
     private async Task ReplayAllAsync(HttpContext context)
     {

@@ -125,6 +125,9 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// <summary>Masks the values of the app's <c>secrets</c>. Null if it has none.</summary>
     internal SecretMask? Secrets { get; init; }
 
+    /// <summary>Whether a replay is refused if it would lack headers, a user or a partition key.</summary>
+    internal bool ReplayNeedsCaller { get; init; }
+
     /// <summary>Names of the functions that cannot read their payload.</summary>
     internal ImmutableHashSet<string> WithoutPayload { get; init; } = [];
 

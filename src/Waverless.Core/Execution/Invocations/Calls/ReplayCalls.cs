@@ -38,7 +38,10 @@ internal sealed class ReplayCalls(FunctionRunner runner, FunctionFinder finder, 
                 return invalid;
             }
 
-            var key = function!.App.Declared.IsKeyed ? KeyOf(function, entry, input) : null;
+            var key =
+                function!.App.Declared.IsKeyed ? KeyOf(function, entry, input)
+                : function.App.Loaded.Traits.ReplayNeedsCaller ? entry.PartitionKey
+                : null;
             if (key is null && function.Manifest.PartitionBy is { } source)
             {
                 return InvocationResult.Fail(
@@ -121,6 +124,8 @@ internal sealed class ReplayCalls(FunctionRunner runner, FunctionFinder finder, 
                 ? "reads the query string, which was not fully recorded"
             : function.App.Loaded.Traits.ReadsRequests && RecordedTarget.IsTruncated(entry)
                 ? "reads the path, which was not fully recorded"
+            : entry.LacksCaller
+                ? "received headers, a user or a partition key that were not recorded"
             : null;
         return reason is not null
                 ? InvocationResult.Fail(
