@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
-using Waverless.Hosting;
 using Waverless.Nodes;
 
 namespace Waverless.AspNetCore.Outbound;

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
-using Waverless.Hosting;
 using Waverless.Hosting.Threads;
 using Waverless.Invocations;
 

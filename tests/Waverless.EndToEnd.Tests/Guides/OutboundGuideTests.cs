@@ -4,7 +4,6 @@ using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Waverless.Apps;
-using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Wasm;
 
