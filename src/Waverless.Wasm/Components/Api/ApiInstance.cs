@@ -7,7 +7,7 @@ namespace Waverless.Wasm.Components.Api;
 /// <summary>Makes the calls between the host and an instance of Wasmtime's component API.</summary>
 internal sealed unsafe class ApiInstance : IGuestState, IComponentExport
 {
-    private readonly NativeValues _values = new();
+    private readonly NativeValues _values = new(ExpansionBudget.Shared);
     private GuestContext? _guest;
     private ApiFailures? _failures;
     private WitFunction? _entry;
@@ -76,6 +76,7 @@ internal sealed unsafe class ApiInstance : IGuestState, IComponentExport
         {
             _values.Begin(_context, handles);
             _values.WriteItems(parameters, arguments, values);
+            _values.Keep();
             var error = ComponentNative.Call(
                 &function,
                 _context,

@@ -11,7 +11,7 @@ namespace Waverless.Wasm.Components.Api;
 /// Wasmtime ends the process if it receives an invalid string, char or bool. A native value is valid at every
 /// step of its construction, so that its owner can free the value after an exception.
 /// </remarks>
-internal sealed unsafe class NativeValues : IByteSource
+internal sealed unsafe class NativeValues(ExpansionBudget budget) : IByteSource
 {
     /// <summary>Maximum number of list elements passed to a guest at once. Each byte counts as one.</summary>
     internal const int ElementsMax = 4 << 20;
@@ -24,16 +24,25 @@ internal sealed unsafe class NativeValues : IByteSource
     private HandleTable _handles = null!;
     private nint _context;
     private long _elements;
+    private long _reserved;
+    private long _kept;
 
     internal void Begin(nint context, HandleTable handles)
     {
         (_context, _handles, _elements) = (context, handles, 0);
+        budget.Release(_reserved);
+        _reserved = 0;
         _values.Reset();
         _bytes.Truncate(0);
     }
 
+    /// <summary>Counts the values of this call against the budget until <see cref="Clear"/>.</summary>
+    internal void Keep() => (_kept, _reserved) = (_kept + _reserved, 0);
+
     internal void Clear()
     {
+        budget.Release(_reserved + _kept);
+        _reserved = _kept = 0;
         _values.Reset();
         _bytes.Clear();
     }
@@ -44,6 +53,7 @@ internal sealed unsafe class NativeValues : IByteSource
     /// <summary>Reads the elements of a list or a tuple.</summary>
     internal WitValue ReadItems(WitType type, NativeValue* values, nuint count)
     {
+        Reserve((long)count);
         var list = _values.Allocate((long)count, out var items);
         for (var index = 0; index < items.Length; index++)
         {
@@ -137,6 +147,12 @@ internal sealed unsafe class NativeValues : IByteSource
         }
     }
 
+    private void Reserve(long elements)
+    {
+        budget.Reserve(elements);
+        _reserved += elements;
+    }
+
     private WitValue ReadCase(WitType type, int index, NativeValue* payload) =>
         WitValue.Variant(index, Read(type.Items[index], payload));
 
@@ -146,6 +162,7 @@ internal sealed unsafe class NativeValues : IByteSource
         var target = _bytes.GetSpan(count)[..count];
         if (type.IsBytes)
         {
+            Reserve(count);
             for (var index = 0; index < target.Length; index++)
             {
                 target[index] = (byte)((NativeValue*)source.Bytes)[index].Bits;
@@ -211,6 +228,7 @@ internal sealed unsafe class NativeValues : IByteSource
             throw ValueArena.TooLarge(ElementsMax, "bytes and list elements");
         }
 
+        Reserve(bytes.Length + items.Length);
         ComponentNative.NewList(into, (nuint)(bytes.Length + items.Length));
         var element = (NativeValue*)into->Bytes;
         WriteItems(type, items, element);
