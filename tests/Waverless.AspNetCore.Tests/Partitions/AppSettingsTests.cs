@@ -21,6 +21,10 @@ public sealed class AppSettingsTests
         "memory",
         "call",
         "answer",
+        "snapshot",
+        "http.any",
+        "paths",
+        "stream",
     ];
 
     /// <summary>Manifest keys, with the method and the attribute that set the same.</summary>

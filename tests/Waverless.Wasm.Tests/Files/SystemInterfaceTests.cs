@@ -117,9 +117,10 @@ public sealed class SystemInterfaceTests : IAsyncLifetime
     private WitValue Create(string path) =>
         Call(Types, "open-at", Call("filesystem/preopens", "get-directories")[0][0], 0, path, 1, 3);
 
+    // A second function of the same name is for a release candidate of WASI.
     private WitValue Call(string name, string function, params WitValue[] arguments) =>
         HostWorld
             .Interfaces[$"wasi:{name}"]
-            .Functions.Single(found => found.Name.Split('.')[^1] == function)
+            .Functions.First(found => found.Name.Split('.')[^1] == function)
             .Call!(_guest, arguments);
 }
