@@ -48,7 +48,7 @@ public sealed class BadPackageTests(SharedNode shared)
         "unknown import",
         422,
         "import_missing",
-        "env.no_such_call (i32), which the host does not provide"
+        "env.no_such_call, which the host does not provide"
     )]
     [InlineData(
         "wrong import",

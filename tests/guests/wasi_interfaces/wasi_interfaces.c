@@ -331,7 +331,7 @@ __attribute__((export_name("wasi:http/incoming-handler@0.2.12#handle"))) void ha
     for (int i = 0; i < 32769; i++) ((int *)heap)[i] = one;
     poll((int *)heap, 32769, &r);
   }
-  ROUTE("large-write") begin(), OK(output_check(output, &r)), output_zeroes(output, r.l[1] + 1, &r);
+  ROUTE("large-write") begin(), OK(output_check(output, &r)), output_zeroes(output, 1048577, &r);
   ROUTE("large-fields") large_fields(40);
   ROUTE("large-head") large_fields(10);
   ROUTE("many-fields") for (large_fields(30);;) fields_clone(headers);
