@@ -124,7 +124,7 @@ public sealed class GuestSdkTests : IAsyncLifetime
         await RunAsync("new", language, "guest");
         File.Copy(scenario, Path.Combine(_folder, "guest", source), overwrite: true);
         var manifest = await File.ReadAllTextAsync(
-            Repository.PathOf("tests/guests/sdks/app.yaml"),
+            Repository.PathOf("tests/guests/sdks/scenario.yaml"),
             Ct
         );
         manifest = manifest.Replace("PORT", $"{_tool.Node!.Port}", StringComparison.Ordinal);
