@@ -144,11 +144,12 @@ public sealed class LifecycleTests
     [Fact]
     public async Task An_app_that_cannot_be_loaded_fails_the_start()
     {
-        // The folder contains guests that cannot be loaded.
         var failure = await Assert.ThrowsAsync<AppRejectedException>(() =>
-            TestNode.StartAsync(w => w.UseMemory().AddApps("guests"))
+            TestNode.StartAsync(w =>
+                w.UseMemory().AddApps("guests/unknown_import").AddApps("guests/missing_export")
+            )
         );
-        Assert.NotEmpty(failure.Reasons);
+        Assert.Equal(2, failure.Reasons.Length);
     }
 
     [Fact]
