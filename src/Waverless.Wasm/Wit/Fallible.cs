@@ -1,3 +1,4 @@
+using Waverless.Invocations;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Platform;
@@ -25,7 +26,11 @@ internal static class Fallible
             }
             catch (Exception e) when (PlatformFailure.From(e) is { } failure)
             {
-                GuestFailures.Of(guest).Record(failure);
+                // A component may reject its own payload with the words of the function that checked it.
+                var isRejection = failure.Status == InvocationStatus.BadPayload;
+                GuestFailures
+                    .Of(guest)
+                    .Record(isRejection ? failure with { IsOfDependency = false } : failure);
                 return WitValue.Error(TypesInterface.ToValue(failure));
             }
         };
