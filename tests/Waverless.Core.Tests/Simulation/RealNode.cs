@@ -71,8 +71,10 @@ internal sealed class RealNode : IAsyncDisposable
 
         public bool TryQueue(IThreadWork work)
         {
-            _work.Add(work);
-            return true;
+            lock (_work)
+            {
+                return !_work.IsAddingCompleted && _work.TryAdd(work);
+            }
         }
 
         public void BeginWait()
@@ -85,7 +87,13 @@ internal sealed class RealNode : IAsyncDisposable
             // There are as many permits as threads.
         }
 
-        public void Dispose() => _work.CompleteAdding();
+        public void Dispose()
+        {
+            lock (_work)
+            {
+                _work.CompleteAdding();
+            }
+        }
 
         private void Run()
         {
