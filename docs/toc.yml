@@ -100,6 +100,7 @@
     - { name: "Architecture", href: internals/architecture.md }
     - { name: "Decisions", href: internals/adr/README.md }
     - { name: "Dashboard", href: internals/dashboard.md }
+    - { name: "Script protocol", href: internals/script-protocol.md }
     - { name: "Membership", href: internals/membership.md }
     - { name: "Transport", href: internals/transport.md }
     - { name: "Schedulers", href: internals/schedulers.md }
