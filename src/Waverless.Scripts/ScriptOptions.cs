@@ -1,0 +1,64 @@
+using Waverless.Apps;
+
+namespace Waverless.Scripts;
+
+/// <summary>Settings of scripts. They are read from the section <c>Waverless:Scripts</c>.</summary>
+public sealed class ScriptOptions
+{
+    /// <summary>The <c>timeout</c> in generated manifests. Applies to later deployments.</summary>
+    /// <value>Default: 5 s. From 1 ms to 24 h.</value>
+    public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>The <c>memory</c> in generated manifests, in bytes. Applies to later deployments.</summary>
+    /// <value>Default: 64 MiB. From 64 KiB to 4 GiB.</value>
+    public long MemoryBytes { get; set; } = FunctionLimits.MemoryDefault;
+
+    /// <summary>The <c>concurrency</c> in generated manifests. Applies to later deployments.</summary>
+    /// <value>Default: 64. From 1 to 65,536.</value>
+    public int Concurrency { get; set; } = 64;
+
+    /// <summary>Maximum total size in bytes of the files of a script that is deployed.</summary>
+    /// <value>Default: 4 MiB. From 1 byte to 64 MiB.</value>
+    public int SourceBytesMax { get; set; } = 4 << 20;
+
+    /// <summary>Maximum number of files of a script that is deployed.</summary>
+    /// <value>Default: 1,000. From 1 to 10,000.</value>
+    public int FilesMax { get; set; } = 1_000;
+
+    /// <summary>Maximum size of a function's result in bytes.</summary>
+    /// <value>Default: 16 MiB. From 1 byte to 1 GiB.</value>
+    public int ResultBytesMax { get; set; } = 16 << 20;
+
+    /// <summary>Maximum time for compiling and initializing a script.</summary>
+    /// <value>Default: 30 s. From 1 ms to 10 min.</value>
+    public TimeSpan PreparationTimeout { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// Maximum number of scripts of one language that are prepared at the same time for deployments. As many
+    /// again can be prepared for calls.
+    /// </summary>
+    /// <value>Default: the number of processors, but from 2 to 8. From 1 to 256.</value>
+    public int PreparationsMax { get; set; } = Math.Clamp(Environment.ProcessorCount, 2, 8);
+
+    /// <summary>Time without calls after which a script leaves memory until its next call.</summary>
+    /// <value>Default: 5 min. From 1 ms to 30 days.</value>
+    public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>
+    /// Maximum memory in bytes of prepared scripts. Above the limit, the least recently called scripts leave
+    /// memory.
+    /// </summary>
+    /// <value>Default: 256 MiB. At least 0.</value>
+    public long PreparedBytesMax { get; set; } = 256L << 20;
+
+    /// <summary>Interval at which a node stores the usage that it has counted.</summary>
+    /// <value>Default: 10 s. From 10 ms to 1 h.</value>
+    public TimeSpan UsageInterval { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// Folder for compiled engines and scripts. It contains native code, so other users must not have write
+    /// access. Several hosts can share the folder.
+    /// </summary>
+    /// <value>Default: null, which uses the data folder. A node without one compiles at each start.</value>
+    public string? CacheFolder { get; set; }
+}

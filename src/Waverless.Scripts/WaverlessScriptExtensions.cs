@@ -1,0 +1,39 @@
+using Microsoft.Extensions.Options;
+using Waverless.Hosting;
+using Waverless.Scripts;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Adds scripts to a host. In a cluster, add them on every node.</summary>
+public static class WaverlessScriptExtensions
+{
+    /// <summary>
+    /// Lets the node run apps from source text, in a fresh sandbox for every call. Further calls add to the
+    /// same configuration. The host does not start unless a language was added.
+    /// </summary>
+    /// <param name="builder">The builder.</param>
+    /// <param name="configure">Adds languages and grants, and changes settings.</param>
+    public static IWaverlessBuilder AddScripts(
+        this IWaverlessBuilder builder,
+        Action<ScriptsBuilder> configure
+    )
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(configure);
+        if (!builder.Services.Any(service => service.ServiceType == typeof(ScriptOptionsSetup)))
+        {
+            AddServices(builder.Services);
+        }
+
+        configure(new ScriptsBuilder(builder.Services));
+        return builder;
+    }
+
+    private static void AddServices(IServiceCollection services)
+    {
+        services.AddSingleton<ScriptOptionsSetup>();
+        services.AddSingleton<IConfigureOptions<ScriptOptions>, ScriptOptionsSetup>();
+        services.AddSingleton<IValidateOptions<ScriptOptions>, ScriptOptionsSetup>();
+        services.AddOptions<ScriptOptions>().ValidateOnStart();
+    }
+}
