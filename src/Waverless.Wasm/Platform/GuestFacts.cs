@@ -19,14 +19,17 @@ internal static class GuestFacts
         TimeSpan.FromTicks(Math.Max(0, guest.Call.Deadline.Remaining(guest.App.Time).Ticks));
 
     /// <summary>Returns null unless a user has signed in and has a name or an identifier.</summary>
-    internal static string? UserOf(GuestContext guest) =>
-        SignedIn(guest) is { } user
+    internal static string? UserOf(GuestContext guest) => UserOf(guest.Call);
+
+    /// <inheritdoc cref="UserOf(GuestContext)"/>
+    internal static string? UserOf(Invocation call) =>
+        SignedIn(call) is { } user
             ? user.Identity?.Name ?? user.FindFirst(ClaimTypes.NameIdentifier)?.Value
             : null;
 
     /// <summary>Returns null unless a user has signed in.</summary>
     internal static IEnumerable<KeyValuePair<string, string>>? ClaimsOf(GuestContext guest) =>
-        SignedIn(guest)?.Claims.Select(claim => KeyValuePair.Create(claim.Type, claim.Value));
+        SignedIn(guest.Call)?.Claims.Select(claim => KeyValuePair.Create(claim.Type, claim.Value));
 
     internal static string SecretOf(GuestContext guest, string name) =>
         GuestConfig.GetSecret(guest, name)
@@ -35,8 +38,8 @@ internal static class GuestFacts
             $"'{guest.Call.Address}' may not read the secret '{name}'. Add the name to 'secrets'."
         );
 
-    private static ClaimsPrincipal? SignedIn(GuestContext guest) =>
-        guest.Call.User is { } user && user.Identities.Any(identity => identity.IsAuthenticated)
+    private static ClaimsPrincipal? SignedIn(Invocation call) =>
+        call.User is { } user && user.Identities.Any(identity => identity.IsAuthenticated)
             ? user
             : null;
 }

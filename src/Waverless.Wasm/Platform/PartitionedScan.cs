@@ -9,21 +9,23 @@ namespace Waverless.Wasm.Platform;
 /// <summary>Scans every partition that can have keys of a range, not only that of the invocation.</summary>
 internal static class PartitionedScan
 {
-    internal static KvPage Read(GuestContext guest, KvRange range)
+    internal static KvPage Read(GuestContext guest, KvRange range) =>
+        guest.Host is INodeHost node && LayoutToMerge(node, range) is { } layout
+            ? Merge(guest, node, layout, range)
+            : HostWait.For(guest, guest.Host.ScanAsync(range, guest.Cancellation));
+
+    /// <summary>Returns null if one scan of the host covers the range.</summary>
+    internal static KeyPartitioner? LayoutToMerge(INodeHost node, KvRange range)
     {
-        if (guest.Host is INodeHost node)
+        if (QualifiedKey.TrySplit(range.From.Span, out var app, out var from) && !app.IsEmpty)
         {
-            if (QualifiedKey.TrySplit(range.From.Span, out var app, out var from) && !app.IsEmpty)
-            {
-                CheckShared(node, Encoding.ASCII.GetString(app), from, range);
-            }
-            else if (node.Layouts is { Declared.IsKeyed: false, Stored: { Count: > 1 } layout })
-            {
-                return Merge(guest, node, layout, range);
-            }
+            CheckShared(node, Encoding.ASCII.GetString(app), from, range);
+            return null;
         }
 
-        return HostWait.For(guest, guest.Host.ScanAsync(range, guest.Cancellation));
+        return node.Layouts is { Declared.IsKeyed: false, Stored: { Count: > 1 } layout }
+            ? layout
+            : null;
     }
 
     private static KvPage Merge(

@@ -50,6 +50,9 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
     /// <inheritdoc/>
     public OverdueRuns Overdue => _environment.Overdue;
 
+    /// <summary>Lets other runtimes run host code with the services of a .NET function.</summary>
+    public ManagedEnvironment Environment => _environment;
+
     /// <inheritdoc/>
     public string Name => "managed";
 

@@ -102,7 +102,7 @@ internal static class PayloadJson
     /// Describes a JSON error and its position for external callers. Omits the exception message,
     /// because it can quote the payload, or internal details of a custom converter.
     /// </summary>
-    private static string Describe(JsonException failure, JsonTypeInfo type)
+    public static string Describe(JsonException failure, JsonTypeInfo type)
     {
         var path = failure.Path ?? "$";
         var subject = path == "$" ? "it" : $"the member '{path.TrimStart('$', '.')}'";
