@@ -153,6 +153,13 @@ internal sealed class Acceptor(
                 );
             }
 
+            // Only the first channel of a link has no generation. A late channel of a node's earlier run
+            // must not start a session, which would end the session of the current run.
+            if (hello.Generation != 0)
+            {
+                throw new WireException(TransportErrorCode.ConnectionLost, "the link has ended");
+            }
+
             var others = _sessions.Values.Where(other => other.Peer == peer).ToList();
             replaced.AddRange(others.Where(other => !other.BootId.Equals(hello.Boot)));
             if (others.Count - replaced.Count >= LinksPerPeerMax || IsFull(others.Count > 0))

@@ -138,6 +138,16 @@ public sealed class RawPeerTests : TransportContract
         Assert.Equal(FrameType.Reject, (await peer.ReadAsync()).Type);
     }
 
+    [Fact]
+    public async Task A_late_channel_of_an_earlier_run_starts_no_session()
+    {
+        using var peer = await ConnectAsync();
+        var hello = RawPeer.Hello(Two.Local, WirePlace.Cluster);
+        hello.Generation = 1;
+        await peer.SendAsync(hello);
+        Assert.True(await peer.IsClosedSilentlyAsync());
+    }
+
     [Theory]
     [InlineData("FFFFFFFF040000")]
     [InlineData("02000000040900080100")]
