@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
@@ -6,9 +7,7 @@ using Waverless.Concurrency;
 
 namespace Waverless.Invocations;
 
-/// <summary>
-/// Extension methods that call functions with JSON, using source-generated metadata.
-/// </summary>
+/// <summary>Extension methods that call functions with JSON.</summary>
 public static class FunctionInvokerJsonExtensions
 {
     /// <summary>Calls a function and waits for its response.</summary>
@@ -43,6 +42,51 @@ public static class FunctionInvokerJsonExtensions
         var body = JsonCodec.WritePayload(input, inputType);
         var payload = Payload.From(body, "application/json");
         var result = await invoker.InvokeAsync(new InvocationRequest(address, payload), ct);
+        return Read(address, result, outputType);
+    }
+
+    /// <summary>Calls a function and waits for its response. Serializes by reflection.</summary>
+    /// <typeparam name="TOut">Type of the response.</typeparam>
+    /// <param name="invoker">The invoker.</param>
+    /// <param name="function">Address of the function, as <c>app/function</c>.</param>
+    /// <param name="input">Input, which is serialized as JSON.</param>
+    /// <param name="ct">Cancels the call. The invocation ends soon after.</param>
+    /// <returns>The response. Null if it has no body.</returns>
+    /// <exception cref="InvocationRefusedException">
+    /// The call failed, and the status contains the reason. The status is
+    /// <see cref="InvocationStatus.Failed"/> if the response is not valid JSON for the type, or if it is
+    /// empty and the type cannot be null.
+    /// </exception>
+    /// <exception cref="FormatException">The address does not have the form <c>app/function</c>.</exception>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public static async ValueTask<TOut?> CallAsync<TOut>(
+        this IFunctionInvoker invoker,
+        string function,
+        object? input,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(invoker);
+        var address = FunctionAddress.Parse(function);
+        var payload = Payload.From(WebJson.Write(input), WebJson.MediaType);
+        var result = await invoker.InvokeAsync(new InvocationRequest(address, payload), ct);
+        var response = Read(address, result, WebJson.TypeOf<TOut>());
+        return result.Body.IsEmpty && default(TOut) is not null
+            ? throw new InvocationRefusedException(
+                InvocationStatus.Failed,
+                $"'{address}' returned nothing; expected a value of type {typeof(TOut).Name}."
+            )
+            : response;
+    }
+
+    private static TOut? Read<TOut>(
+        FunctionAddress address,
+        InvocationResult result,
+        JsonTypeInfo<TOut> outputType
+    )
+    {
         if (!result.IsCompleted)
         {
             throw new InvocationRefusedException(
