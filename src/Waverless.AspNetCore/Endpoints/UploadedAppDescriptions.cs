@@ -32,7 +32,7 @@ internal sealed class UploadedAppDescriptions(IServiceProvider services)
         // Subscribe only now, so that deployments cost nothing in a host that does not describe its API.
         if (Interlocked.Exchange(ref _isWatching, 1) == 0)
         {
-            catalog.Changed += () => Interlocked.Exchange(ref _changed, new()).OnReload();
+            catalog.Changed += _ => Interlocked.Exchange(ref _changed, new()).OnReload();
         }
 
         var prefixes =

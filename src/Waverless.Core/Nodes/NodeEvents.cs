@@ -54,7 +54,7 @@ internal sealed class NodeEvents
             Stopping = node.Stopping,
         };
         node.Rules.Changed += Parts.Functions.Reconsider;
-        node.Catalog.Changed += Parts.Functions.Reconsider;
+        node.Catalog.Changed += _ => Parts.Functions.Reconsider();
         Queues = new EventQueues(Parts, new DeadLetterKeeper(Parts));
         Quotas = new BacklogQuotas(Parts, settings.BacklogPerKeyMax ?? settings.BacklogSoftMax);
         node.Backlog.CountShared = Quotas.CountShared;

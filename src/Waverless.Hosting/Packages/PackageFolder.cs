@@ -100,14 +100,16 @@ internal sealed class PackageFolder(
             return [];
         }
 
-        return
-        [
-            .. Directory
-                .EnumerateDirectories(folder)
-                .Order(StringComparer.Ordinal)
-                .Select(directory => TryLoad(Path.GetFileName(directory)))
-                .OfType<StoredPackage>(),
-        ];
+        var apps = Directory.GetDirectories(folder);
+        Array.Sort(apps, StringComparer.Ordinal);
+        var packages = new StoredPackage?[apps.Length];
+        Parallel.For(
+            0,
+            apps.Length,
+            new() { MaxDegreeOfParallelism = Environment.ProcessorCount },
+            index => packages[index] = TryLoad(Path.GetFileName(apps[index]))
+        );
+        return [.. packages.OfType<StoredPackage>()];
     }
 
     /// <summary>

@@ -15,14 +15,15 @@ internal sealed class AppCatalog
     );
     private CatalogSnapshot _current = CatalogSnapshot.Empty;
     private volatile bool _hasRemovals;
+    private int _changing;
 
-    /// <summary>Raised after an app was deployed or removed.</summary>
-    public event Action? Changed;
+    /// <summary>Raised with the name of an app after it was deployed or removed.</summary>
+    public event Action<string>? Changed;
 
     public CatalogSnapshot Current => Volatile.Read(ref _current);
 
     /// <summary>Whether <see cref="LayoutGate.IsChanging"/> is true for any app.</summary>
-    public bool HasChangingLayouts { get; private set; }
+    public bool HasChangingLayouts => _changing > 0;
 
     /// <summary>Returns the gate of an app, which all its versions share.</summary>
     public LayoutGate GateOf(string app) => _gates.GetOrAdd(app, static _ => new());
@@ -49,7 +50,7 @@ internal sealed class AppCatalog
             if (gate.IsChanging != isChanging)
             {
                 gate.IsChanging = isChanging;
-                HasChangingLayouts = isChanging || _gates.Any(other => other.Value.IsChanging);
+                _changing += isChanging ? 1 : -1;
             }
         }
     }
@@ -63,7 +64,7 @@ internal sealed class AppCatalog
         {
             var before = _current;
             before.Apps.TryGetValue(app.Manifest.Name, out var replaced);
-            Publish(before.With(app));
+            Publish(before.With(app), app.Manifest.Name);
             return replaced;
         }
     }
@@ -78,24 +79,34 @@ internal sealed class AppCatalog
             var before = _current;
             if (before.Apps.TryGetValue(name, out var removed))
             {
-                Publish(before.Without(name));
+                Publish(before.Without(name), name);
             }
 
             return removed;
         }
     }
 
-    private void Publish(CatalogSnapshot next)
+    private void Publish(CatalogSnapshot next, string changed)
     {
         Volatile.Write(ref _current, next);
-        foreach (var app in next.Apps.Values)
+        if (next.Apps.TryGetValue(changed, out var app))
         {
-            foreach (var function in app.Functions.Values)
-            {
-                function.RefreshShares();
-            }
+            RefreshShares(app);
         }
 
-        Changed?.Invoke();
+        foreach (var user in next.UsersOf(changed))
+        {
+            RefreshShares(next.Apps[user]);
+        }
+
+        Changed?.Invoke(changed);
+    }
+
+    private static void RefreshShares(DeployedApp app)
+    {
+        foreach (var function in app.Functions.Values)
+        {
+            function.RefreshShares();
+        }
     }
 }

@@ -8,32 +8,55 @@ namespace Waverless.Apps;
 /// </summary>
 internal sealed class CatalogSnapshot
 {
-    private readonly Dictionary<string, KeyPatternIndex> _triggers;
-    private readonly bool _hasKeySets;
+    private readonly AppTable<KeyPatternIndex> _triggers = AppTable<KeyPatternIndex>.Empty;
 
-    private CatalogSnapshot(
-        ulong version,
-        Dictionary<string, DeployedApp> apps,
-        Dictionary<string, KeyPatternIndex> triggers
-    )
+    // For each app, whether it is deployed or not, the apps whose manifests name its keys.
+    private readonly AppTable<string[]> _users = AppTable<string[]>.Empty;
+    private readonly int _keySets;
+
+    private CatalogSnapshot() => Apps = AppTable<DeployedApp>.Empty;
+
+    /// <summary>
+    /// Creates the next snapshot after one app has changed. Rebuilds the index of the triggers on that app's
+    /// keys, and the indexes of the apps on whose keys it has or had triggers.
+    /// </summary>
+    private CatalogSnapshot(CatalogSnapshot last, string name, DeployedApp? after)
     {
-        Version = version;
-        Apps = apps;
-        _triggers = triggers;
-        foreach (var app in apps.Values)
+        var before = last.Apps.GetValueOrDefault(name);
+        Version = last.Version + 1;
+        Apps = after is null ? last.Apps.Without(name) : last.Apps.With(name, after);
+        _keySets = last._keySets - (before?.KeySets.Length ?? 0) + (after?.KeySets.Length ?? 0);
+        (_users, _triggers) = (last._users, last._triggers);
+        var (named, watched) = (new HashSet<string>(), new HashSet<string> { name });
+        AddOwners(before, named, watched);
+        foreach (var owner in named)
         {
-            _hasKeySets |= app.KeySets.Length > 0;
+            var others = Array.FindAll(_users[owner], user => user != name);
+            _users = others is [] ? _users.Without(owner) : _users.With(owner, others);
+        }
+
+        named.Clear();
+        AddOwners(after, named, watched);
+        foreach (var owner in named)
+        {
+            _users = _users.With(owner, [.. UsersOf(owner), name]);
+        }
+
+        foreach (var owner in watched)
+        {
+            _triggers = CreateIndex(owner) is { Count: > 0 } index
+                ? _triggers.With(owner, index)
+                : _triggers.Without(owner);
         }
     }
 
-    public static CatalogSnapshot Empty { get; } =
-        new(0, new(StringComparer.Ordinal), new(StringComparer.Ordinal));
+    public static CatalogSnapshot Empty { get; } = new();
 
     /// <summary>Number of changes made to the catalog so far.</summary>
     public ulong Version { get; }
 
-    /// <summary>Deployed apps by name. The dictionary must not be modified.</summary>
-    public Dictionary<string, DeployedApp> Apps { get; }
+    /// <summary>Deployed apps by name.</summary>
+    public AppTable<DeployedApp> Apps { get; }
 
     /// <summary>Finds a function by its name or by one of its former names.</summary>
     public bool TryFind(
@@ -55,79 +78,61 @@ internal sealed class CatalogSnapshot
 
     /// <summary>Returns an app if one of its functions waits for a set of keys, otherwise null.</summary>
     public DeployedApp? FindWithKeySets(string app) =>
-        _hasKeySets && Apps.GetValueOrDefault(app) is { KeySets.Length: > 0 } found ? found : null;
+        _keySets > 0 && Apps.GetValueOrDefault(app) is { KeySets.Length: > 0 } found ? found : null;
+
+    /// <summary>Returns the other apps whose manifests name keys of an app.</summary>
+    public ReadOnlySpan<string> UsersOf(string owner) => _users.GetValueOrDefault(owner);
 
     /// <summary>Returns a new snapshot in which an app version was added or replaced.</summary>
-    public CatalogSnapshot With(DeployedApp app)
-    {
-        var name = app.Manifest.Name;
-        var apps = new Dictionary<string, DeployedApp>(Apps, StringComparer.Ordinal)
-        {
-            [name] = app,
-        };
-        return Next(apps, name, Apps.GetValueOrDefault(name)?.Manifest, app.Manifest);
-    }
+    public CatalogSnapshot With(DeployedApp app) => new(this, app.Manifest.Name, app);
 
     /// <summary>Returns a new snapshot without the given app.</summary>
-    public CatalogSnapshot Without(string name)
-    {
-        var apps = new Dictionary<string, DeployedApp>(Apps, StringComparer.Ordinal);
-        apps.Remove(name, out var removed);
-        return Next(apps, name, removed?.Manifest, null);
-    }
+    public CatalogSnapshot Without(string name) => new(this, name, null);
 
-    /// <summary>
-    /// Creates the next snapshot after one app has changed. Each app has an index of the triggers
-    /// on its keys. This method rebuilds the changed app's index. If the changed app has or had
-    /// triggers on the keys of other apps, their indexes are rebuilt too.
-    /// </summary>
-    private CatalogSnapshot Next(
-        Dictionary<string, DeployedApp> apps,
-        string changed,
-        AppManifest? before,
-        AppManifest? after
-    )
+    /// <summary>Adds the other apps whose keys an app names, and those on which it has triggers.</summary>
+    private static void AddOwners(DeployedApp? app, HashSet<string> named, HashSet<string> watched)
     {
-        var triggers = new Dictionary<string, KeyPatternIndex>(_triggers, StringComparer.Ordinal);
-        Collect(apps, triggers, changed);
-        CollectTargets(apps, triggers, before);
-        CollectTargets(apps, triggers, after);
-        return new CatalogSnapshot(Version + 1, apps, triggers);
-    }
-
-    private static void CollectTargets(
-        Dictionary<string, DeployedApp> apps,
-        Dictionary<string, KeyPatternIndex> triggers,
-        AppManifest? app
-    )
-    {
-        foreach (var function in app?.Functions ?? [])
+        if (app is null)
         {
-            foreach (var trigger in function.Triggers)
-            {
-                if (trigger.Pattern.App is { } other)
-                {
-                    Collect(apps, triggers, other);
-                }
-            }
-        }
-    }
-
-    private static void Collect(
-        Dictionary<string, DeployedApp> apps,
-        Dictionary<string, KeyPatternIndex> triggers,
-        string owner
-    )
-    {
-        if (!apps.TryGetValue(owner, out var deployed))
-        {
-            triggers.Remove(owner);
             return;
         }
 
-        triggers[owner] = KeyPatternIndex.Create(
-            deployed.Manifest,
-            apps.Values.Select(app => app.Manifest)
-        );
+        foreach (var function in app.Manifest.Functions)
+        {
+            foreach (var grant in function.Kvs)
+            {
+                if (grant.Pattern.App is { } owner)
+                {
+                    named.Add(owner);
+                }
+            }
+
+            foreach (var trigger in function.Triggers)
+            {
+                if (trigger.Pattern.App is { } owner)
+                {
+                    named.Add(owner);
+                    watched.Add(owner);
+                }
+            }
+        }
+
+        named.Remove(app.Manifest.Name);
+    }
+
+    private KeyPatternIndex CreateIndex(string owner)
+    {
+        if (!Apps.TryGetValue(owner, out var deployed))
+        {
+            return KeyPatternIndex.Empty;
+        }
+
+        List<AppManifest> manifests = [deployed.Manifest];
+        foreach (var user in UsersOf(owner))
+        {
+            manifests.Add(Apps[user].Manifest);
+        }
+
+        return KeyPatternIndex.Create(deployed.Manifest, manifests);
     }
 }

@@ -119,7 +119,7 @@ internal sealed class DeployedFunction
 
     /// <summary>
     /// Updates <see cref="Capabilities"/> from the keys that other apps share. Called after each
-    /// change of the catalog.
+    /// change of those apps.
     /// </summary>
     public void RefreshShares()
     {

@@ -25,9 +25,10 @@ internal sealed class TimerSetup(DeadlineParts parts)
     public async Task StartAsync()
     {
         _started = true;
+        var stored = parts.Engine.Partitions.ToLookup(partition => partition.App);
         foreach (var app in parts.Catalog.Current.Apps.Keys.Order(StringComparer.Ordinal))
         {
-            if (!await TrySetUpAsync(app))
+            if (!await TrySetUpAsync(app, stored[app]))
             {
                 parts.Tasks.Start(() => RetryAsync(app));
             }
@@ -64,11 +65,11 @@ internal sealed class TimerSetup(DeadlineParts parts)
     private bool HasTimers(string app) =>
         !parts.Catalog.Current.Apps.TryGetValue(app, out var deployed)
         || deployed.Manifest.Functions.Any(function => function.Timer is not null)
-        || parts.Engine.Partitions.Any(partition => partition.App == app);
+        || StoredPartitions(app).Any();
 
     private async Task RetryAsync(string app)
     {
-        while (!parts.Tasks.IsStopping && !await TrySetUpAsync(app))
+        while (!parts.Tasks.IsStopping && !await TrySetUpAsync(app, StoredPartitions(app)))
         {
             await parts.Tasks.DelayAsync(RetryDelay);
         }
@@ -76,7 +77,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
         parts.Tasks.Health.Clear(WorkKind.TimerSetup, app);
     }
 
-    private async ValueTask<bool> TrySetUpAsync(string app)
+    private async ValueTask<bool> TrySetUpAsync(string app, IEnumerable<PartitionId> stored)
     {
         await _gate.EnterAsync(CancellationToken.None);
         try
@@ -90,7 +91,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
             }
 
             var done = deployed is null || await DeclareAsync(deployed.Manifest);
-            foreach (var partition in Partitions(app))
+            foreach (var partition in stored.OrderBy(partition => partition.Number))
             {
                 done &= await ResumeAsync(partition);
             }
@@ -114,12 +115,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
         }
     }
 
-    private List<PartitionId> Partitions(string app) =>
-        [
-            .. parts
-                .Engine.Partitions.Where(partition => partition.App == app)
-                .OrderBy(partition => partition.Number),
-        ];
+    private IEnumerable<PartitionId> StoredPartitions(string app) =>
+        parts.Engine.Partitions.Where(partition => partition.App == app);
 
     private async ValueTask<bool> DeclareAsync(AppManifest manifest)
     {

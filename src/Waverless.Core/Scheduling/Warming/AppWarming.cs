@@ -35,17 +35,20 @@ internal sealed class AppWarming : IDisposable
         (_metrics, _health) = (metrics, health);
         _metrics.Observe(Keeper, Statistics);
         Keeper.WorkArrived += Monitor.Wake;
-        catalog.Changed += () =>
+        catalog.Changed += name =>
         {
             if (
                 settings.IsEnabled
                 && (
                     Keeper.Usage is not null
-                    || catalog.Current.Apps.Values.Any(WarmKeeper.HasInstances)
+                    || (
+                        catalog.Current.Apps.TryGetValue(name, out var app)
+                        && WarmKeeper.HasInstances(app)
+                    )
                 )
             )
             {
-                (Keeper.Usage ??= new(catalog, settings.Store, health, logger)).OnCatalogChanged();
+                (Keeper.Usage ??= new(catalog, settings.Store, health, logger)).OnAppChanged(name);
                 WakeIfNeeded();
             }
         };

@@ -52,6 +52,35 @@ internal sealed class KeptApp(DeployedApp app, BackgroundHealth health)
     /// <summary>Number of running invocations.</summary>
     public int Active => app.Active - app.Warmth.Changes;
 
+    /// <summary>Returns whether an app has no instance, no invocation and no expected call.</summary>
+    public static bool IsDormant(DeployedApp app, long nowMs)
+    {
+        if (app.Warmth.Instances > 0 || app.Active > 0 || app.Loaded is IWarmableApp)
+        {
+            return false;
+        }
+
+        foreach (var function in app.Functions.Values)
+        {
+            if (
+                function.Relations is { } relations
+                && (
+                    relations.Due?.IsPending(nowMs) == true
+                    || relations.Related?.IsPending(nowMs) == true
+                )
+            )
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Returns whether the app belongs in the next plan even if it is dormant.</summary>
+    public bool HasWork(long nowMs) =>
+        Expected is not null || Requested?.IsPending(nowMs) == true || IsRecent(nowMs);
+
     public bool CanStart(long nowMs) => _failures < WarmLimits.FailuresMax && nowMs >= _retryAtMs;
 
     /// <summary>Returns whether the app's idle timeout has not passed yet.</summary>

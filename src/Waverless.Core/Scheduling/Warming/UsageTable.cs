@@ -36,40 +36,42 @@ internal sealed class UsageTable(
     private readonly Lock _saving = new();
     private Dictionary<string, Entry>? _entries;
     private bool _isWorthSaving;
+    private int _warmable;
 
     /// <summary>Whether a deployed app implements <see cref="IWarmableApp"/>.</summary>
-    public bool HasWarmableApps { get; private set; }
+    public bool HasWarmableApps => _warmable > 0;
 
     /// <summary>Whether the measurements differ from the stored ones.</summary>
     public bool HasChanged { get; set; }
 
     /// <summary>Attaches the measurements to new versions, and drops those of removed apps.</summary>
-    public void OnCatalogChanged()
+    public void OnAppChanged(string app)
     {
         lock (_lock)
         {
             var apps = catalog.Current.Apps;
+            var changed = _entries is null ? apps.Keys : [app];
             _entries ??= Load();
-            foreach (var (name, entry) in _entries)
+            foreach (var name in changed)
             {
-                if (entry.App is not null && !apps.ContainsKey(name))
+                var (before, after) = (
+                    _entries.GetValueOrDefault(name),
+                    apps.GetValueOrDefault(name)
+                );
+                _warmable +=
+                    (after?.Loaded is IWarmableApp ? 1 : 0)
+                    - (before?.App?.Loaded is IWarmableApp ? 1 : 0);
+                if (after is null)
                 {
-                    HasChanged = _entries.Remove(name);
+                    HasChanged |= _entries.Remove(name);
+                }
+                else
+                {
+                    _entries[name] = Attach(after, before);
                 }
             }
 
-            var hasWarmable = false;
-            foreach (var (name, app) in apps)
-            {
-                hasWarmable |= app.Loaded is IWarmableApp;
-                var entry = _entries.GetValueOrDefault(name);
-                if (entry?.App != app)
-                {
-                    _entries[name] = Attach(app, entry);
-                }
-            }
-
-            _isWorthSaving |= HasWarmableApps = hasWarmable;
+            _isWorthSaving |= HasWarmableApps;
         }
     }
 

@@ -28,6 +28,7 @@ internal sealed class WarmKeeper(
     private readonly Lock _lock = new();
     private readonly Dictionary<string, KeptApp> _apps = new(StringComparer.Ordinal);
     private readonly long _createdAt = time.GetTimestamp();
+    private AppTable<DeployedApp>? _checked;
     private WarmPolicy? _policy;
     private long _updatedAtMs;
     private long _savedAtMs;
@@ -72,7 +73,12 @@ internal sealed class WarmKeeper(
     {
         lock (_lock)
         {
-            return [.. CurrentApps().Select(kept => kept.Report).OfType<WarmReport>()];
+            return
+            [
+                .. RemoveReplaced()
+                    .Keys.Select(app => _apps.GetValueOrDefault(app)?.Report)
+                    .OfType<WarmReport>(),
+            ];
         }
     }
 
@@ -170,7 +176,10 @@ internal sealed class WarmKeeper(
                     Hops = 1,
                     SinceMs = NowMs,
                 };
-                CurrentApps().Find(kept => kept.App == app)?.Requested = call;
+                if (RemoveReplaced().GetValueOrDefault(app.Manifest.Name) == app)
+                {
+                    Keep(app).Requested = call;
+                }
             }
 
             QueuePlan();
@@ -188,9 +197,15 @@ internal sealed class WarmKeeper(
             : string.CompareOrdinal(one.App.Manifest.Name, other.App.Manifest.Name);
     }
 
-    private List<KeptApp> CurrentApps()
+    /// <summary>Removes replaced versions, and returns the deployed apps.</summary>
+    private AppTable<DeployedApp> RemoveReplaced()
     {
         var current = catalog.Current.Apps;
+        if (current == _checked)
+        {
+            return current;
+        }
+
         foreach (var (name, kept) in _apps)
         {
             if (current.GetValueOrDefault(name) != kept.App)
@@ -200,14 +215,30 @@ internal sealed class WarmKeeper(
             }
         }
 
-        var apps = new List<KeptApp>(current.Count);
+        return _checked = current;
+    }
+
+    /// <summary>Returns the apps that a plan can concern. Thousands of other apps can be idle.</summary>
+    private List<KeptApp> CurrentApps()
+    {
+        var current = RemoveReplaced();
+        var (apps, nowMs) = (new List<KeptApp>(), NowMs);
         foreach (var (name, app) in current)
         {
-            apps.Add(_apps.GetValueOrDefault(name) ?? (_apps[name] = new(app, health)));
+            if (
+                !KeptApp.IsDormant(app, nowMs)
+                || _apps.GetValueOrDefault(name)?.HasWork(nowMs) == true
+            )
+            {
+                apps.Add(Keep(app));
+            }
         }
 
         return apps;
     }
+
+    private KeptApp Keep(DeployedApp app) =>
+        _apps.GetValueOrDefault(app.Manifest.Name) ?? (_apps[app.Manifest.Name] = new(app, health));
 
     private void FoldRelations(List<KeptApp> apps)
     {

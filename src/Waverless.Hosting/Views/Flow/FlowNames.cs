@@ -14,7 +14,7 @@ internal sealed class FlowNames(Node node)
 {
     private const int SuggestedTimersMax = 1_000;
 
-    private Dictionary<string, DeployedApp> Apps => node.Catalog.Current.Apps;
+    private AppTable<DeployedApp> Apps => node.Catalog.Current.Apps;
 
     public static string Unknown(
         string kind,
