@@ -1,0 +1,243 @@
+// The web APIs of scripts. Use these declarations instead of the libraries "dom" and "webworker".
+
+type BufferSource = ArrayBuffer | ArrayBufferView;
+
+/** Writes to the app's log. The first argument can contain %s, %d, %i, %f, %j, %o and %O. */
+declare var console: Console;
+interface Console {
+  debug(...values: unknown[]): void;
+  log(...values: unknown[]): void;
+  info(...values: unknown[]): void;
+  warn(...values: unknown[]): void;
+  error(...values: unknown[]): void;
+  trace(...values: unknown[]): void;
+  assert(condition?: unknown, ...values: unknown[]): void;
+  dir(value: unknown, options?: { depth?: number | null }): void;
+  dirxml(...values: unknown[]): void;
+  table(rows: unknown, columns?: string[]): void;
+  group(...values: unknown[]): void;
+  groupCollapsed(...values: unknown[]): void;
+  groupEnd(): void;
+  /** Ends all groups. The log keeps its entries. */
+  clear(): void;
+  count(label?: string): void;
+  countReset(label?: string): void;
+  time(label?: string): void;
+  timeLog(label?: string, ...values: unknown[]): void;
+  timeEnd(label?: string): void;
+}
+
+declare class DOMException extends Error {
+  constructor(message?: string, name?: string);
+  readonly code: number;
+}
+
+declare function atob(base64: string): string;
+declare function btoa(latin1: string): string;
+declare function structuredClone<T>(value: T, options?: { transfer?: ArrayBuffer[] }): T;
+
+declare class TextEncoder {
+  readonly encoding: "utf-8";
+  encode(text?: string): Uint8Array<ArrayBuffer>;
+  encodeInto(text: string, target: Uint8Array): { read: number; written: number };
+}
+
+declare class TextDecoder {
+  /** @param label utf-8 (the default), utf-16le, utf-16be, or windows-1252, also called latin1. */
+  constructor(label?: string, options?: { fatal?: boolean; ignoreBOM?: boolean });
+  readonly encoding: string;
+  readonly fatal: boolean;
+  readonly ignoreBOM: boolean;
+  decode(bytes?: BufferSource, options?: { stream?: boolean }): string;
+}
+
+declare class URL {
+  constructor(url: string | URL, base?: string | URL);
+  static canParse(url: string | URL, base?: string | URL): boolean;
+  static parse(url: string | URL, base?: string | URL): URL | null;
+  href: string;
+  readonly origin: string;
+  protocol: string;
+  username: string;
+  password: string;
+  host: string;
+  hostname: string;
+  port: string;
+  pathname: string;
+  search: string;
+  readonly searchParams: URLSearchParams;
+  hash: string;
+  toJSON(): string;
+}
+
+interface NameValueList extends Iterable<[string, string]> {
+  get(name: string): string | null;
+  set(name: string, value: string): void;
+  append(name: string, value: string): void;
+  entries(): IteratorObject<[string, string]>;
+  keys(): IteratorObject<string>;
+  values(): IteratorObject<string>;
+  forEach(callback: (value: string, name: string, list: this) => void, receiver?: unknown): void;
+}
+
+interface URLSearchParams extends NameValueList {
+  readonly size: number;
+  getAll(name: string): string[];
+  has(name: string, value?: string): boolean;
+  delete(name: string, value?: string): void;
+  sort(): void;
+}
+declare var URLSearchParams: new (
+  init?: string | Iterable<readonly string[]> | Record<string, string>,
+) => URLSearchParams;
+
+type HeadersInit = Iterable<readonly string[]> | Record<string, string>;
+interface Headers extends NameValueList {
+  has(name: string): boolean;
+  delete(name: string): void;
+  getSetCookie(): string[];
+}
+declare var Headers: new (init?: HeadersInit) => Headers;
+
+/** A body that can be passed to another request or response. It is not a stream. */
+interface BodyHandle {
+  cancel(): Promise<void>;
+}
+type BodyInit = string | BufferSource | URLSearchParams | BodyHandle;
+interface Body {
+  readonly headers: Headers;
+  readonly body: BodyHandle | null;
+  readonly bodyUsed: boolean;
+  text(): Promise<string>;
+  /** A value that a number cannot hold becomes a bigint or an ExactNumber. */
+  json(): Promise<any>;
+  bytes(): Promise<Uint8Array<ArrayBuffer>>;
+  arrayBuffer(): Promise<ArrayBuffer>;
+}
+
+interface RequestInit {
+  method?: string;
+  headers?: HeadersInit;
+  body?: BodyInit | null;
+  signal?: AbortSignal | null;
+  redirect?: "follow" | "manual" | "error";
+  cache?: "default" | "no-store" | "no-cache" | "reload";
+  credentials?: "same-origin" | "omit" | "include";
+  mode?: "cors";
+  duplex?: "half";
+  keepalive?: false;
+  referrerPolicy?: "" | "no-referrer";
+}
+interface Request extends Body, Readonly<Required<Omit<RequestInit, keyof Body>>> {
+  readonly url: string;
+  readonly signal: AbortSignal;
+  clone(): Request;
+}
+declare var Request: new (input: string | URL | Request, init?: RequestInit) => Request;
+
+interface ResponseInit {
+  status?: number;
+  statusText?: string;
+  headers?: HeadersInit;
+}
+interface Response extends Body {
+  readonly status: number;
+  readonly statusText: string;
+  readonly ok: boolean;
+  readonly url: string;
+  readonly redirected: boolean;
+  readonly type: "basic" | "default" | "error";
+  clone(): Response;
+}
+declare var Response: {
+  new (body?: BodyInit | null, init?: ResponseInit): Response;
+  json(value: unknown, init?: ResponseInit): Response;
+  redirect(url: string | URL, status?: number): Response;
+  error(): Response;
+};
+
+/** Sends a request to a host that the app's `http_out` lists, and reads the whole response. */
+declare function fetch(input: string | URL | Request, init?: RequestInit): Promise<Response>;
+
+declare class Event {
+  constructor(type: string, options?: { cancelable?: boolean });
+  readonly type: string;
+  readonly target: EventTarget | null;
+  readonly currentTarget: EventTarget | null;
+  readonly cancelable: boolean;
+  readonly defaultPrevented: boolean;
+  preventDefault(): void;
+  stopImmediatePropagation(): void;
+}
+
+type EventListener = ((event: Event) => void) | { handleEvent(event: Event): void };
+declare class EventTarget {
+  addEventListener(
+    type: string,
+    listener: EventListener | null,
+    options?: boolean | { capture?: boolean; once?: boolean; passive?: boolean; signal?: AbortSignal },
+  ): void;
+  removeEventListener(
+    type: string,
+    listener: EventListener | null,
+    options?: boolean | { capture?: boolean },
+  ): void;
+  dispatchEvent(event: Event): boolean;
+}
+
+declare class AbortSignal extends EventTarget {
+  private constructor();
+  static abort(reason?: unknown): AbortSignal;
+  static any(signals: Iterable<AbortSignal>): AbortSignal;
+  /** The timer does not delay the end of the invocation. */
+  static timeout(milliseconds: number): AbortSignal;
+  readonly aborted: boolean;
+  readonly reason: any;
+  onabort: ((event: Event) => void) | null;
+  throwIfAborted(): void;
+}
+
+declare class AbortController {
+  readonly signal: AbortSignal;
+  abort(reason?: unknown): void;
+}
+
+/** SHA-1, SHA-256, SHA-384 or SHA-512 for a hash, and HMAC for a signature. */
+type AlgorithmIdentifier = string | { name: string };
+type HmacParams = { name: string; hash: AlgorithmIdentifier; length?: number };
+type KeyUsage = "sign" | "verify";
+
+declare class CryptoKey {
+  private constructor();
+  readonly type: "secret";
+  readonly extractable: boolean;
+  readonly algorithm: { name: "HMAC"; hash: { name: string }; length: number };
+  readonly usages: KeyUsage[];
+}
+
+interface SubtleCrypto {
+  digest(hash: AlgorithmIdentifier, data: BufferSource): Promise<ArrayBuffer>;
+  importKey(
+    format: "raw",
+    key: BufferSource,
+    algorithm: HmacParams,
+    extractable: boolean,
+    usages: KeyUsage[],
+  ): Promise<CryptoKey>;
+  generateKey(algorithm: HmacParams, extractable: boolean, usages: KeyUsage[]): Promise<CryptoKey>;
+  exportKey(format: "raw", key: CryptoKey): Promise<ArrayBuffer>;
+  sign(algorithm: AlgorithmIdentifier, key: CryptoKey, data: BufferSource): Promise<ArrayBuffer>;
+  verify(
+    algorithm: AlgorithmIdentifier,
+    key: CryptoKey,
+    signature: BufferSource,
+    data: BufferSource,
+  ): Promise<boolean>;
+}
+
+declare var crypto: {
+  /** Fills a typed array of integers, which can have up to 65,536 bytes. */
+  getRandomValues<T extends ArrayBufferView>(array: T): T;
+  randomUUID(): string;
+  readonly subtle: SubtleCrypto;
+};
