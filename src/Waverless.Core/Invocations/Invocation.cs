@@ -17,6 +17,7 @@ public sealed class Invocation
 {
     private Payload _payload;
     private TraceRef _trace;
+    private Deadline _deadline;
 
     /// <summary>Id of the attempt, unique on this node. Used in logs.</summary>
     public required ulong Id { get; init; }
@@ -94,7 +95,11 @@ public sealed class Invocation
         Batch?.Events ?? (Event is { } single ? [new FunctionEvent(single, EventId)] : []);
 
     /// <summary>Time by which the attempt must end.</summary>
-    public required Deadline Deadline { get; init; }
+    public required Deadline Deadline
+    {
+        get => _deadline;
+        init => _deadline = value;
+    }
 
     /// <summary>
     /// Event that started the function. Null for HTTP requests and for calls by functions or host
@@ -265,6 +270,9 @@ public sealed class Invocation
             }
         }
     }
+
+    /// <summary>Moves the deadline by the time for which the function has waited for its compiler.</summary>
+    internal void ExtendDeadline(long ticks) => _deadline = new(_deadline.Timestamp + ticks);
 
     /// <summary>Replaces the fairness key and the priority.</summary>
     internal void SetFlow(in TraceRef flow) => _trace = _trace.WithFlowOf(flow);

@@ -49,7 +49,11 @@ internal static class HostExtensions
             : name;
 
     private static bool IsBuiltIn(IFunctionRuntime runtime) =>
-        runtime is ManagedRuntime or WasmFunctionRuntime or ProcessFunctionRuntime;
+        runtime
+            is ManagedRuntime
+                or WasmFunctionRuntime
+                or ProcessFunctionRuntime
+                or IBuiltInRuntime;
 
     private static GuardParts PartsOf(IServiceProvider services) =>
         new(
@@ -112,6 +116,9 @@ internal static class HostExtensions
         }
     }
 }
+
+/// <summary>A runtime in an optional Waverless package. The node does not supervise it.</summary>
+internal interface IBuiltInRuntime : IFunctionRuntime;
 
 /// <summary>Services for the types that protect the node from custom runtimes and schedulers.</summary>
 internal sealed record GuardParts(TimeProvider Time, BackgroundHealth Health, ILogger Logger);

@@ -38,6 +38,9 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
 
     public IDisposable? ExclusiveTurn => run.Attempt.Rerun?.Turn;
 
+    /// <summary>Whether the function runs again after a conflict.</summary>
+    public bool IsRerun => run.Attempt.Rerun is not null;
+
     public PayloadBudget Budget => run.Runner.Budget;
 
     public bool HasUsedStore => run.Transaction is not null;
