@@ -1,0 +1,153 @@
+using System.Text;
+using Microsoft.CodeAnalysis.Text;
+
+namespace Waverless.Scripts.Compiler;
+
+/// <summary>Parses source files, and rejects those that would be too expensive to compile.</summary>
+internal static class Sources
+{
+    public const int NestingMax = 200;
+    public const int LambdaNestingMax = 10;
+
+    private const string GeneratedFolder = "<generated>/";
+
+    private static readonly CSharpParseOptions Options = new(
+        LanguageVersion.CSharp14,
+        DocumentationMode.None,
+        preprocessorSymbols:
+        [
+            "RELEASE",
+            "NET",
+            "NETCOREAPP",
+            "NET10_0",
+            .. Enumerable.Range(5, 6).Select(version => $"NET{version}_0_OR_GREATER"),
+        ]
+    );
+
+    public static SyntaxTree Usings { get; } =
+        Generate(
+            "Usings.cs",
+            """
+            global using System;
+            global using System.Collections.Generic;
+            global using System.IO;
+            global using System.Linq;
+            global using System.Net.Http;
+            global using System.Threading;
+            global using System.Threading.Tasks;
+            global using Waverless.Scripts;
+            """
+        );
+
+    public static SyntaxTree Generate(string name, string text) =>
+        CSharpSyntaxTree.ParseText(text, Options, GeneratedFolder + name, Encoding.UTF8);
+
+    public static bool IsGenerated(SyntaxTree? tree) =>
+        tree?.FilePath.StartsWith(GeneratedFolder, StringComparison.Ordinal) == true;
+
+    /// <summary>Returns the syntax tree of a file. Null if the file was rejected before parsing.</summary>
+    public static SyntaxTree? Parse(CompilerFile file, Report report)
+    {
+        SourceText text;
+        try
+        {
+            text = SourceText.From(file.Content, file.Content.Length, new UTF8Encoding(true, true));
+        }
+        catch (DecoderFallbackException)
+        {
+            report.Error(file.Path, "The file is not valid UTF-8. Save it with that encoding.");
+            return null;
+        }
+
+        if (FindDeepBracket(text) is { } span)
+        {
+            report.Error(
+                Location.Create(file.Path, span, text.Lines.GetLinePositionSpan(span)),
+                $"The code is nested more than {NestingMax} levels deep. Split it into methods."
+            );
+            return null;
+        }
+
+        var tree = CSharpSyntaxTree.ParseText(text, Options, file.Path);
+        report.Add(
+            tree.GetDiagnostics()
+                .Where(one => one.Severity == DiagnosticSeverity.Error)
+                .Take(Report.DiagnosticsMax)
+        );
+        var members = tree.GetCompilationUnitRoot().Members;
+        if (
+            !report.HasErrors
+            && members.OfType<GlobalStatementSyntax>().FirstOrDefault() is { } statement
+        )
+        {
+            report.Error(
+                statement.GetLocation(),
+                $"A script cannot have top-level statements or methods. {Functions.Example}"
+            );
+        }
+
+        return tree;
+    }
+
+    /// <summary>Rejects deeply nested lambdas, whose cost grows exponentially with the depth.</summary>
+    public static void CheckLambdas(List<SyntaxNode> nodes, Report report)
+    {
+        var open = new Stack<SyntaxNode>();
+        foreach (var lambda in nodes.OfType<AnonymousFunctionExpressionSyntax>())
+        {
+            while (
+                open.TryPeek(out var outer)
+                && (outer.SyntaxTree != lambda.SyntaxTree || !outer.Span.Contains(lambda.Span))
+            )
+            {
+                open.Pop();
+            }
+
+            open.Push(lambda);
+            if (open.Count > LambdaNestingMax)
+            {
+                report.Error(
+                    lambda.GetLocation(),
+                    $"Lambdas are nested more than {LambdaNestingMax} levels deep. Move some into methods."
+                );
+                return;
+            }
+        }
+    }
+
+    // The parser looks ahead at each opening bracket, so the depth is checked on tokens.
+    private static TextSpan? FindDeepBracket(SourceText text)
+    {
+        var (brackets, angles) = (0, 0);
+        foreach (var token in SyntaxFactory.ParseTokens(text.ToString(), options: Options))
+        {
+            var kind = token.Kind();
+            brackets += kind switch
+            {
+                SyntaxKind.OpenParenToken
+                or SyntaxKind.OpenBraceToken
+                or SyntaxKind.OpenBracketToken => 1,
+                SyntaxKind.CloseParenToken
+                or SyntaxKind.CloseBraceToken
+                or SyntaxKind.CloseBracketToken when brackets > 0 => -1,
+                _ => 0,
+            };
+
+            // A token that cannot be part of a type shows that the angle brackets were comparisons.
+            angles = kind switch
+            {
+                SyntaxKind.LessThanToken => angles + 1,
+                SyntaxKind.GreaterThanToken when angles > 0 => angles - 1,
+                SyntaxKind.IdentifierToken or SyntaxKind.DotToken or SyntaxKind.CommaToken =>
+                    angles,
+                _ => SyntaxFacts.IsPredefinedType(kind) ? angles : 0,
+            };
+            if (brackets + angles > NestingMax)
+            {
+                return token.Span;
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,11 @@
+namespace Waverless.Scripts;
+
+/// <summary>Thrown if the host has refused an operation, or if a grant or called function has failed.</summary>
+public sealed class HostException : Exception
+{
+    internal HostException(string code, string message)
+        : base(message) => Code = code;
+
+    /// <summary>The reason, such as <c>permission_denied</c>, or a code that a grant has chosen.</summary>
+    public string Code { get; }
+}

@@ -1,0 +1,86 @@
+using Waverless.Scripts.Engine;
+
+namespace Waverless.Scripts;
+
+/// <summary>The app's keys. With <c>commit: atomic</c>, writes commit when the function succeeds.</summary>
+public sealed class ScriptStore
+{
+    internal ScriptStore() { }
+
+    /// <summary>Reads a JSON value. Returns the type's default value if the key is absent.</summary>
+    public async Task<T?> GetAsync<T>(string key) =>
+        await GetBytesAsync(key) is { } value ? ScriptJson.Read<T>(value) : default;
+
+    /// <summary>Reads the bytes of a value. Returns null if the key is absent.</summary>
+    public async Task<byte[]?> GetBytesAsync(string key)
+    {
+        var reply = await new Operation("store.get").With("key", key).SendAsync();
+        return "true"u8.SequenceEqual(reply.Json) ? reply.Body : null;
+    }
+
+    /// <summary>Writes a value as JSON. The key expires after <paramref name="ttl"/>, if given.</summary>
+    public Task SetAsync<T>(string key, T value, TimeSpan? ttl = null) =>
+        SetBytesAsync(key, ScriptJson.Write(value), ttl);
+
+    /// <summary>Writes bytes. The key expires after <paramref name="ttl"/>, if given.</summary>
+    public Task SetBytesAsync(string key, byte[] value, TimeSpan? ttl = null)
+    {
+        ArgumentNullException.ThrowIfNull(value);
+        return new Operation("store.set").With("key", key).With("ttl", ttl).SendAsync(value);
+    }
+
+    /// <summary>Deletes a key, if it exists.</summary>
+    public Task DeleteAsync(string key) =>
+        new Operation("store.delete").With("key", key).SendAsync();
+
+    /// <summary>Reads a page of the keys with a prefix, in order, with their JSON values.</summary>
+    public async Task<StorePage<T>> ListAsync<T>(
+        string? prefix = null,
+        int? limit = null,
+        bool reverse = false,
+        string? cursor = null
+    )
+    {
+        var page = await ListBytesAsync(prefix, limit, reverse, cursor);
+        return new(
+            [
+                .. page.Entries.Select(entry =>
+                    KeyValuePair.Create(entry.Key, ScriptJson.Read<T>(entry.Value)!)
+                ),
+            ],
+            page.Cursor
+        );
+    }
+
+    /// <summary>Reads a page of the keys with a prefix, in order, with the bytes of their values.</summary>
+    public async Task<StorePage<byte[]>> ListBytesAsync(
+        string? prefix = null,
+        int? limit = null,
+        bool reverse = false,
+        string? cursor = null
+    )
+    {
+        var reply = await new Operation("store.list")
+            .With("prefix", prefix)
+            .With("limit", limit)
+            .With("reverse", reverse)
+            .With("cursor", cursor)
+            .SendAsync();
+        var page = reply.Parse();
+        var entries = new List<KeyValuePair<string, byte[]>>();
+        var start = 0;
+        foreach (var entry in page.GetProperty("entries").EnumerateArray())
+        {
+            var end = start + entry.GetProperty("length").GetInt32();
+            entries.Add(new(entry.Text("key")!, reply.Body[start..end]));
+            start = end;
+        }
+
+        return new(entries, page.Text("cursor"));
+    }
+}
+
+/// <summary>A page of keys and their values.</summary>
+/// <param name="Entries">The keys and values.</param>
+/// <param name="Cursor">The argument that reads the next page. Null after the last page.</param>
+public sealed record StorePage<T>(IReadOnlyList<KeyValuePair<string, T>> Entries, string? Cursor);
