@@ -137,12 +137,13 @@ export async function fetch(/** @type {unknown} */ input, init = {}) {
 }
 
 /**
- * The standard requires a TypeError. The message stays unchanged, because the host recognizes its
- * refusal by the message if the script does not catch the error.
+ * The standard requires a TypeError. If the script does not catch it, the message and the cause give the
+ * invocation the status of the host's refusal.
  * @type {(error: Error & { code?: string }) => TypeError}
  */
-function toNetworkError({ name, message, code, stack }) {
-  const error = Object.assign(new TypeError(message), { code });
+function toNetworkError(cause) {
+  const { name, message, code, stack } = cause;
+  const error = Object.assign(new TypeError(message, { cause }), { code });
   const value = stack?.replace(`${name}:`, "TypeError:");
   return Object.defineProperty(error, "stack", { value, writable: true, configurable: true });
 }
