@@ -33,7 +33,7 @@ internal sealed class ClusterDeployer(
         var upload = await Store.StoreAsync(hash, packed, time.GetUtcNow(), ct);
         try
         {
-            await SwitchAsync(app, hash, ct);
+            await SwitchAsync(app, hash, package, ct);
         }
         finally
         {
@@ -66,15 +66,20 @@ internal sealed class ClusterDeployer(
             );
         }
 
-        await SwitchAsync(app, isStored ? hash : CatalogKeys.HostVersion, ct);
+        await SwitchAsync(app, isStored ? hash : CatalogKeys.HostVersion, null, ct);
     }
 
-    private async Task SwitchAsync(string app, string hash, CancellationToken ct)
+    private async Task SwitchAsync(
+        string app,
+        string hash,
+        AppPackage? upload,
+        CancellationToken ct
+    )
     {
         var trial = catalog.BeginTrial(app, hash);
         try
         {
-            await SwitchAsync(app, hash, trial, ct);
+            await SwitchAsync(app, hash, upload, trial, ct);
         }
         finally
         {
@@ -82,9 +87,15 @@ internal sealed class ClusterDeployer(
         }
     }
 
-    private async Task SwitchAsync(string app, string hash, StartTrial trial, CancellationToken ct)
+    private async Task SwitchAsync(
+        string app,
+        string hash,
+        AppPackage? upload,
+        StartTrial trial,
+        CancellationToken ct
+    )
     {
-        var number = (await ChangeAsync(app, record => Begin(record, hash), ct)).Deployment;
+        var number = (await ChangeAsync(app, record => Begin(record, hash, upload), ct)).Deployment;
         Dictionary<NodeId, string> unready;
         do
         {
@@ -103,9 +114,11 @@ internal sealed class ClusterDeployer(
         var now = await ChangeAsync(app, record => Activate(record, hash, number, dropped), ct);
         if (now.ActiveDeployment != number)
         {
-            throw new DeployException(
-                $"'{app}' {hash} was not deployed: a later deployment or removal has replaced it."
-            );
+            throw upload?.Replaces is not null
+                ? AppOperationException.Changed(app, "another deployment or a removal has begun")
+                : new DeployException(
+                    $"'{app}' {hash} was not deployed: a later deployment or removal has replaced it."
+                );
         }
 
         await WaitAsync(app, number, DeployPhase.On, null, ct);
@@ -227,11 +240,20 @@ internal sealed class ClusterDeployer(
     /// Marks a version as being prepared and assigns a new deployment number. Does nothing if that
     /// version is already being prepared, so simultaneous deployments of a version share one number.
     /// </summary>
-    private static void Begin(AppRecord record, string hash)
+    private void Begin(AppRecord record, string hash, AppPackage? upload)
     {
         if (record.IsRemoving)
         {
             throw AppOperationException.Pending(record.App);
+        }
+
+        if (upload is not null)
+        {
+            var isOfHost = record.Active is "" or CatalogKeys.HostVersion;
+            AppOperationException.ThrowIfChanged(
+                upload,
+                isOfHost ? catalog.Depot.BuiltInOf(record.App)?.ContentHash ?? "" : record.Active
+            );
         }
 
         if (record.Preparing != hash)

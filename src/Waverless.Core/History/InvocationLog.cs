@@ -43,7 +43,9 @@ internal sealed class InvocationLog(
     public void SetBuffered(in Payload payload) => (Buffered, _secrets) = (new(payload), null);
 
     /// <summary>Whether the history has room for another log line of this invocation.</summary>
-    public bool HasRoomForLine => (Lines?.Count ?? 0) < HistoryLimits.LinesMax;
+    public bool HasRoomForLine =>
+        (Lines?.Count ?? 0)
+        < (call.Replay?.Draft is null ? HistoryLimits.LinesMax : Replay.DraftLinesMax);
 
     /// <summary>Adds a line of one of the host's loggers to the history.</summary>
     public void AddLoggerLine(string category, LogLevel level, string message)

@@ -4,12 +4,14 @@ using System.Text.Json.Serialization;
 namespace Waverless.Hosting.Api;
 
 /// <summary>The caller, and the node that responds.</summary>
+/// <param name="ScriptLanguages">Languages of scripts on the node. Missing if it runs no scripts.</param>
 internal sealed record SessionInfo(
     string Name,
     [property: AllowedValues("view", "operate", "deploy")] string Role,
     uint Node,
     string Version,
-    bool Clustered
+    bool Clustered,
+    string[]? ScriptLanguages = null
 );
 
 internal sealed record NodesInfo(NodeInfo[] Nodes) : MergedResponse;

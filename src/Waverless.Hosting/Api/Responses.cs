@@ -33,7 +33,8 @@ internal sealed record ProblemInfo(
     string TraceId,
     string? App,
     string[]? Reasons,
-    string[]? Deployed
+    string[]? Deployed,
+    ScriptProblemInfo[]? ScriptErrors
 );
 
 /// <summary>Event <c>error</c>, which ends a stream.</summary>

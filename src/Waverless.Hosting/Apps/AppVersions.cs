@@ -16,6 +16,18 @@ internal sealed class AppVersions(
     AppInstaller installer
 )
 {
+    /// <summary>Returns the active version, or the newest one of an app that did not load.</summary>
+    public static string? CurrentOf(IReadOnlyList<StoredVersion> versions) =>
+        versions.OrderBy(version => !version.IsActive).FirstOrDefault()?.Hash;
+
+    /// <summary>Reads a version that <see cref="ListAsync"/> has returned.</summary>
+    /// <exception cref="AppRejectedException">The version is missing or damaged.</exception>
+    public async Task<AppPackage> ReadAsync(string app, string hash, CancellationToken ct) =>
+        startup.BuiltInOf(app) is { } own && own.ContentHash == hash ? own
+        : node.Cluster?.Catalog is { } shared && await shared.Store.FetchAsync(hash, ct) is { } zip
+            ? Packages.PackageZip.Unpack(zip, app)
+        : folders.Packages.Read(app, hash);
+
     /// <summary>
     /// Returns the versions of an app, newest first. Empty if the app does not exist.
     /// </summary>

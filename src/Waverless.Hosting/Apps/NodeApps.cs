@@ -16,7 +16,8 @@ internal sealed class NodeApps(
     AppVersions versions,
     AppProblems problems,
     LocalRemovals local,
-    IOptions<WaverlessOptions> options
+    IOptions<WaverlessOptions> options,
+    IServiceProvider services
 ) : IApps
 {
     private ClusterCatalog? Shared => node.Cluster?.Catalog;
@@ -30,7 +31,7 @@ internal sealed class NodeApps(
         ArgumentNullException.ThrowIfNull(app);
         ArgumentNullException.ThrowIfNull(source);
         CallerContext.Leave();
-        var package = await source.ReadAsync(app, options.Value.Packages, ct);
+        var package = await source.ReadAsync(app, options.Value.Packages, services, ct);
         // Other nodes, and this node after a restart, get the package from its files alone.
         return PackageZip.Unpack(PackageZip.Pack(package), app).ContentHash == package.ContentHash
             ? await DeployAsync(package, ct)
@@ -47,6 +48,12 @@ internal sealed class NodeApps(
             package.Manifest.Name,
             async () =>
             {
+                if (package.Replaces is not null && Shared is null)
+                {
+                    var current = AppVersions.CurrentOf(versions.Of(package.Manifest.Name, null));
+                    AppOperationException.ThrowIfChanged(package, current ?? "");
+                }
+
                 await installer.InstallAsync(package, CancellationToken.None);
                 return package.ContentHash;
             },

@@ -16,6 +16,26 @@ public sealed class AppOperationException(AppOperationError error, string messag
                 + "return at the next start. Remove the app there."
         );
 
+    /// <summary>Enforces <see cref="AppPackage.Replaces"/>. The active hash is empty for a new app.</summary>
+    internal static void ThrowIfChanged(AppPackage package, string active)
+    {
+        if (package.Replaces is { } expected && active != expected && active != package.ContentHash)
+        {
+            throw Changed(
+                package.Manifest.Name,
+                expected.Length == 0 ? "an app with this name exists"
+                    : active.Length == 0 ? "the app no longer exists"
+                    : $"the active version is {active}, not {expected}"
+            );
+        }
+    }
+
+    internal static AppOperationException Changed(string app, string reason) =>
+        new(
+            AppOperationError.VersionChanged,
+            $"App '{app}' was not deployed: {reason}. Check the app's current state, and deploy again."
+        );
+
     internal static AppOperationException Pending(string app) =>
         new(
             AppOperationError.RemovalPending,
@@ -44,4 +64,7 @@ public enum AppOperationError
 
     /// <summary>A removal of the app is unfinished, and continues in the background.</summary>
     RemovalPending,
+
+    /// <summary>The active version is not the one that the deployment was meant to replace.</summary>
+    VersionChanged,
 }

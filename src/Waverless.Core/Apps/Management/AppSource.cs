@@ -59,6 +59,14 @@ public abstract class AppSource
         CancellationToken ct
     );
 
+    /// <summary>Reads the package for a node, whose services can complete the package.</summary>
+    internal virtual ValueTask<AppPackage> ReadAsync(
+        string app,
+        PackageLimits limits,
+        IServiceProvider services,
+        CancellationToken ct
+    ) => ReadAsync(app, limits, ct);
+
     private sealed class Reader(
         Func<string, PackageLimits, CancellationToken, ValueTask<AppPackage>> read
     ) : AppSource

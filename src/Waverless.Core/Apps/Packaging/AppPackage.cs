@@ -45,6 +45,12 @@ public sealed record AppPackage(
     internal string? FormerHash { get; init; }
 
     /// <summary>
+    /// Hash of the only version that the deployment may replace. Empty if the app must be new. Null to
+    /// replace any version.
+    /// </summary>
+    internal string? Replaces { get; init; }
+
+    /// <summary>
     /// The hash that nodes compare before they exchange commits and nested calls. For .NET functions,
     /// it covers only the manifest, so that hosts with different builds can work together.
     /// </summary>

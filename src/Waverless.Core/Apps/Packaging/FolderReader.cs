@@ -36,7 +36,7 @@ internal static class FolderReader
         foreach (var entry in entries.OrderBy(entry => entry.Name, StringComparer.Ordinal))
         {
             var inside = path + entry.Name;
-            if (IsExcluded(path, entry.Name))
+            if (IsExcluded(path, entry.Name) || content.Excludes?.Invoke(inside) == true)
             {
                 continue;
             }

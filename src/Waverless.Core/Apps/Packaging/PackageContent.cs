@@ -42,6 +42,13 @@ internal sealed class PackageContent(string app, PackageLimits limits)
     /// <summary>Maximum size of the next file in bytes.</summary>
     public long NextFileBytesMax => Math.Min(Limits.FileBytesMax, Limits.TotalBytesMax - _bytes);
 
+    /// <summary>Selects further paths of a folder that are not read. Null for none.</summary>
+    public Func<string, bool>? Excludes { get; init; }
+
+    public IReadOnlyDictionary<string, ReadOnlyMemory<byte>> Files => _files;
+
+    public IReadOnlyCollection<string> LinkPaths => _links.Keys;
+
     public static bool IsManifest(string path) => Manifests.Contains(path);
 
     public static ArtifactKind ArtifactOf(IEnumerable<string> paths)
@@ -166,6 +173,12 @@ internal sealed class PackageContent(string app, PackageLimits limits)
             var reason =
                 "The package has no manifest; expected app.yaml at its root"
                 + (nested is null ? "." : $", but found it at '{EntryPath.Format(nested)}'.");
+            if (ScriptFiles.EntryOf(_files.ContainsKey) is not null)
+            {
+                reason +=
+                    " A script needs none if you deploy it with 'waverless deploy' or the Script class.";
+            }
+
             throw CreateError(PackageProblem.ManifestMissing, null, reason);
         }
 

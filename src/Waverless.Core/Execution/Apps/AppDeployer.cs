@@ -53,6 +53,8 @@ internal sealed class AppDeployer(
     /// <summary>Checks and receives the named limits of the versions.</summary>
     public required LimitCatalog Limits { get; init; }
 
+    public AppLoader Loader => loader;
+
     /// <summary>
     /// Deploys a version. Returns the current version if it already has the same content.
     /// </summary>

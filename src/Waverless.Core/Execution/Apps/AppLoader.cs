@@ -121,6 +121,11 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
             : $"No runtime on this node can run '{EntryPath.Format(code)}'; {expected} "
                 + $"Available runtimes: {string.Join(", ", runtimes.Select(runtime => runtime.Name))}. "
                 + "For other files, call AddRuntime in the host of every node.";
+        if (ScriptFiles.EntryOf(files.ContainsKey) is { } entry)
+        {
+            reason = ScriptFiles.DescribeSetup(entry) + (code is null ? "" : $" {reason}");
+        }
+
         return new(version.App, AppRejectionCode.RuntimeMissing, [reason]);
     }
 }

@@ -100,7 +100,11 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
                 : ValidateSize(found, target, payloadBytes);
         }
 
-        if (sender is not null && !sender.Manifest.Sends.Contains(target))
+        if (
+            sender is not null
+            && !sender.Manifest.Sends.Contains(target)
+            && !(sender.App.Traits.CanSendWithinApp && target.App == sender.Address.App)
+        )
         {
             return new MessageRejection(
                 InvocationStatus.PermissionDenied,

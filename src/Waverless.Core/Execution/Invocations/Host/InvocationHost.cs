@@ -23,7 +23,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     private bool _hasWaited;
     private bool _isForwarded;
 
-    public CatalogSnapshot Catalog => run.Commits.Catalog;
+    public CatalogSnapshot Catalog => run.Catalog;
 
     // Commits are routed by the current version, which can be newer than the running function.
     public AppLayouts Layouts =>
@@ -137,7 +137,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     public string NewJobId(string function, JobOptions options, ReadOnlyMemory<byte> payload) =>
         JobMessage
             .NewId(
-                run.Commits.Catalog,
+                run.Catalog,
                 run.Commits.Jobs,
                 run.Function.Address.App,
                 function,

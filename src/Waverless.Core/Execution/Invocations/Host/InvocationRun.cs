@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Flow;
@@ -63,6 +64,10 @@ internal sealed class InvocationRun : IDisposable
 
     public CommitPipeline Commits => Runner.Commits;
 
+    public CatalogSnapshot Catalog => Call.Replay?.Draft ?? Commits.Catalog;
+
+    private bool IsDraft => Call.Replay?.Draft is not null;
+
     /// <exception cref="ObjectDisposedException">The run has ended.</exception>
     public DeployedFunction Function
     {
@@ -123,8 +128,8 @@ internal sealed class InvocationRun : IDisposable
             new InvocationLog(
                 _function,
                 Call,
-                Commits.Catalog,
-                Runner.LoggerOf(Call.Address),
+                Catalog,
+                IsDraft ? NullLogger.Instance : Runner.LoggerOf(Call.Address),
                 Runner.Time
             )
             {
@@ -137,7 +142,7 @@ internal sealed class InvocationRun : IDisposable
     public InvocationLog? UsedLog => _log;
 
     public bool StoresLines =>
-        Runner.History is not null && _function.Manifest.History == HistoryMode.Full;
+        IsDraft || (Runner.History is not null && _function.Manifest.History == HistoryMode.Full);
 
     /// <summary>The progress and status of the job that the function runs. Thread-safe.</summary>
     public InvocationJob Job => _job ?? Publish(ref _job, new InvocationJob(this));

@@ -16,13 +16,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
         var function = run.Function;
         var reachesOther = run.Permissions.Demand(batch.Commit);
         var buffered = run.Transaction?.Writes.Messages.Count ?? 0;
-        OutgoingMessages.Validate(
-            run.Commits.Catalog,
-            function,
-            batch,
-            buffered,
-            run.Call.PartitionKey
-        );
+        OutgoingMessages.Validate(run.Catalog, function, batch, buffered, run.Call.PartitionKey);
         ThrowIfTimersLackKey(batch);
         if (run.IsAtomic)
         {
@@ -190,7 +184,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
             if (
                 batch.Timers is not null
                 && TimerChange.AddAll(
-                    run.Commits.Catalog,
+                    run.Catalog,
                     run.Function.Address.App,
                     batch.Timers,
                     run.Call.PartitionKey,
