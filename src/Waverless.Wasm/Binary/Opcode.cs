@@ -9,6 +9,7 @@ internal enum Opcode
     End = 0x0b,
     Return = 0x0f,
     Call = 0x10,
+    CallIndirect = 0x11,
     ReturnCall = 0x12,
     CallRef = 0x14,
     Drop = 0x1a,

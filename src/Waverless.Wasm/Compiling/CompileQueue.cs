@@ -41,12 +41,15 @@ internal sealed class CompileQueue(TimeProvider time, ILogger logger)
     /// <param name="ct">
     /// Ends the wait. A compilation that has begun continues, so that a retry finds it in the cache.
     /// </param>
-    public async Task<ILoadedApp> RunAsync(
+    public Task<ILoadedApp> RunAsync(
         string app,
         int bytes,
         Func<ILoadedApp> load,
         CancellationToken ct
-    )
+    ) => CompileAsync(app, bytes, load, ct);
+
+    /// <inheritdoc cref="RunAsync"/>
+    public async Task<T> CompileAsync<T>(string app, int bytes, Func<T> load, CancellationToken ct)
     {
         if (bytes < LargeBytes)
         {
@@ -65,7 +68,7 @@ internal sealed class CompileQueue(TimeProvider time, ILogger logger)
         }
     }
 
-    private static Task<ILoadedApp> OnOwnThreadAsync(Func<ILoadedApp> load, CancellationToken ct) =>
+    private static Task<T> OnOwnThreadAsync<T>(Func<T> load, CancellationToken ct) =>
         Task.Factory.StartNew(
             load,
             ct,
@@ -73,20 +76,16 @@ internal sealed class CompileQueue(TimeProvider time, ILogger logger)
             TaskScheduler.Default
         );
 
-    private static async Task DiscardAsync(Task<ILoadedApp> loading)
+    private static async Task DiscardAsync<T>(Task<T> loading)
     {
         await ((Task)loading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (loading.IsCompletedSuccessfully)
+        if (loading.IsCompletedSuccessfully && await loading is IAsyncDisposable loaded)
         {
-            await (await loading).DisposeAsync();
+            await loaded.DisposeAsync();
         }
     }
 
-    private async Task<ILoadedApp> RunLargeAsync(
-        Entry entry,
-        Func<ILoadedApp> load,
-        CancellationToken ct
-    )
+    private async Task<T> RunLargeAsync<T>(Entry entry, Func<T> load, CancellationToken ct)
     {
         lock (_lock)
         {

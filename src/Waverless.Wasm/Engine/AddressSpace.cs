@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Waverless.Wasm.Engine;
 
 /// <summary>
-/// Checks whether the operating system can reserve a block of address space. Wasmtime aborts the
-/// process if it cannot reserve its pool, so this class tests the size first.
+/// Reserves blocks of address space and sets the access to their pages. Wasmtime aborts the
+/// process if it cannot reserve its pool, so the engine tests the size first.
 /// </summary>
 internal static unsafe partial class AddressSpace
 {
@@ -14,6 +14,11 @@ internal static unsafe partial class AddressSpace
     private const int MapAnonymousMac = 0x1000;
     private const uint MemReserve = 0x2000;
     private const uint MemRelease = 0x8000;
+    private const int MapFixed = 0x10;
+    private const int ReadWrite = 0x03;
+    private const uint MemCommit = 0x1000;
+    private const uint MemDecommit = 0x4000;
+    private const uint PageReadWrite = 0x04;
     private const uint PageNoAccess = 0x01;
 
     /// <summary>Returns whether one block of the given size in bytes can be reserved.</summary>
@@ -24,29 +29,52 @@ internal static unsafe partial class AddressSpace
             return false;
         }
 
-        return OperatingSystem.IsWindows() ? TryWindows((nuint)bytes) : TryUnix((nuint)bytes);
+        var block = Reserve((nuint)bytes);
+        if (block != 0)
+        {
+            Release(block, (nuint)bytes);
+        }
+
+        return block != 0;
     }
 
-    private static bool TryUnix(nuint bytes)
+    /// <summary>Reserves a block that cannot be accessed yet. Returns 0 if that fails.</summary>
+    internal static nint Reserve(nuint bytes)
     {
+        if (OperatingSystem.IsWindows())
+        {
+            return VirtualAlloc(0, bytes, MemReserve, PageNoAccess);
+        }
+
         var flags = OperatingSystem.IsMacOS()
             ? MapPrivate | MapAnonymousMac
             : MapPrivate | MapAnonymousLinux | MapNoReserveLinux;
         var block = Map(0, bytes, 0, flags, -1, 0);
-        if (block == -1)
-        {
-            return false;
-        }
-
-        _ = Unmap(block, bytes);
-        return true;
+        return block == -1 ? 0 : block;
     }
 
-    private static bool TryWindows(nuint bytes)
-    {
-        var block = VirtualAlloc(0, bytes, MemReserve, PageNoAccess);
-        return block != 0 && VirtualFree(block, 0, MemRelease) != 0;
-    }
+    /// <summary>Frees a whole block.</summary>
+    internal static void Release(nint block, nuint bytes) =>
+        _ = OperatingSystem.IsWindows() ? VirtualFree(block, 0, MemRelease) : Unmap(block, bytes);
+
+    /// <summary>Makes pages of a block readable and writable.</summary>
+    internal static bool TryAllow(nint address, nuint bytes) =>
+        OperatingSystem.IsWindows()
+            ? VirtualAlloc(address, bytes, MemCommit, PageReadWrite) != 0
+            : Protect(address, bytes, ReadWrite) == 0;
+
+    /// <summary>Makes pages of a block inaccessible. Windows also discards their content.</summary>
+    internal static bool TryDeny(nint address, nuint bytes) =>
+        OperatingSystem.IsWindows()
+            ? VirtualFree(address, bytes, MemDecommit) != 0
+            : Protect(address, bytes, 0) == 0;
+
+    /// <summary>Replaces pages of a block with a copy-on-write view of a file. Not for Windows.</summary>
+    internal static bool TryMapCopy(nint address, nuint bytes, int descriptor) =>
+        Map(address, bytes, ReadWrite, MapPrivate | MapFixed, descriptor, 0) == address;
+
+    [LibraryImport("libc", EntryPoint = "mprotect")]
+    private static partial int Protect(nint address, nuint length, int protection);
 
     [LibraryImport("libc", EntryPoint = "mmap")]
     private static partial nint Map(

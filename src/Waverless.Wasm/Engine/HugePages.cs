@@ -37,6 +37,15 @@ internal static unsafe partial class HugePages
         }
     }
 
+    /// <summary>Keeps Linux from using huge pages for a range.</summary>
+    internal static void Avoid(nint address, nuint bytes)
+    {
+        if (OperatingSystem.IsLinux())
+        {
+            _ = Advise((nuint)address, bytes, UseSmallPages);
+        }
+    }
+
     /// <summary>Returns whether Linux uses huge pages, but only for ranges that ask for them.</summary>
     private static bool IsOnRequest()
     {

@@ -32,7 +32,12 @@ internal sealed class WasmEngine
     private readonly bool _hasSignalTraps;
     private int _references;
 
-    private WasmEngine(WasmOptions options, PoolPlan plan, bool hasSignalTraps)
+    private WasmEngine(
+        WasmOptions options,
+        PoolPlan plan,
+        bool hasSignalTraps,
+        Action<nint>? configure = null
+    )
     {
         (_options, _hasSignalTraps) = (options, hasSignalTraps);
         Plan = plan;
@@ -43,6 +48,7 @@ internal sealed class WasmEngine
             ConfigurePool(config, options, plan);
         }
 
+        configure?.Invoke(config);
         Pointer = EngineNative.New(config);
         Linker = HostLinker.Create(Pointer);
         Ticker = new EpochTicker(Pointer);
@@ -81,13 +87,15 @@ internal sealed class WasmEngine
 
     /// <summary>
     /// Creates a separate engine with the given instance pool settings. The caller must
-    /// release the engine once.
+    /// release the engine once. Changes by <paramref name="configure"/> are not part of the fingerprint, and
+    /// do not apply to <see cref="CreateSerialCompiler"/>.
     /// </summary>
     internal static WasmEngine Create(
         WasmOptions options,
         PoolPlan plan,
-        bool hasSignalTraps = true
-    ) => new(options, plan, hasSignalTraps) { _references = 1 };
+        bool hasSignalTraps = true,
+        Action<nint>? configure = null
+    ) => new(options, plan, hasSignalTraps, configure) { _references = 1 };
 
     /// <summary>
     /// Creates a native engine that compiles the same code as this engine, but on the calling thread. The
