@@ -51,6 +51,20 @@ public sealed class ScriptOptions
     /// <value>Default: 256 MiB. At least 0.</value>
     public long PreparedBytesMax { get; set; } = 256L << 20;
 
+    /// <summary>
+    /// Maximum number of sandboxes that run or await the host. An app gets at most half of what other apps
+    /// leave, and its further calls wait.
+    /// </summary>
+    /// <value>Default: 8,192. From 1 to 8,192. Lower if there is not enough address space.</value>
+    public int SandboxesMax { get; set; } = Sandboxes.NativeEngine.SandboxesMax;
+
+    /// <summary>
+    /// Maximum memory in bytes of all sandboxes. An app gets at most half of what other apps leave. A call
+    /// that needs more fails as overloaded.
+    /// </summary>
+    /// <value>Default: null, which allows half of the available memory. At least 16 MiB.</value>
+    public long? SandboxBytesMax { get; set; }
+
     /// <summary>Interval at which a node stores the usage that it has counted.</summary>
     /// <value>Default: 10 s. From 10 ms to 1 h.</value>
     public TimeSpan UsageInterval { get; set; } = TimeSpan.FromSeconds(10);

@@ -50,6 +50,18 @@ internal sealed class ScriptOptionsSetup(IServiceProvider services)
             10 * millisecond,
             TimeSpan.FromHours(1)
         );
+        Check(
+            nameof(options.SandboxesMax),
+            options.SandboxesMax,
+            1,
+            Sandboxes.NativeEngine.SandboxesMax
+        );
+        Check(
+            nameof(options.SandboxBytesMax),
+            options.SandboxBytesMax ?? long.MaxValue,
+            16 << 20,
+            long.MaxValue
+        );
         return result.Build();
 
         void Check<T>(string setting, T value, T min, T max)

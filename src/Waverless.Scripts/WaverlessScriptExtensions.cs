@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Options;
 using Waverless.Hosting;
 using Waverless.Scripts;
+using Waverless.Scripts.Sandboxes;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -31,6 +32,7 @@ public static class WaverlessScriptExtensions
 
     private static void AddServices(IServiceCollection services)
     {
+        services.AddSingleton(SandboxHost.Create);
         services.AddSingleton<ScriptOptionsSetup>();
         services.AddSingleton<IConfigureOptions<ScriptOptions>, ScriptOptionsSetup>();
         services.AddSingleton<IValidateOptions<ScriptOptions>, ScriptOptionsSetup>();

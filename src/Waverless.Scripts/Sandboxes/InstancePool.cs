@@ -1,0 +1,146 @@
+namespace Waverless.Scripts.Sandboxes;
+
+/// <summary>Keeps the idle instances of one engine image for a few seconds. Thread-safe.</summary>
+internal sealed class InstancePool(SandboxEngine engine, BaseMemory basis) : IDisposable
+{
+    /// <summary>An instance is freed at once if its call has grown the memory by more.</summary>
+    internal const long GrowthKeptMax = 16 << 20;
+
+    /// <summary>Maximum memory of the idle instances, unless there is at most one per processor.</summary>
+    internal const long IdleBytesMax = 128 << 20;
+
+    private static readonly TimeSpan TrimInterval = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _lock = new();
+    private readonly List<EngineInstance> _idle = [];
+    private Timer? _timer;
+    private long _bytes;
+
+    // Number of instances at the start of the list that no call has taken since the last trim.
+    private int _unused;
+    private bool _isDisposed;
+
+    public SandboxEngine Engine => engine;
+
+    public BaseMemory Base => basis;
+
+    public int IdleCount => _idle.Count;
+
+    /// <summary>Returns an instance in the state of an image.</summary>
+    public EngineInstance Rent(ImagePages image, SandboxBudget.Lease? lease)
+    {
+        // The pages of earlier calls stay resident, so the new sandbox must have room for them.
+        var instance = Take();
+        if (
+            instance is not null
+            && lease is not null
+            && !engine.Host.Budget.TryRaise(lease, SizeOf(instance), isOptional: true)
+        )
+        {
+            instance.Dispose();
+            instance = null;
+        }
+
+        instance ??= new(engine.Module, basis);
+        try
+        {
+            instance.Restore(image);
+            return instance;
+        }
+        catch
+        {
+            instance.Dispose();
+            throw;
+        }
+    }
+
+    public void Return(EngineInstance instance)
+    {
+        instance.Owner = null;
+        var memory = instance.Memory;
+        if (memory.IsWasteful || memory.Length - basis.Length > GrowthKeptMax || !TryKeep(instance))
+        {
+            instance.Dispose();
+        }
+    }
+
+    /// <summary>Frees the instances that have been idle since the previous trim.</summary>
+    public void Trim()
+    {
+        List<EngineInstance> expired;
+        lock (_lock)
+        {
+            expired = _idle[..(_isDisposed ? _idle.Count : _unused)];
+            _idle.RemoveRange(0, expired.Count);
+            _bytes -= expired.Sum(SizeOf);
+            _unused = _idle.Count;
+            if (_unused == 0)
+            {
+                _timer?.Dispose();
+                _timer = null;
+            }
+        }
+
+        expired.ForEach(instance => instance.Dispose());
+    }
+
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _isDisposed = true;
+            _timer?.Dispose();
+        }
+
+        Trim();
+    }
+
+    private static long SizeOf(EngineInstance instance) =>
+        instance.Memory.PrivateBytes + SandboxBudget.OverheadBytes;
+
+    private EngineInstance? Take()
+    {
+        lock (_lock)
+        {
+            if (_idle is not [.., var instance])
+            {
+                return null;
+            }
+
+            _idle.RemoveAt(_idle.Count - 1);
+            _unused = Math.Min(_unused, _idle.Count);
+            _bytes -= SizeOf(instance);
+            return instance;
+        }
+    }
+
+    private bool TryKeep(EngineInstance instance)
+    {
+        instance.Memory.Scan();
+        var bytesMax = Math.Min(IdleBytesMax, engine.Host.Budget.BytesMax / 8);
+        lock (_lock)
+        {
+            if (
+                _isDisposed
+                || (
+                    _idle.Count >= Environment.ProcessorCount
+                    && _bytes + SizeOf(instance) > bytesMax
+                )
+            )
+            {
+                return false;
+            }
+
+            _idle.Add(instance);
+            _bytes += SizeOf(instance);
+            if (_timer is null)
+            {
+                // Real time, so that memory is also freed under a simulated clock.
+                using var flow = ExecutionContext.SuppressFlow();
+                _timer = new(_ => Trim(), null, TrimInterval, TrimInterval);
+            }
+
+            return true;
+        }
+    }
+}

@@ -1,0 +1,123 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Waverless.Concurrency;
+using Waverless.Hosting;
+using Waverless.Hosting.Threads;
+using Waverless.Runtime;
+using Waverless.Wasm;
+using Waverless.Wasm.Compiling;
+using Waverless.Wasm.Modules;
+
+namespace Waverless.Scripts.Sandboxes;
+
+/// <summary>The script engines of one host, and the resources that they share. Thread-safe.</summary>
+internal sealed class SandboxHost(
+    ScriptOptions options,
+    TimeProvider time,
+    IGuestThreads threads,
+    Func<CompileQueue> compilations,
+    ILogger logger,
+    string? defaultFolder = null
+) : IDisposable
+{
+    /// <summary>Size of the native stack of a step in bytes.</summary>
+    public const int StackBytes = 4 << 20;
+
+    private readonly WasmOptions _caching = new()
+    {
+        CacheFolder = options.CacheFolder ?? defaultFolder,
+    };
+    private readonly (TimeSpan SinceEpoch, long Timestamp) _start = (
+        time.GetUtcNow() - DateTimeOffset.UnixEpoch,
+        time.GetTimestamp()
+    );
+    private readonly List<InstancePool> _pools = [];
+    private bool _isDisposed;
+
+    public TimeProvider Time => time;
+
+    /// <summary>Starts at the Unix time, so that it is later than the times in a cached image.</summary>
+    public TimeSpan MonotonicTime => _start.SinceEpoch + time.GetElapsedTime(_start.Timestamp);
+
+    public SandboxCache Cache => field ??= new(_caching, time, logger);
+
+    public StepScheduler Scheduler { get; } = new(threads);
+
+    public SandboxBudget Budget { get; } =
+        new(
+            Math.Min(options.SandboxesMax, NativeEngine.Plan.Slots),
+            options.SandboxBytesMax ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2
+        );
+
+    /// <summary>Whether memories work as on systems other than Linux. For tests.</summary>
+    public bool IsPortable { get; init; }
+
+    public static SandboxHost Create(IServiceProvider services) =>
+        new(
+            services.GetRequiredService<IOptions<ScriptOptions>>().Value,
+            services.GetRequiredService<TimeProvider>(),
+            services.GetRequiredService<GuestThreads>(),
+            () =>
+                services
+                    .GetServices<IFunctionRuntime>()
+                    .OfType<WasmFunctionRuntime>()
+                    .First()
+                    .Compilations,
+            services.GetRequiredService<ILogger<SandboxHost>>(),
+            services.GetRequiredService<NodeFolders>().CompiledCode
+        );
+
+    /// <summary>Returns an engine, and compiles it unless the process or the cache has its code.</summary>
+    public async Task<SandboxEngine> LoadEngineAsync(
+        string name,
+        ReadOnlyMemory<byte> wasm,
+        SandboxImports imports,
+        CancellationToken ct
+    )
+    {
+        if (!WasmFunctionRuntime.IsIncluded)
+        {
+            throw new NotSupportedException(
+                "Scripts need WebAssembly. Remove the property WaverlessWebAssembly from the host's "
+                    + "project file."
+            );
+        }
+
+        var module = EngineModule.Of(wasm);
+        var engine = new SandboxEngine(
+            this,
+            name,
+            module,
+            [.. module.Imports.Select(imports.Resolve)]
+        );
+        var cache = new ModuleCache(NativeEngine.Instance, _caching, time, logger);
+        if (!module.TryLoad(cache))
+        {
+            await compilations().CompileAsync(name, wasm.Length, () => module.Compile(cache), ct);
+        }
+
+        return engine;
+    }
+
+    public InstancePool AddPool(SandboxEngine engine, BaseMemory basis)
+    {
+        lock (_pools)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            _pools.Add(new(engine, basis));
+            return _pools[^1];
+        }
+    }
+
+    /// <summary>Frees idle instances. Open sandboxes stay usable, and free their own.</summary>
+    public void Dispose()
+    {
+        lock (_pools)
+        {
+            _isDisposed = true;
+            _pools.ForEach(pool => pool.Dispose());
+            _pools.Clear();
+        }
+    }
+}

@@ -1,0 +1,78 @@
+namespace Waverless.Scripts.Sandboxes;
+
+/// <summary>A state from which sandboxes start: a warmed engine, or a script on top of it.</summary>
+internal sealed class SandboxImage(InstancePool pool, ImagePages pages)
+{
+    /// <summary>A call is expected to write one in this many pages of the engine image.</summary>
+    private const int WrittenDivisor = 16;
+
+    public InstancePool Pool => pool;
+
+    public ImagePages Pages { get; } = pages;
+
+    public SandboxEngine Engine => pool.Engine;
+
+    /// <summary>The language's own data, such as addresses in the memory.</summary>
+    public byte[] Metadata { get; } = pages.Metadata.ToArray();
+
+    /// <summary>Memory that the image occupies in addition to the engine image.</summary>
+    public long Bytes => Pages.Bytes.Length + Metadata.Length;
+
+    /// <summary>Opens a sandbox, or fails as overloaded if the app has no room.</summary>
+    public Sandbox Open(in SandboxSettings settings) => Admit(Request(settings), settings);
+
+    /// <summary>Opens a sandbox. Waits for room until the deadline, and then fails as overloaded.</summary>
+    public ValueTask<Sandbox> OpenAsync(in SandboxSettings settings)
+    {
+        var lease = Request(settings);
+        return lease.Admission is null ? new(Admit(lease, settings)) : WaitAsync(lease, settings);
+    }
+
+    /// <summary>Stores a script's image in the disk cache.</summary>
+    public void Save(string key, SandboxImage script) =>
+        Engine.Host.Cache.Write(script.CacheKey(key), script.Pages.Bytes);
+
+    /// <summary>Returns a stored image. Null unless it was made from exactly this engine image.</summary>
+    public SandboxImage? Find(string key) =>
+        Engine.Host.Cache.Read(CacheKey(key)) is { } bytes ? new(pool, new(bytes)) : null;
+
+    private string CacheKey(string key) => $"script {pool.Base.Id} {key}";
+
+    private SandboxBudget.Lease Request(in SandboxSettings settings)
+    {
+        long length = pool.Base.Length;
+        var growth = Pages.MemoryBytes - length;
+        if (growth > settings.MemoryBytesMax)
+        {
+            throw settings.OutOfMemory();
+        }
+
+        var written = pool.Base.IsTracked
+            ? Math.Min(length, Bytes + (length / WrittenDivisor))
+            : length;
+        return Engine.Host.Budget.Request(
+            settings.App,
+            SandboxBudget.OverheadBytes + growth + written,
+            length - written
+        );
+    }
+
+    private async ValueTask<Sandbox> WaitAsync(SandboxBudget.Lease lease, SandboxSettings settings)
+    {
+        await settings.WaitAsync(lease.Admission!.Task, Engine.Host.Time);
+        return Admit(lease, settings);
+    }
+
+    private Sandbox Admit(SandboxBudget.Lease lease, in SandboxSettings settings)
+    {
+        if (lease.Admission is null or { Task.IsCompleted: true })
+        {
+            return new(this, settings, lease);
+        }
+
+        Engine.Host.Budget.Release(lease);
+        throw settings.Cancellation.IsCancellationRequested
+            ? settings.Interruption(Engine.Host.Time)
+            : SandboxBudget.Refusal(settings.App);
+    }
+}

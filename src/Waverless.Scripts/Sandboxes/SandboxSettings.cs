@@ -1,0 +1,73 @@
+using Waverless.Invocations;
+using Waverless.Scripts.Languages;
+using Waverless.Wasm.Instances;
+
+namespace Waverless.Scripts.Sandboxes;
+
+/// <summary>The limits of one sandbox.</summary>
+/// <param name="App">The app whose share of memory and threads the sandbox uses.</param>
+/// <param name="MemoryBytesMax">Bytes by which the memory may exceed that of the engine image.</param>
+/// <param name="Deadline">Time at which steps are interrupted.</param>
+/// <param name="Cancellation">Interrupts steps.</param>
+internal readonly record struct SandboxSettings(
+    string App,
+    long MemoryBytesMax,
+    Deadline Deadline,
+    CancellationToken Cancellation
+)
+{
+    private static readonly TimeSpan TimerMax = TimeSpan.FromDays(40);
+
+    /// <summary>Clock of the deadline. Null for the node's clock.</summary>
+    public TimeProvider? Clock { get; init; }
+
+    /// <summary>Whether the first step may block the caller, because the caller has no other work.</summary>
+    public bool CanRunInline { get; init; }
+
+    public static SandboxSettings Of(in ScriptCall call) =>
+        new(
+            call.Invocation.Address.App,
+            call.Invocation.Function.Limits.Memory,
+            call.Invocation.Deadline,
+            call.Cancellation
+        )
+        {
+            CanRunInline = call.Invocation.Trigger == TriggerKind.Http,
+        };
+
+    public static SandboxSettings Of(ScriptPreparation preparation, CancellationToken ct) =>
+        new(
+            preparation.App,
+            preparation.MemoryBytesMax,
+            Deadline.After(TimeProvider.System, preparation.Timeout),
+            ct
+        )
+        {
+            Clock = TimeProvider.System,
+        };
+
+    public bool IsOverdue(TimeProvider nodeClock) =>
+        (Clock ?? nodeClock).GetTimestamp() >= Deadline.Timestamp;
+
+    /// <summary>Waits for a task, the deadline or cancellation, without throwing.</summary>
+    public async Task WaitAsync(Task task, TimeProvider nodeClock)
+    {
+        var clock = Clock ?? nodeClock;
+        var left = Deadline.Remaining(clock);
+        await task.WaitAsync(left < TimerMax ? left : TimerMax, clock, Cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Returns the failure after the deadline or cancellation.</summary>
+    public GuestFaultException Interruption(TimeProvider nodeClock) =>
+        Cancellation.IsCancellationRequested && !IsOverdue(nodeClock)
+            ? new(InvocationStatus.Cancelled, "The script was cancelled.")
+            : new(InvocationStatus.TimedOut, "The script did not end by its deadline.");
+
+    public GuestFaultException OutOfMemory() =>
+        new(
+            InvocationStatus.OutOfMemory,
+            $"The script needs more memory than its limit of {MemoryBytesMax >> 10} KiB. Use less, or "
+                + "raise 'memory' in the manifest."
+        );
+}

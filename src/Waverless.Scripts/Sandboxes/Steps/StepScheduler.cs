@@ -1,0 +1,147 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using Waverless.Concurrency;
+using Waverless.Invocations;
+using Waverless.Wasm.Instances;
+using Waverless.Wasm.Native;
+
+namespace Waverless.Scripts.Sandboxes;
+
+/// <summary>Runs short steps on the .NET thread pool, and all others on guest threads. Thread-safe.</summary>
+internal sealed class StepScheduler(IGuestThreads threads)
+{
+    /// <summary>Stack for the frames between the scheduler's check and the sandbox's check.</summary>
+    private const int FrameBytes = 16 << 10;
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<T> RunAsync<TState, T>(
+        Sandbox sandbox,
+        StepPace? pace,
+        TState state,
+        Func<TState, T> step
+    )
+    {
+        if (pace?.IsQuick(sandbox.ProcessorTime) == true)
+        {
+            // Any step can turn out to be endless, and the caller may be about to call other apps.
+            if (
+                !sandbox.Settings.CanRunInline
+                || sandbox.HasRun
+                || !Thread.CurrentThread.IsThreadPoolThread
+            )
+            {
+                await LeaveCaller();
+            }
+
+            if (
+                pace.IsQuick(sandbox.ProcessorTime)
+                && PoolOverrun.HasRoom
+                && NativeStack.HasRoomFor(SandboxHost.StackBytes + FrameBytes)
+            )
+            {
+                return sandbox.Run(pace, state, step);
+            }
+        }
+
+        var work = new QueuedStep<TState, T>(sandbox, pace, state, step);
+        if (!threads.TryQueue(work))
+        {
+            throw new GuestFaultException(
+                InvocationStatus.Overloaded,
+                "The node has no thread for the script. Retry later."
+            );
+        }
+
+        await sandbox.Settings.WaitAsync(work.Task, sandbox.Time).ConfigureAwait(false);
+        return work.TryClaim()
+            ? throw sandbox.Settings.Interruption(sandbox.Time)
+            : await work.Task.ConfigureAwait(false);
+    }
+
+    /// <summary>Lets other work use the processor of a long step.</summary>
+    public void Yield(ref Step step)
+    {
+        step.Record();
+        if (threads.IsGuestThread)
+        {
+            threads.Yield();
+        }
+        else
+        {
+            (step.Overrun ??= new()).Yield();
+        }
+    }
+
+    private static PoolAwaiter LeaveCaller() => default;
+
+    /// <summary>Continues behind the work that already waits for the thread pool.</summary>
+    [SuppressMessage(
+        "Performance",
+        "CA1822",
+        Justification = "The compiler needs instance members."
+    )]
+    private readonly struct PoolAwaiter : ICriticalNotifyCompletion
+    {
+        public bool IsCompleted => false;
+
+        public PoolAwaiter GetAwaiter() => this;
+
+        public void GetResult() { }
+
+        public void OnCompleted(Action continuation) =>
+            ThreadPool.QueueUserWorkItem(static run => run(), continuation, preferLocal: false);
+
+        public void UnsafeOnCompleted(Action continuation) =>
+            ThreadPool.UnsafeQueueUserWorkItem(
+                static run => run(),
+                continuation,
+                preferLocal: false
+            );
+    }
+
+    private sealed class QueuedStep<TState, T>(
+        Sandbox sandbox,
+        StepPace? pace,
+        TState state,
+        Func<TState, T> step
+    ) : TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously), IThreadWork
+    {
+        private readonly ExecutionContext? _context = ExecutionContext.Capture();
+        private bool _isClaimed;
+
+        public ThreadShare Share => new(sandbox.Settings.App, "");
+
+        /// <summary>Returns true once: to the step's thread, or to a caller that gives up.</summary>
+        public bool TryClaim() => !Interlocked.Exchange(ref _isClaimed, true);
+
+        public void Run()
+        {
+            if (!TryClaim())
+            {
+                return;
+            }
+
+            if (_context is null)
+            {
+                Complete();
+            }
+            else
+            {
+                ExecutionContext.Run(_context, _ => Complete(), null);
+            }
+        }
+
+        [SuppressMessage("Design", "CA1031", Justification = "The task receives the exception.")]
+        private void Complete()
+        {
+            try
+            {
+                SetResult(sandbox.Run(pace, state, step));
+            }
+            catch (Exception e)
+            {
+                SetException(e);
+            }
+        }
+    }
+}
