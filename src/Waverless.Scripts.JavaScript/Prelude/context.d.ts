@@ -1,0 +1,100 @@
+/** The second argument of every function. It can be destructured. */
+type ScriptContext = Omit<ScriptServices, keyof Grants> & Grants;
+
+/** The functions that the host has granted. */
+interface Grants {}
+
+/** The members of every context. Durations are milliseconds. */
+interface ScriptServices {
+  /** The app's keys. */
+  readonly store: ScriptStore;
+  /** The host's grants. Each is also a member of the context. */
+  readonly grants: Grants;
+  readonly invocation: ScriptInvocation;
+  /** Undefined unless an HTTP request has started the call. */
+  readonly request: ScriptRequest | undefined;
+  /** Returns a setting of the app. Undefined if it is not set. */
+  config(name: string): string | undefined;
+  /** Returns a secret that the manifest declares. */
+  secret(name: string): string;
+  /** Reports the progress of a job, from 0 to 1. */
+  progress(value: number, text?: string): void;
+  /** Calls a function, and returns its result. */
+  call<T = any>(
+    name: string,
+    input?: unknown,
+    options?: { partitionKey?: string; idempotencyKey?: string },
+  ): Promise<T>;
+  /** Sends a message to a function. */
+  send(name: string, input?: unknown, options?: { delay?: number; partitionKey?: string }): Promise<void>;
+  /** Starts a function as a job, and returns the job's id. */
+  startJob(name: string, input?: unknown, options?: { delay?: number; partitionKey?: string }): Promise<string>;
+  /** Stored timers, which outlive the call. */
+  readonly timers: {
+    /** Creates or replaces a timer that calls the function `target`. */
+    set(
+      name: string,
+      target: string,
+      input: unknown,
+      schedule: { delay: number } | { every: number } | { cron: string },
+    ): Promise<void>;
+    delete(name: string): Promise<void>;
+  };
+}
+
+interface ScriptStore {
+  /** Reads JSON. Undefined if the key does not exist. */
+  get<T = any>(key: string): Promise<T | undefined>;
+  getBytes(key: string): Promise<Uint8Array | undefined>;
+  /** Writes JSON. The key expires after `ttl` milliseconds. */
+  set(key: string, value: unknown, options?: { ttl?: number }): Promise<void>;
+  setBytes(key: string, value: Uint8Array, options?: { ttl?: number }): Promise<void>;
+  delete(key: string): Promise<void>;
+  /** Returns a page of keys in order. If the page has a cursor, pass the cursor to get the next page. */
+  list<T = any>(
+    prefixOrOptions?: string | { prefix?: string; limit?: number; reverse?: boolean; cursor?: string },
+  ): Promise<{ entries: { readonly key: string; readonly value: T }[]; cursor?: string }>;
+}
+
+interface ScriptInvocation {
+  readonly id: string;
+  readonly app: string;
+  readonly function: string;
+  readonly trigger: string;
+  readonly attempt: number;
+  readonly partitionKey?: string | null;
+  readonly user?: string | null;
+  readonly event?: { readonly id: string; readonly kind: string; readonly key?: string | null } | null;
+}
+
+/** An HTTP request. Its body is the function's input. */
+interface ScriptRequest {
+  readonly method: string;
+  readonly path: string;
+  readonly query: URLSearchParams;
+  readonly headers: Headers;
+}
+
+/** Throw this error to reject the input. The call ends with the status `BadPayload`. */
+declare class BadPayloadError extends Error {}
+
+/** The host has refused an operation, or the operation has failed. */
+declare class HostError extends Error {
+  /** Such as `permission_denied` or `grant_failed`. */
+  readonly code: string;
+}
+
+/** A JSON number with more digits than a `number` has. Arithmetic throws, and `parseFloat` rounds it. */
+declare class ExactNumber {
+  constructor(text: string);
+  readonly text: string;
+}
+
+declare function setTimeout<A extends unknown[]>(callback: (...args: A) => void, ms?: number, ...args: A): number;
+declare function setTimeout(callback: (value: void) => void, ms?: number): number;
+declare function setInterval<A extends unknown[]>(callback: (...args: A) => void, ms?: number, ...args: A): number;
+declare function clearTimeout(id?: number): void;
+declare function clearInterval(id?: number): void;
+declare function queueMicrotask(callback: () => void): void;
+declare var performance: { now(): number; readonly timeOrigin: number };
+declare var self: typeof globalThis;

@@ -1,0 +1,158 @@
+import { define, natives } from "./natives.js";
+
+const CAUSES_MAX = 8;
+const HIDDEN_FRAME = /\((\/prelude\/.*|native|missing)\)$|^ {4}at <input>/;
+const STACK_OVERFLOW = /^(RangeError: Maximum call stack size exceeded|InternalError: stack overflow)/;
+const OUT_OF_MEMORY = /^(Internal|Range)Error: (out of memory|string too long|invalid string length)/;
+
+/** @type {[RegExp, string][]} */
+const HINTS = [
+  [
+    /^ReferenceError: (require|module|exports) is not defined/,
+    "CommonJS is not supported. Use 'import' and 'export'.",
+  ],
+  [
+    /^ReferenceError: (process|Buffer|global|__dirname|__filename|setImmediate) is not defined/,
+    "The APIs of Node.js are not available in scripts.",
+  ],
+  [
+    /^ReferenceError: (Intl|Temporal|WebAssembly|window|document) is not defined/,
+    "This API is not available in scripts.",
+  ],
+];
+
+/** The host has refused an operation, or the operation has failed. */
+export class HostError extends Error {
+  code = "";
+}
+
+/** Thrown by a script to reject its input. */
+export class BadPayloadError extends Error {}
+
+define(HostError.prototype, { name: "HostError" });
+define(BadPayloadError.prototype, { name: "BadPayloadError" });
+
+/**
+ * Names that the script has read from its context, but that the context does not have.
+ * @type {Set<string>}
+ */
+export const missingMembers = new Set();
+
+const engine = /** @type {any} */ (Error);
+const { captureStackTrace } = engine;
+const { toString } = Error.prototype;
+const engineStack = /** @type {any} */ (Object.getOwnPropertyDescriptor(Error.prototype, "stack"));
+
+/** @param {unknown} stack */
+export function framesOf(stack) {
+  return typeof stack === "string"
+    ? stack.split("\n").filter((line) => line.startsWith("    at ") && !HIDDEN_FRAME.test(line))
+    : [];
+}
+
+/**
+ * Starts a stack with the error's message, which libraries expect and the engine omits.
+ * @param {object} error
+ * @param {unknown} stack
+ */
+function format(error, stack) {
+  return typeof stack === "string" && (stack === "" || stack.startsWith("    at "))
+    ? [toString.call(error), ...framesOf(stack)].join("\n")
+    : stack;
+}
+
+/**
+ * @param {{ stack?: unknown }} target
+ * @param {Function} [above]
+ */
+function capture(target, above) {
+  captureStackTrace(target, above ?? capture);
+  target.stack = format(target, target.stack);
+}
+
+engine.stackTraceLimit = 32;
+define(Error, { captureStackTrace: capture });
+Object.defineProperty(Error.prototype, "stack", {
+  get() {
+    return format(this, engineStack.get.call(this));
+  },
+});
+
+/** @param {unknown} thrown */
+function describe(thrown) {
+  try {
+    if (thrown instanceof Error) {
+      const name = thrown.name === "Error" ? thrown.constructor.name || "Error" : thrown.name;
+      return thrown.message ? `${name}: ${thrown.message}` : String(name);
+    }
+    return `Uncaught ${typeof thrown === "object" ? JSON.stringify(thrown) : String(thrown)}`;
+  } catch {
+    return "Uncaught object that cannot be converted to text";
+  }
+}
+
+/**
+ * Returns the frames of an error, followed by its causes.
+ * @param {unknown} thrown
+ */
+function trace(thrown) {
+  const lines = [];
+  const chain = new Set([thrown]);
+  try {
+    for (const error of chain) {
+      if (!Object.is(error, thrown)) lines.push(`Caused by: ${describe(error)}`);
+      if (!(error instanceof Error)) continue;
+      lines.push(...framesOf(error.stack));
+      for (const cause of error instanceof AggregateError ? error.errors : [error.cause]) {
+        if (cause !== undefined && chain.size <= CAUSES_MAX) chain.add(cause);
+      }
+    }
+  } catch {
+    // A getter of the script has thrown. The lines so far are still useful.
+  }
+  return lines.join("\n");
+}
+
+/** @param {string} message */
+function hintFor(message) {
+  if (missingMembers.size > 0 && /^TypeError: .*(not a function|of undefined)/.test(message)) {
+    return `The context has no '${[...missingMembers].join("', '")}'. Check the name and the host's grants.`;
+  }
+  return HINTS.find(([pattern]) => pattern.test(message))?.[1];
+}
+
+/**
+ * Fails the call with a value that the script has not caught.
+ * @param {unknown} thrown
+ * @param {string} [prefix]
+ */
+export function reportError(thrown, prefix = "") {
+  const message = describe(thrown);
+  const hint = hintFor(message);
+  let kind = "error";
+  if (thrown instanceof BadPayloadError) kind = "payload";
+  else if (STACK_OVERFLOW.test(message)) kind = "stack";
+  else if (OUT_OF_MEMORY.test(message)) kind = "memory";
+  const refusal = thrown instanceof TypeError ? thrown.cause : thrown;
+  const code = refusal instanceof HostError ? String(refusal.code) : undefined;
+  natives.fail(kind, prefix + message + (hint ? `. ${hint}` : ""), trace(thrown), code);
+}
+
+/**
+ * Records the parser's position in errors. Without the hook, invalid regular expressions have none.
+ * @param {boolean} isParsing
+ */
+export function watchParser(isParsing) {
+  engine.prepareStackTrace = isParsing ? recordPosition : undefined;
+}
+
+/**
+ * @param {Error} error
+ * @param {any[]} sites
+ */
+function recordPosition(error, [site]) {
+  if (site) {
+    define(error, { stack: `    at ${site.getFileName()}:${site.getLineNumber()}:${site.getColumnNumber()}` });
+  }
+  return "";
+}

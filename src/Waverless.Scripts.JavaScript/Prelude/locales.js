@@ -1,0 +1,188 @@
+// The engine has no locale data, and would ignore locales and options. These methods implement a part of
+// en-US, and throw for the rest.
+import { define } from "./natives.js";
+
+const ORDER = "\t\n\v\f\r _-,;:!?.'\"()[]{}@*/\\&#%`^+<=>|~$0123456789abcdefghijklmnopqrstuvwxyz";
+const ACCENTS = "\u0301\u0300\u0306\u0302\u030c\u030a\u0308\u030b\u0303\u0307\u0338\u0327\u0328\u0304\u0335";
+
+/** @type {Record<string, string>} */
+const LETTERS = { ø: "o\u0338", Ø: "O\u0338", ł: "l\u0335", Ł: "L\u0335", đ: "d\u0335", Đ: "D\u0335" };
+
+/**
+ * The parts of a sort key that each sensitivity compares.
+ * @type {Record<string, number[] | undefined>}
+ */
+const LEVELS = { base: [0], accent: [0, 1], case: [0, 2], variant: [0, 1, 2] };
+
+/** @type {(method: string, what: string) => Error} */
+const refusal = (method, what) =>
+  new RangeError(`${method} does not support ${what}, because scripts have no locale data (Intl).`);
+
+/**
+ * @param {string} method
+ * @param {unknown} locales
+ * @param {object} [options]
+ * @param {string[]} [supported]
+ */
+function check(method, locales, options, supported = []) {
+  const locale = Array.isArray(locales) ? locales[0] : locales;
+  if (locale !== undefined && !/^en(-US)?$/i.test(locale)) throw refusal(method, `the locale '${locale}'`);
+  if (options === undefined) return;
+  for (const [name, value] of Object.entries(options)) {
+    if (value !== undefined && !supported.includes(name)) throw refusal(method, `the option '${name}'`);
+  }
+}
+
+/**
+ * Returns strings that order a text by its letters, by its accents, and by its case.
+ * @param {string} text
+ * @param {boolean} isNumeric
+ * @param {boolean} isStrict Whether characters whose order is unknown are refused.
+ */
+function sortKey(text, isNumeric, isStrict) {
+  let letters = "";
+  let accents = "";
+  let cases = "";
+  const decomposed = text.normalize("NFD").replace(/[øØłŁđĐ]/g, (letter) => LETTERS[letter]);
+  for (const part of isNumeric ? (decomposed.match(/\d+|[^]/gu) ?? []) : decomposed) {
+    const lower = part.toLowerCase();
+    const rank = ORDER.indexOf(lower);
+    if (isNumeric && part >= "0" && part < ":") {
+      const digits = part.replace(/^0+/, "");
+      letters += String.fromCharCode(ORDER.indexOf("0"), digits.length >>> 16, digits.length) + digits;
+    } else if (rank >= 0) {
+      letters += String.fromCharCode(rank);
+    } else if (ACCENTS.includes(part)) {
+      accents += String.fromCharCode(ACCENTS.indexOf(part) + 1);
+      continue;
+    } else if (part === "ß") {
+      letters += String.fromCharCode(ORDER.indexOf("s")).repeat(2);
+      accents += "\0\xff";
+      cases += "0";
+    } else if (isStrict) {
+      throw refusal("localeCompare", `the character '${part}' with a locale or options`);
+    } else {
+      letters += `\xff${lower}`;
+    }
+    accents += "\0";
+    cases += lower === part ? "0" : "1";
+  }
+  return [letters, accents, cases];
+}
+
+/**
+ * Sorting compares each text many times.
+ * @type {Map<string, string[]>}
+ */
+const sortKeys = new Map();
+const SORT_KEYS_MAX = 4096;
+const CACHED_LENGTH_MAX = 100;
+
+/** @type {typeof sortKey} */
+function cachedSortKey(text, isNumeric, isStrict) {
+  const id = `${+isNumeric}${+isStrict}${text}`;
+  let key = sortKeys.get(id);
+  if (key === undefined) {
+    key = sortKey(text, isNumeric, isStrict);
+    if (sortKeys.size === SORT_KEYS_MAX) sortKeys.clear();
+    if (text.length <= CACHED_LENGTH_MAX) sortKeys.set(id, key);
+  }
+  return key;
+}
+
+/**
+ * @this {string}
+ * @param {unknown} other
+ * @param {unknown} [locales]
+ * @param {{ numeric?: boolean, sensitivity?: string }} [options]
+ */
+function localeCompare(other, locales, options) {
+  const isStrict = locales !== undefined || options !== undefined;
+  if (isStrict) check("localeCompare", locales, options, ["numeric", "sensitivity"]);
+  const levels = LEVELS[options?.sensitivity ?? "variant"];
+  if (!levels) throw new RangeError(`'${options?.sensitivity}' is not a sensitivity.`);
+  const left = cachedSortKey(`${this}`, !!options?.numeric, isStrict);
+  const right = cachedSortKey(`${other}`, !!options?.numeric, isStrict);
+  for (const level of levels) {
+    if (left[level] !== right[level]) return left[level] < right[level] ? -1 : 1;
+  }
+  return 0;
+}
+
+/**
+ * @this {number | bigint}
+ * @param {unknown} [locales]
+ * @param {{ minimumFractionDigits?: number, maximumFractionDigits?: number }} [options]
+ */
+function formatNumber(locales, options = {}) {
+  check("toLocaleString", locales, options, ["minimumFractionDigits", "maximumFractionDigits"]);
+  const min = Math.floor(options.minimumFractionDigits ?? 0);
+  const max = Math.floor(options.maximumFractionDigits ?? Math.max(min, 3));
+  if (!(min >= 0 && min <= max && max <= 100)) throw new RangeError("The fraction digits are out of range.");
+  const value = this.valueOf();
+  const parts = /^-?(\d+)\.?(\d*)(?:e(.+))?$/.exec(String(value));
+  if (!parts) return String(value).replace("Infinity", "∞");
+
+  // Rounds the decimal digits, as Intl does. toFixed rounds the binary value.
+  const shift = Number(parts[3] ?? 0) - parts[2].length + max;
+  const scale = 10n ** BigInt(Math.abs(shift));
+  const exact = BigInt(parts[1] + parts[2]);
+  const digits = String(shift < 0 ? (exact + scale / 2n) / scale : exact * scale).padStart(max + 1, "0");
+  const point = digits.length - max;
+  const whole = digits.slice(0, point).replace(/\B(?=(\d{3})+$)/g, ",");
+  const fraction = digits.slice(point).replace(/0+$/, "").padEnd(min, "0");
+  return (value < 0 || Object.is(value, -0) ? "-" : "") + whole + (fraction && `.${fraction}`);
+}
+
+/**
+ * @this {Iterable<any>}
+ * @param {unknown[]} args
+ */
+function formatList(...args) {
+  return Array.from(this, (item) => item?.toLocaleString(...args) ?? "").join(",");
+}
+
+/** @param {Date} date */
+function dateText(date) {
+  const year = date.getFullYear();
+  return `${date.getMonth() + 1}/${date.getDate()}/${year > 0 ? year : 1 - year}`;
+}
+
+/** @param {Date} date */
+function timeText(date) {
+  const hours = date.getHours();
+  return `${hours % 12 || 12}${date.toTimeString().slice(2, 8)} ${hours < 12 ? "AM" : "PM"}`;
+}
+
+/** @type {Record<string, (date: Date) => string>} */
+const DATE_FORMATS = {
+  toLocaleString: (date) => `${dateText(date)}, ${timeText(date)}`,
+  toLocaleDateString: dateText,
+  toLocaleTimeString: timeText,
+};
+
+for (const [method, format] of Object.entries(DATE_FORMATS)) {
+  /** @type {(this: Date, locales?: unknown, options?: { timeZone?: string }) => string} */
+  const formatDate = function (locales, options) {
+    check(method, locales, options, options?.timeZone === "UTC" ? ["timeZone"] : []);
+    return Number.isNaN(this.getTime()) ? "Invalid Date" : format(this);
+  };
+  define(Date.prototype, { [method]: formatDate });
+}
+
+for (const method of /** @type {const} */ (["toLocaleLowerCase", "toLocaleUpperCase"])) {
+  const convert = String.prototype[method];
+  /** @type {(this: string, locales?: unknown) => string} */
+  const changeCase = function (locales) {
+    // Only these languages have case rules of their own.
+    if (/^(az|el|hy|lt|tr)\b/i.test(String(locales))) throw refusal(method, `the locale '${locales}'`);
+    return convert.call(this);
+  };
+  define(String.prototype, { [method]: changeCase });
+}
+
+define(String.prototype, { localeCompare });
+define(Number.prototype, { toLocaleString: formatNumber });
+define(BigInt.prototype, { toLocaleString: formatNumber });
+define(Array.prototype, { toLocaleString: formatList });
+define(Object.getPrototypeOf(Uint8Array.prototype), { toLocaleString: formatList });
