@@ -1,0 +1,109 @@
+using static Waverless.Scripts.Grants.DeclaredTypes;
+
+namespace Waverless.Scripts.Grants;
+
+/// <summary>Writes the TypeScript declarations of an app's grants.</summary>
+internal sealed class TypeScriptDeclarations(IReadOnlyList<BoundGrant> grants)
+{
+    private const string Keywords =
+        "arguments await break case catch class const continue debugger default delete do else enum eval "
+        + "export extends false finally for function if implements import in instanceof interface let new "
+        + "null package private protected public return static super switch this throw true try typeof var "
+        + "void while with yield";
+
+    private readonly DeclaredTypes _types = new(grants);
+
+    public string Write() =>
+        string.Join(
+            '\n',
+            [
+                "/** The functions that the host has granted. */",
+                "interface Grants {",
+                .. grants.Select(Method),
+                "}",
+                "",
+                "/** The types of the host's functions. */",
+                "declare namespace Host {",
+                .. _types.All.Select(type => $"  type {_types[type]} = {Definition(type)};"),
+                "}",
+                "",
+            ]
+        );
+
+    private string Method(BoundGrant grant)
+    {
+        HashSet<string> taken = [.. Keywords.Split(' ')];
+        var parameters = grant.Parameters.Select(
+            (parameter, index) =>
+            {
+                var name = Unique(Identifier(parameter.Name), taken);
+                return parameter.IsRest
+                    ? $"...{name}: {Of(parameter.Shape with { IsNullable = false })}"
+                    : $"{name}{(CanOmit(grant, index) ? "?" : "")}: {Of(parameter.Shape)}";
+            }
+        );
+        var result = grant.Result is { } value ? Of(value.Shape) : "void";
+        return $"  {(grant.Name == "new" ? "\"new\"" : grant.Name)}({string.Join(", ", parameters)}): Promise<{result}>;";
+    }
+
+    private string Of(JsonShape shape) =>
+        shape switch
+        {
+            { IsNullable: true } and not UnknownShape => Of(shape with { IsNullable = false })
+                + " | null",
+            ScalarShape scalar => scalar.TypeScript,
+            CollectionShape { Key: not null } map => $"{{ [key: string]: {Of(map.Item)} }}",
+            CollectionShape list => list.Item.IsNullable
+                ? $"({Of(list.Item)})[]"
+                : $"{Of(list.Item)}[]",
+            NamedShape named => $"Host.{_types[named.Type]}",
+            _ => "unknown",
+        };
+
+    private string Definition(NamedType type) =>
+        type switch
+        {
+            EnumType { IsFlags: true, IsText: true } => "string | 0",
+            EnumType { IsFlags: false, Values: not [] } values => string.Join(
+                " | ",
+                values
+                    .Values.Select(value =>
+                        value.Json.GetRawText() + (values.IsText ? "" : $" /* {value.Name} */")
+                    )
+                    .Distinct()
+            ),
+            ObjectType { Discriminator: { } name } owner => string.Join(
+                " | ",
+                Cases(owner, Key(name))
+            ),
+            ObjectType owner => Body(owner),
+            _ => "number",
+        };
+
+    private IEnumerable<string> Cases(ObjectType owner, string key)
+    {
+        foreach (var (type, tag) in owner.Cases)
+        {
+            var member = tag is { } value ? $"{key}: {value.GetRawText()}" : $"{key}?: undefined";
+            yield return $"({{ {member} }} & {(type.Cases is [] ? _types[type] : Body(type))})";
+        }
+
+        if (!owner.Type.IsAbstract && !owner.Cases.Exists(one => one.Type == owner))
+        {
+            yield return $"({{ {key}?: undefined }} & {Body(owner)})";
+        }
+    }
+
+    private string Body(ObjectType type)
+    {
+        var members =
+            from member in type.Members
+            let isOptional = _types.Outputs.Contains(type)
+                ? member.CanBeOmitted
+                : !member.IsRequired
+            select $"    {Key(member.JsonName)}{(isOptional ? "?" : "")}: {Of(member.Shape)};\n";
+        return $"{{\n{string.Concat(members)}{(type.IsOpen ? "    [key: string]: unknown;\n" : "")}  }}";
+    }
+
+    private static string Key(string name) => Identifier(name) == name ? name : Quote(name);
+}

@@ -1,0 +1,26 @@
+namespace Waverless.Scripts.Operations;
+
+/// <summary>Bounds what one call of a script can hold in the host.</summary>
+internal static class OperationLimits
+{
+    /// <summary>Operations and sleeps that have begun, and whose replies the script has not received.</summary>
+    internal const int PendingMax = 20_000;
+
+    /// <summary>Requests and grants that run at the same time. Later operations wait.</summary>
+    internal const int OverlappingMax = 64;
+
+    /// <summary>Arguments, unread replies and uncommitted messages.</summary>
+    internal const int BufferedBytesMax = 64 << 20;
+
+    /// <summary>Options of one operation, including a URL and headers.</summary>
+    internal const int OptionBytesMax = 256 << 10;
+
+    /// <summary>Grants of one app that still run after their invocation has ended.</summary>
+    internal const int AbandonedMax = 256;
+
+    /// <summary>Depth of a cascade from which each invocation can start only one more of its app.</summary>
+    internal const int FanOutDepthMax = 8;
+
+    /// <summary>Depth of a cascade at which a script can no longer start functions of its app.</summary>
+    internal const int LoopDepthMax = 100;
+}

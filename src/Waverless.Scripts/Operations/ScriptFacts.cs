@@ -1,0 +1,73 @@
+using System.Globalization;
+using Waverless.Invocations;
+using Waverless.Scripts.Languages;
+using Waverless.Wasm.Platform;
+
+namespace Waverless.Scripts.Operations;
+
+/// <summary>Describes an invocation and its settings to a script.</summary>
+internal static class ScriptFacts
+{
+    public static ScriptReply Invocation(OperationContext context) =>
+        Replies.Members(json =>
+        {
+            var (call, cause) = (context.Call, context.Event);
+            json.WriteString("id", call.Id.ToString(CultureInfo.InvariantCulture));
+            json.WriteString("app", call.Address.App);
+            json.WriteString("function", call.Address.Function);
+            json.WriteString(
+                "trigger",
+                call.IsBatch ? Replies.NameOf(cause!.Kind) : Replies.NameOf(call.Trigger)
+            );
+            json.WriteNumber("attempt", call.IsBatch ? cause!.Attempt : call.Attempt);
+            json.WriteString("partitionKey", CallKey.TextOf(call));
+            json.WriteString("user", GuestFacts.UserOf(call));
+            if (cause is not null)
+            {
+                json.WriteStartObject("event");
+                json.WriteString("id", cause.Id.ToString());
+                json.WriteString("kind", Replies.NameOf(cause.Kind));
+                json.WriteString(
+                    "key",
+                    cause.Key is { } key ? GuestArguments.Text(key.Span, "key") : null
+                );
+                json.WriteEndObject();
+            }
+        });
+
+    public static ScriptReply Request(OperationContext context) =>
+        (context.Call.IsBatch ? IncomingRequest.Of(context.Event!) : context.Call.HttpRequest)
+            is { } request
+            ? Replies.Members(json =>
+            {
+                json.WriteString("method", request.Method);
+                json.WriteString("path", request.Path);
+                json.WriteString("query", request.Query);
+                json.WriteHeaders(
+                    request.Headers.Where(header =>
+                        context.App.Permissions.Headers.Contains(header.Key)
+                    )
+                );
+            })
+            : Replies.Null;
+
+    public static ScriptReply Config(OperationContext context, ReadOnlySpan<byte> json) =>
+        Replies.Text(
+            context.App.Settings.Get(
+                context.Call.Function,
+                new OperationOptions(json, "name").Text("name")
+            )
+        );
+
+    public static ScriptReply Secret(OperationContext context, ReadOnlySpan<byte> json)
+    {
+        var name = new OperationOptions(json, "name").Text("name");
+        return Replies.Text(
+            context.App.Settings.GetSecret(context.Call.Function, name)
+                ?? throw new InvocationRefusedException(
+                    InvocationStatus.PermissionDenied,
+                    $"The script may not read the secret '{name}'. The host must add the name to 'secrets'."
+                )
+        );
+    }
+}

@@ -1,0 +1,212 @@
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Scripts.Languages;
+using Waverless.Timers;
+using Waverless.Wasm.Platform;
+
+namespace Waverless.Scripts.Operations;
+
+/// <summary>Starts other functions for a script: by calls, messages, jobs and timers.</summary>
+internal static class WorkOperations
+{
+    // Approximate memory of a recorded call, besides its result.
+    private const int CallBytes = 256;
+
+    public static async Task<ScriptReply> CallAsync(OperationContext context, Operation operation)
+    {
+        var options = new OperationOptions(
+            operation.Json,
+            "function",
+            "partitionKey",
+            "idempotencyKey",
+            "binary"
+        );
+        var (app, target) = (context.Call.Address.App, TargetOf(context, options));
+        if (target.App != app && !context.App.Permissions.MayCall(app, target))
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.PermissionDenied,
+                $"The script may not call '{target}' of another app. The host must allow it with AllowCalls."
+            );
+        }
+
+        var type =
+            options.Flag("binary") ? "application/octet-stream"
+            : operation.Body is [] ? null
+            : WebJson.MediaType;
+        context.Reserve(0);
+        var result = await context.Host.CallAsync(
+            target,
+            Payload.From(operation.Body, type),
+            options.FindText("idempotencyKey"),
+            options.FindText("partitionKey"),
+            context.Ending
+        );
+        if (!result.IsCompleted)
+        {
+            // The error of another app can quote its exceptions and data.
+            var isVisible = target.App == app || result.Status == InvocationStatus.BadPayload;
+            throw new PlatformException(
+                GuestCalls.FailureOf(
+                    isVisible
+                        ? result
+                        : result with
+                        {
+                            Error = $"The call of '{target}' ended with {result.Status}.",
+                        }
+                )
+            );
+        }
+
+        // A transaction records the result for its next run.
+        context.Keep(
+            context.Call.Function.Commit == CommitMode.Immediate
+                ? 0
+                : CallBytes + result.Body.Length
+        );
+        return Replies.Members(
+            json =>
+            {
+                json.WriteNumber("status", result.HttpStatus);
+                json.WriteString("contentType", result.ContentType);
+            },
+            result.Body
+        );
+    }
+
+    public static async Task<ScriptReply> SendAsync(OperationContext context, Operation operation)
+    {
+        var options = new OperationOptions(
+            operation.Json,
+            "function",
+            "delay",
+            "partitionKey",
+            "binary"
+        );
+        var target = ReceiverOf(context, options);
+        var job = new JobOptions
+        {
+            Delay = options.FindDuration("delay") ?? TimeSpan.Zero,
+            PartitionKey = options.FindText("partitionKey"),
+            IsJson = !options.Flag("binary") && operation.Body is not [],
+        };
+        context.Loops.CheckMessage(target, isDelayed: job.Delay > TimeSpan.Zero);
+        var (function, batch) = (target.ToString(), new KvBatch());
+        var id =
+            operation.Kind == OperationKind.Job
+                ? context.Host.NewJobId(function, job, operation.Body)
+                : null;
+        _ = id is null
+            ? batch.Enqueue(function, operation.Body, job.ToMessage())
+            : batch.EnqueueJob(id, function, operation.Body, job);
+        if (await context.WriteAsync(batch))
+        {
+            // The transaction holds the payloads, and limits only their number.
+            operation.ReservedBytes = 0;
+        }
+
+        return Replies.Text(id);
+    }
+
+    public static async Task<ScriptReply> SetTimerAsync(
+        OperationContext context,
+        Operation operation
+    )
+    {
+        var options = new OperationOptions(
+            operation.Json,
+            "name",
+            "function",
+            "delay",
+            "every",
+            "cron",
+            "binary"
+        );
+        var (target, delay) = (ReceiverOf(context, options), options.FindDuration("delay"));
+        if (target.App != context.Call.Address.App)
+        {
+            throw PlatformException.InvalidArgument(
+                $"A timer cannot start '{target}' of another app. Send a message with a delay."
+            );
+        }
+
+        var when = (delay, options.FindDuration("every"), options.FindText("cron")) switch
+        {
+            ({ } once, null, null) => FunctionTimer.Once(context.App.Time.GetUtcNow() + once),
+            (null, { } every, null) => FunctionTimer.Every(every),
+            (null, null, { } cron) => FunctionTimer.ByCron(cron),
+            _ => throw PlatformException.InvalidArgument(
+                "A timer takes one of 'delay', 'every' and 'cron'."
+            ),
+        };
+        if (delay is null)
+        {
+            context.Loops.Refuse("sets a repeating timer");
+        }
+
+        context.Loops.CheckMessage(target, isDelayed: true);
+        await context.WriteAsync(
+            new KvBatch().SetTimer(
+                new NamedTimer(options.Text("name"), target.Function, when)
+                {
+                    Payload = operation.Body,
+                }
+            )
+        );
+        return Replies.Null;
+    }
+
+    public static async Task<ScriptReply> DeleteTimerAsync(
+        OperationContext context,
+        Operation operation
+    )
+    {
+        var name = new OperationOptions(operation.Json, "name").Text("name");
+        if (!context.Call.Function.Sends.Any(target => target.App == context.Call.Address.App))
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.PermissionDenied,
+                $"The script may not delete the timer '{name}'. The host must add its function to 'sends'."
+            );
+        }
+
+        await context.WriteAsync(new KvBatch().DeleteTimer(name));
+        return Replies.Null;
+    }
+
+    public static ScriptReply ReportProgress(OperationContext context, ReadOnlySpan<byte> json)
+    {
+        var options = new OperationOptions(json, "value", "text");
+        context.Host.ReportProgress(
+            options.Number("value") is >= 0 and <= 1 and var value
+                ? value
+                : throw PlatformException.InvalidArgument("The progress must be from 0 to 1."),
+            options.FindText("text")
+        );
+        return Replies.Null;
+    }
+
+    // The node's own check would reveal which functions other apps have, and does not cover timers.
+    private static FunctionAddress ReceiverOf(OperationContext context, OperationOptions options) =>
+        TargetOf(context, options) is var target && context.Call.Function.Sends.Contains(target)
+            ? target
+            : throw new InvocationRefusedException(
+                InvocationStatus.PermissionDenied,
+                $"'{context.Call.Address}' may not start '{target}'. The host must add it to 'sends'."
+            );
+
+    private static FunctionAddress TargetOf(OperationContext context, OperationOptions options)
+    {
+        var name = options.Text("function");
+        return
+            FunctionAddress.TryParse(name, out var address)
+            || FunctionAddress.TryParse($"{context.Call.Address.App}/{name}", out address)
+            ? address
+            : throw PlatformException.InvalidArgument(
+                $"'{name}' is not a function; expected 'app/function', or a name in the same app."
+            );
+    }
+}
