@@ -128,9 +128,6 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// <summary>Whether a replay is refused if it would lack headers, a user or a partition key.</summary>
     internal bool ReplayNeedsCaller { get; init; }
 
-    /// <summary>Whether messages to functions of the same app need no entry in <c>sends</c>.</summary>
-    internal bool CanSendWithinApp { get; init; }
-
     /// <summary>Names of the functions that cannot read their payload.</summary>
     internal ImmutableHashSet<string> WithoutPayload { get; init; } = [];
 

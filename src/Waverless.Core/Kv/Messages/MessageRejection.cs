@@ -100,11 +100,7 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
                 : ValidateSize(found, target, payloadBytes);
         }
 
-        if (
-            sender is not null
-            && !sender.Manifest.Sends.Contains(target)
-            && !(sender.App.Traits.CanSendWithinApp && target.App == sender.Address.App)
-        )
+        if (sender is not null && !sender.Manifest.Sends.Contains(target))
         {
             return new MessageRejection(
                 InvocationStatus.PermissionDenied,
