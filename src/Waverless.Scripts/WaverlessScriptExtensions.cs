@@ -1,7 +1,10 @@
 using Microsoft.Extensions.Options;
 using Waverless.Hosting;
+using Waverless.Runtime;
 using Waverless.Scripts;
+using Waverless.Scripts.Running;
 using Waverless.Scripts.Sandboxes;
+using Waverless.Scripts.Usage;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -37,5 +40,12 @@ public static class WaverlessScriptExtensions
         services.AddSingleton<IConfigureOptions<ScriptOptions>, ScriptOptionsSetup>();
         services.AddSingleton<IValidateOptions<ScriptOptions>, ScriptOptionsSetup>();
         services.AddOptions<ScriptOptions>().ValidateOnStart();
+        services.AddSingleton<UsageLedger>();
+        services.AddSingleton<IScriptUsage>(provider => provider.GetRequiredService<UsageLedger>());
+        services.AddSingleton<ScriptRuntime>();
+        services.AddSingleton<IFunctionRuntime>(provider =>
+            provider.GetRequiredService<ScriptRuntime>()
+        );
+        services.AddHostedService(provider => provider.GetRequiredService<ScriptRuntime>());
     }
 }

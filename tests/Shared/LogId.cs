@@ -139,6 +139,10 @@ internal static class LogId
     public const int RequestSettingsDiffer = 4071;
     public const int OwnersAreFixed = 4072;
     public const int LokiRefused = 7000;
+    public const int ScriptEngineFailed = 7010;
+    public const int ScriptNotPrepared = 7011;
+    public const int ScriptUsageLost = 7012;
+    public const int ScriptQuotaFailed = 7013;
 
     /// <summary>Returns the name of an id's constant, or the number if there is no constant.</summary>
     public static string NameOf(int id) =>

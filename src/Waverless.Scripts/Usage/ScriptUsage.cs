@@ -1,0 +1,77 @@
+namespace Waverless.Scripts;
+
+/// <summary>The resources that the scripts of an app have used, in all versions and on all nodes.</summary>
+public readonly record struct ScriptUsage
+{
+    /// <summary>
+    /// Number of calls, including failed ones. Each attempt of an event counts. A rerun after a commit
+    /// conflict and a call that a quota has refused do not.
+    /// </summary>
+    public long Calls { get; init; }
+
+    /// <summary>Number of calls in which the script failed, timed out or was cancelled.</summary>
+    public long Failures { get; init; }
+
+    /// <summary>
+    /// Processor time in sandboxes, including preparations, failed calls and reruns. Waiting and the code
+    /// of grants do not count.
+    /// </summary>
+    public TimeSpan ProcessorTime { get; init; }
+
+    /// <summary>The part of <see cref="ProcessorTime"/> for compiling and initializing.</summary>
+    public TimeSpan PreparationTime { get; init; }
+
+    /// <summary>Bytes that functions have received as input.</summary>
+    public long InputBytes { get; init; }
+
+    /// <summary>Bytes that functions have returned.</summary>
+    public long OutputBytes { get; init; }
+
+    /// <summary>Bytes that functions have read from and written to the store.</summary>
+    public long StoreBytes { get; init; }
+
+    /// <summary>Bytes of outbound HTTP requests and their responses.</summary>
+    public long HttpBytes { get; init; }
+
+    /// <summary>Bytes that functions have logged.</summary>
+    public long LogBytes { get; init; }
+
+    /// <summary>Bytes of the arguments and results of grants, nested calls and messages.</summary>
+    public long CallBytes { get; init; }
+
+    /// <summary>Returns the sum, for example of the apps of one tenant.</summary>
+    /// <param name="left">The first usage.</param>
+    /// <param name="right">The second usage.</param>
+    public static ScriptUsage operator +(ScriptUsage left, ScriptUsage right) =>
+        new()
+        {
+            Calls = left.Calls + right.Calls,
+            Failures = left.Failures + right.Failures,
+            ProcessorTime = left.ProcessorTime + right.ProcessorTime,
+            PreparationTime = left.PreparationTime + right.PreparationTime,
+            InputBytes = left.InputBytes + right.InputBytes,
+            OutputBytes = left.OutputBytes + right.OutputBytes,
+            StoreBytes = left.StoreBytes + right.StoreBytes,
+            HttpBytes = left.HttpBytes + right.HttpBytes,
+            LogBytes = left.LogBytes + right.LogBytes,
+            CallBytes = left.CallBytes + right.CallBytes,
+        };
+
+    /// <summary>Returns the usage between two readings, for example in a billing period.</summary>
+    /// <param name="left">The first usage.</param>
+    /// <param name="right">The second usage.</param>
+    public static ScriptUsage operator -(ScriptUsage left, ScriptUsage right) =>
+        new()
+        {
+            Calls = left.Calls - right.Calls,
+            Failures = left.Failures - right.Failures,
+            ProcessorTime = left.ProcessorTime - right.ProcessorTime,
+            PreparationTime = left.PreparationTime - right.PreparationTime,
+            InputBytes = left.InputBytes - right.InputBytes,
+            OutputBytes = left.OutputBytes - right.OutputBytes,
+            StoreBytes = left.StoreBytes - right.StoreBytes,
+            HttpBytes = left.HttpBytes - right.HttpBytes,
+            LogBytes = left.LogBytes - right.LogBytes,
+            CallBytes = left.CallBytes - right.CallBytes,
+        };
+}

@@ -1,0 +1,186 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Text;
+using Waverless.Kv;
+
+namespace Waverless.Scripts.Usage;
+
+/// <summary>Keeps one total per app in the system area of the metadata partition.</summary>
+/// <remarks>
+/// Each commit also stores its sequence number under the writer's own key. A commit whose outcome is unknown
+/// can therefore be repeated without counting twice.
+/// </remarks>
+internal sealed class UsageStore(IStorageEngine engine, TimeProvider time)
+{
+    private const string Prefix = "scripts/usage/";
+    private const byte Format = 1;
+    private const int RecordBytes = 1 + (10 * sizeof(long));
+
+    private static readonly PartitionId Partition = new(PartitionId.MetadataApp, 0);
+
+    private readonly KvKey _writer = $"scripts/writers/{Guid.NewGuid():N}";
+
+    public async Task<ScriptUsage> ReadAsync(string app, CancellationToken ct) =>
+        Decode((await GetAsync(Prefix + app, ct)).Value.Span);
+
+    public async Task<Dictionary<string, ScriptUsage>> ReadAllAsync(CancellationToken ct)
+    {
+        var (all, range) = (new Dictionary<string, ScriptUsage>(), KvRange.Prefix(Prefix));
+        for (KvKey? next = range.From; next is { } from; )
+        {
+            var page = await engine.ScanAsync(
+                Partition,
+                range.ContinueAt(from),
+                ReadOptions.System,
+                ct
+            );
+            foreach (var entry in page.Entries)
+            {
+                all[Encoding.UTF8.GetString(entry.Key.Span[Prefix.Length..])] = Decode(
+                    entry.Value.Span
+                );
+            }
+
+            next = page.Next;
+        }
+
+        return all;
+    }
+
+    /// <summary>Adds usage once, and returns the new totals. Sequence numbers must rise.</summary>
+    public async Task<ScriptUsage[]> AddAsync(
+        long sequence,
+        IReadOnlyList<(string App, ScriptUsage Usage)> added,
+        CancellationToken ct
+    )
+    {
+        while (true)
+        {
+            ct.ThrowIfCancellationRequested();
+            var writer = await GetAsync(_writer, ct);
+            var records = await Task.WhenAll(added.Select(one => GetAsync(Prefix + one.App, ct)));
+            var totals = Array.ConvertAll(records, record => Decode(record.Value.Span));
+            if (writer.Read.Found && BitConverter.ToInt64(writer.Value.Span) >= sequence)
+            {
+                return totals;
+            }
+
+            var commit = new Commit();
+            for (var index = 0; index < totals.Length; index++)
+            {
+                if (added[index].Usage != default)
+                {
+                    records[index].Replace(commit, Encode(totals[index] += added[index].Usage));
+                }
+            }
+
+            writer.Replace(commit, BitConverter.GetBytes(sequence));
+            if (added.All(one => one.Usage == default) || await TryCommitAsync(commit, ct))
+            {
+                return totals;
+            }
+        }
+    }
+
+    public Task DeleteAsync(string app, CancellationToken ct) => DeleteKeyAsync(Prefix + app, ct);
+
+    /// <summary>Deletes the writer's key. No commit may be in doubt.</summary>
+    public Task CloseAsync(CancellationToken ct) => DeleteKeyAsync(_writer, ct);
+
+    private static byte[] Encode(in ScriptUsage usage)
+    {
+        ReadOnlySpan<long> values =
+        [
+            usage.Calls,
+            usage.Failures,
+            usage.ProcessorTime.Ticks,
+            usage.PreparationTime.Ticks,
+            usage.InputBytes,
+            usage.OutputBytes,
+            usage.StoreBytes,
+            usage.HttpBytes,
+            usage.LogBytes,
+            usage.CallBytes,
+        ];
+        var bytes = new byte[RecordBytes];
+        bytes[0] = Format;
+        for (var index = 0; index < values.Length; index++)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(
+                bytes.AsSpan(1 + (index * sizeof(long))),
+                values[index]
+            );
+        }
+
+        return bytes;
+    }
+
+    private static ScriptUsage Decode(ReadOnlySpan<byte> bytes) =>
+        bytes switch
+        {
+            [] => default,
+            [Format, ..] and { Length: RecordBytes } => new()
+            {
+                Calls = At(bytes, 0),
+                Failures = At(bytes, 1),
+                ProcessorTime = new(At(bytes, 2)),
+                PreparationTime = new(At(bytes, 3)),
+                InputBytes = At(bytes, 4),
+                OutputBytes = At(bytes, 5),
+                StoreBytes = At(bytes, 6),
+                HttpBytes = At(bytes, 7),
+                LogBytes = At(bytes, 8),
+                CallBytes = At(bytes, 9),
+            },
+            _ => throw new StorageException(
+                StorageError.NewerFormat,
+                "The usage of scripts has an unknown format. Update this node to the release that stored it."
+            ),
+        };
+
+    private static long At(ReadOnlySpan<byte> bytes, int index) =>
+        BinaryPrimitives.ReadInt64LittleEndian(bytes[(1 + (index * sizeof(long)))..]);
+
+    private async Task<Record> GetAsync(KvKey key, CancellationToken ct)
+    {
+        var into = new ArrayBufferWriter<byte>(RecordBytes);
+        var read = await engine.GetAsync(Partition, key, ReadOptions.System, into, ct);
+        return new(key, read, into.WrittenMemory);
+    }
+
+    private Task<bool> DeleteKeyAsync(KvKey key, CancellationToken ct)
+    {
+        var commit = new Commit();
+        commit.Delete(key.Span, KeyArea.System);
+        return TryCommitAsync(commit, ct);
+    }
+
+    private async Task<bool> TryCommitAsync(Commit commit, CancellationToken ct)
+    {
+        commit.Stamp(default, time.GetUtcNow().ToUnixTimeMilliseconds(), 0);
+        var result = await engine.CommitAsync(Partition, commit, ct);
+        return result.Status is CommitStatus.Committed or CommitStatus.ConditionFailed
+            ? result.IsCommitted
+            : throw new StorageException(
+                StorageError.Unavailable,
+                $"Storing the usage of scripts failed: {result.Reason ?? $"{result.Status}"}"
+            );
+    }
+
+    private readonly record struct Record(KvKey Key, KvRead Read, ReadOnlyMemory<byte> Value)
+    {
+        public void Replace(Commit commit, byte[] value)
+        {
+            if (Read.Found)
+            {
+                commit.RequireRevision(Key.Span, Read.Number, KeyArea.System);
+            }
+            else
+            {
+                commit.RequireAbsent(Key.Span, KeyArea.System);
+            }
+
+            commit.Put(Key.Span, value, KeyArea.System);
+        }
+    }
+}
