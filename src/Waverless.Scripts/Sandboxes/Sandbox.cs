@@ -19,11 +19,15 @@ internal sealed class Sandbox(
     SandboxBudget.Lease? lease
 ) : IDisposable
 {
+    /// <summary>Maximum depth of calls from imports. Unwinding takes quadratic time in the depth.</summary>
+    internal const int NestingMax = 128;
+
     private const int OutputLengthMax = 4_096;
 
     private EngineInstance? _instance;
     private Exception? _failure;
     private Step _step;
+    private int _nesting;
     private bool _isRunning;
     private bool _wasGrowthRefused;
     private bool _isDisposed;
@@ -94,8 +98,14 @@ internal sealed class Sandbox(
             throw Mismatch(function);
         }
 
+        if (_nesting == NestingMax)
+        {
+            Fail(StackExhausted());
+        }
+
         ThrowIfFailed();
         var activity = _isRunning ? null : Enter();
+        _nesting++;
         try
         {
             // Wasmtime needs a valid address even for no values.
@@ -107,6 +117,7 @@ internal sealed class Sandbox(
         }
         finally
         {
+            _nesting--;
             Exit(activity);
         }
 
@@ -252,6 +263,9 @@ internal sealed class Sandbox(
         return Instance.Memory.TryGrow((int)bytes) ? true : throw LinearMemory.Exhausted();
     }
 
+    private static GuestFaultException StackExhausted() =>
+        new(InvocationStatus.StackExhausted, "The script has overflowed its stack. Recurse less.");
+
     private static ArgumentException Mismatch(SandboxFunction function) =>
         new($"The call does not fit '{function.Name}', which is {function.Signature}.");
 
@@ -316,10 +330,7 @@ internal sealed class Sandbox(
     private GuestFaultException Explain(NativeFailure failure) =>
         failure.Code == TrapCode.StackOverflow
         || (failure.Code == TrapCode.MemoryOutOfBounds && Instance.HasStackOverflowed)
-            ? new(
-                InvocationStatus.StackExhausted,
-                "The script has overflowed its stack. Recurse less."
-            )
+            ? StackExhausted()
         : WasGrowthRefused ? settings.OutOfMemory()
         : new(InvocationStatus.Trapped, $"The script's engine has trapped: {failure.Cause}.");
 }

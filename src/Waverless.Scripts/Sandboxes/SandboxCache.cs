@@ -62,14 +62,14 @@ internal sealed partial class SandboxCache(WasmOptions options, TimeProvider tim
         );
 
     [LoggerMessage(
-        7000,
+        7005,
         LogLevel.Warning,
         "The entry {Name} in the cache of scripts cannot be used ({Reason}). It is created again."
     )]
     private static partial void LogDamaged(ILogger logger, string name, string reason);
 
     [LoggerMessage(
-        7001,
+        7006,
         LogLevel.Warning,
         "The cache of scripts {Folder} cannot be used ({Reason}). Scripts start more slowly."
     )]
