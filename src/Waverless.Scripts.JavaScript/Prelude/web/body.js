@@ -12,6 +12,12 @@ import { brand, isObject, tagOf, toBytes, unsupported } from "./webidl.js";
  */
 const unread = new WeakMap();
 
+/**
+ * The content encoding of each received body that is compressed, and therefore cannot be read.
+ * @type {WeakMap<BodyHandle, string>}
+ */
+export const compressed = new WeakMap();
+
 /** The value of `body`. A script can pass it to another request or response, or discard it. */
 class BodyHandle {
   async cancel() {
@@ -30,6 +36,10 @@ brand(BodyHandle);
 
 /** @type {(body: BodyHandle | null) => Content} */
 function peek(body) {
+  if (body && compressed.has(body)) {
+    const fix = "Request the body without compression, which is the default.";
+    throw unsupported(`A response with 'Content-Encoding: ${compressed.get(body)}'`, fix);
+  }
   const content = body && unread.get(body);
   if (content !== undefined) return content;
   throw new TypeError("The body has already been read. To read it twice, call clone() first.");

@@ -1,6 +1,7 @@
 // Each call of a method writes one entry to the app's log.
+import { framesOf } from "../errors.js";
 import { log } from "../host.js";
-import { framesOf, inspect } from "./inspect.js";
+import { inspect } from "./inspect.js";
 import { isObject } from "./webidl.js";
 
 // Values of LogLevel in .NET.
@@ -132,7 +133,7 @@ export const console = {
     if (!condition) write(ERROR, titled("Assertion failed", values));
   },
   trace(...values) {
-    write(INFORMATION, [titled("Trace", values), ...framesOf(new Error())].join("\n"));
+    write(INFORMATION, [titled("Trace", values), ...framesOf(new Error().stack)].join("\n"));
   },
   dir(value, options) {
     write(INFORMATION, inspect(value, options?.depth === null ? Infinity : options?.depth));

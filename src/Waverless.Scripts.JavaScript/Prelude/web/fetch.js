@@ -107,7 +107,7 @@ export class Request extends Body {
   }
 
   clone() {
-    return new Request(this, { body: copy(this.body) });
+    return new Request(this, { method: this.method, body: copy(this.body) });
   }
 }
 
@@ -118,6 +118,7 @@ export async function fetch(/** @type {unknown} */ input, init = {}) {
   const { method, headers, signal, redirect, cache } = request;
   signal.throwIfAborted();
   if (!headers.has("accept")) headers.set("accept", "*/*");
+  if (!headers.has("accept-encoding")) headers.set("accept-encoding", "identity");
   if (cache !== "default" && !headers.has("cache-control")) {
     headers.set("cache-control", cache === "no-cache" ? "max-age=0" : "no-cache");
   }

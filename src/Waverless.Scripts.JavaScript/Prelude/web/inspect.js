@@ -1,4 +1,5 @@
 // Describes any value for the log. Getters of the script's objects are not called.
+import { framesOf } from "../errors.js";
 import { isObject, shown, tagOf } from "./webidl.js";
 
 const DEPTH_MAX = 6;
@@ -113,7 +114,7 @@ function property(value, key, walk) {
  */
 function titleOf(value, name) {
   if (value instanceof Error) {
-    return [Error.prototype.toString.call(value), ...framesOf(value)].join("\n");
+    return [Error.prototype.toString.call(value), ...framesOf(value.stack)].join("\n");
   }
   if (value instanceof Date) return Number.isNaN(+value) ? "Invalid Date" : value.toISOString();
   if (value instanceof RegExp) return String(value);
@@ -125,6 +126,3 @@ function titleOf(value, name) {
   const box = [Number, String, Boolean, BigInt, Symbol].find((type) => value instanceof type);
   return box && `[${name}: ${inspect(Reflect.apply(box.prototype.valueOf, value, []))}]`;
 }
-
-/** @type {(error: Error) => string[]} */
-export const framesOf = (error) => String(error.stack).match(/^ +at .*/gm) ?? [];

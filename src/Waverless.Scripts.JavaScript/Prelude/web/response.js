@@ -1,5 +1,5 @@
 import { stringify } from "../json.js";
-import { Body, copy, refuseOtherOptions, wrap } from "./body.js";
+import { Body, compressed, copy, refuseOtherOptions, wrap } from "./body.js";
 import { Headers, immutableHeaders } from "./headers.js";
 import { URL } from "./url.js";
 import { brand, toOptions } from "./webidl.js";
@@ -21,7 +21,11 @@ export class Response extends Body {
       const { status, statusText, url, redirected, headers } = json;
       const isEmpty = method === "HEAD" || STATUSES_WITHOUT_BODY.includes(status);
       const response = new Response(isEmpty ? null : wrap(body), { headers });
-      response.#head = { status, statusText: statusText ?? "", url, redirected, type: "basic" };
+      response.#head = { status, statusText, url, redirected, type: "basic" };
+      const encoding = response.headers.get("content-encoding") ?? "";
+      if (response.body && body.length && /\b(gzip|deflate|br|zstd|compress)\b/i.test(encoding)) {
+        compressed.set(response.body, encoding);
+      }
       immutableHeaders.add(response.headers);
       return response;
     };

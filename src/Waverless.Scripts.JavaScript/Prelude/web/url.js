@@ -62,7 +62,7 @@ export class URL {
   // The query is written when it is read, so that adding many parameters takes linear time.
   #isQueryStale = false;
 
-  constructor(/** @type {unknown} */ input, /** @type {unknown} */ base) {
+  constructor(/** @type {unknown} */ input, /** @type {unknown} */ base = undefined) {
     this.#url = parse(input, base);
   }
 
