@@ -28,7 +28,11 @@ interface ScriptServices {
   /** Sends a message to a function. */
   send(name: string, input?: unknown, options?: { delay?: number; partitionKey?: string }): Promise<void>;
   /** Starts a function as a job, and returns the job's id. */
-  startJob(name: string, input?: unknown, options?: { delay?: number; partitionKey?: string }): Promise<string>;
+  startJob(
+    name: string,
+    input?: unknown,
+    options?: { delay?: number; partitionKey?: string },
+  ): Promise<string>;
   /** Stored timers, which outlive the call. */
   readonly timers: {
     /** Creates or replaces a timer that calls the function `target`. */
@@ -90,9 +94,17 @@ declare class ExactNumber {
   readonly text: string;
 }
 
-declare function setTimeout<A extends unknown[]>(callback: (...args: A) => void, ms?: number, ...args: A): number;
+declare function setTimeout<A extends unknown[]>(
+  callback: (...args: A) => void,
+  ms?: number,
+  ...args: A
+): number;
 declare function setTimeout(callback: (value: void) => void, ms?: number): number;
-declare function setInterval<A extends unknown[]>(callback: (...args: A) => void, ms?: number, ...args: A): number;
+declare function setInterval<A extends unknown[]>(
+  callback: (...args: A) => void,
+  ms?: number,
+  ...args: A
+): number;
 declare function clearTimeout(id?: number): void;
 declare function clearInterval(id?: number): void;
 declare function queueMicrotask(callback: () => void): void;

@@ -74,7 +74,9 @@ const store = {
 
 /** @type {(operation: string, name: string, input: unknown, options: unknown) => ReturnType<typeof begin>} */
 const invoke = (operation, name, input, options) =>
-  begin(operation, withOptions({ function: name }, options), stringify(input));
+  input instanceof Uint8Array && operation !== "timer.set"
+    ? begin(operation, withOptions({ function: name, binary: true }, options), input)
+    : begin(operation, withOptions({ function: name }, options), stringify(input));
 
 /** @type {ScriptInvocation | undefined} */
 let invocation;
@@ -91,7 +93,8 @@ export const context = {
   },
   get request() {
     const json = request ? undefined : ask("request").json;
-    if (json) request = { ...json, headers: new Headers(json.headers), query: new URLSearchParams(json.query) };
+    if (json)
+      request = { ...json, headers: new Headers(json.headers), query: new URLSearchParams(json.query) };
     return request;
   },
   config: (name) => ask("config", { name }).json ?? undefined,
@@ -136,7 +139,11 @@ export function addGrants(names) {
   for (const name of names) {
     /** @param {unknown[]} args */
     const value = async (...args) => {
-      const { body } = await begin("grant", { name }, stringify(args.includes(undefined) ? { ...args } : args));
+      const { body } = await begin(
+        "grant",
+        { name },
+        stringify(args.includes(undefined) ? { ...args } : args),
+      );
       return body.length === 0 ? undefined : parse(body);
     };
     Object.defineProperty(context, name, { value, enumerable: true });

@@ -1,4 +1,5 @@
 import { define, natives } from "./natives.js";
+import { inspect } from "./web/inspect.js";
 
 const CAUSES_MAX = 8;
 const HIDDEN_FRAME = /\((\/prelude\/.*|native|missing)\)$|^ {4}at <input>/;
@@ -85,7 +86,7 @@ function describe(thrown) {
       const name = thrown.name === "Error" ? thrown.constructor.name || "Error" : thrown.name;
       return thrown.message ? `${name}: ${thrown.message}` : String(name);
     }
-    return `Uncaught ${typeof thrown === "object" ? JSON.stringify(thrown) : String(thrown)}`;
+    return `Uncaught ${typeof thrown === "string" ? thrown : inspect(thrown)}`;
   } catch {
     return "Uncaught object that cannot be converted to text";
   }
@@ -152,7 +153,9 @@ export function watchParser(isParsing) {
  */
 function recordPosition(error, [site]) {
   if (site) {
-    define(error, { stack: `    at ${site.getFileName()}:${site.getLineNumber()}:${site.getColumnNumber()}` });
+    define(error, {
+      stack: `    at ${site.getFileName()}:${site.getLineNumber()}:${site.getColumnNumber()}`,
+    });
   }
   return "";
 }

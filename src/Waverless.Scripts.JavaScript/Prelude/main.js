@@ -12,7 +12,12 @@ export { addGrants } from "./context.js";
 export { reportError, watchParser } from "./errors.js";
 export { resume } from "./host.js";
 export { parseExact } from "./json.js";
-export const { rejections } = natives;
+
+/**
+ * The rejected promises without a handler, each after its reason. The host adds and removes the entries.
+ * @type {Record<number, [unknown, Promise<never>]>}
+ */
+export const rejections = Object.create(null);
 
 define(globalThis, {
   ...web,
@@ -56,6 +61,8 @@ export function watchEvaluation(promise, namespace) {
   exported = namespace;
   evaluation = promise.then(() => (evaluation = undefined), reportError);
 }
+
+export const isEvaluating = () => evaluation !== undefined;
 
 /** @param {Record<string, unknown>} owner */
 function functionsOf(owner) {
@@ -154,5 +161,12 @@ export function rejectInput(error) {
  * @param {boolean} hasEnded
  */
 export function checkRejections(hasEnded) {
-  if (hasEnded || !isWaiting()) reportError(Object.values(rejections)[0], "Unhandled promise rejection: ");
+  if (!hasEnded && isWaiting()) return;
+  const [first] = Object.values(rejections);
+  if (first) reportError(first[0], "Unhandled promise rejection: ");
+}
+
+/** @param {string} message */
+export function throwTypeError(message) {
+  throw new TypeError(message);
 }

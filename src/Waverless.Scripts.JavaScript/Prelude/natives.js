@@ -11,7 +11,6 @@
  * @property {(name: string, json: string, bytes?: Uint8Array) => Uint8Array} web
  * @property {(result?: Bytes) => void} finish
  * @property {(kind: string, message: string, stack: string, code?: string) => void} fail
- * @property {Record<number, unknown>} rejections Reasons of rejected promises without a handler.
  */
 
 /** @typedef {string | Uint8Array} Bytes A string stands for its UTF-8. */

@@ -36,6 +36,9 @@ internal readonly record struct ScriptStep(
     ScriptFailure? Failure = null
 )
 {
+    /// <summary>Whether the output is the body of a response instead of JSON.</summary>
+    public bool IsRaw { get; init; }
+
     public static ScriptStep Waiting => default;
 
     /// <summary>Returns the step in which the function has returned.</summary>

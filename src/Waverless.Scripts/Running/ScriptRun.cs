@@ -21,6 +21,7 @@ internal sealed class ScriptRun(
     private const int StepsPerTurn = 32;
 
     private int _steps;
+    private bool _isRaw;
 
     private ScriptRuntime Runtime => app.Runtime;
 
@@ -91,7 +92,10 @@ internal sealed class ScriptRun(
         }
 
         result = await operations.EndAsync(result);
-        result = result.IsCompleted ? ScriptOutcome.WithContentType(result, call) : Report(result);
+        result =
+            !result.IsCompleted ? Report(result)
+            : _isRaw ? result
+            : ScriptOutcome.WithContentType(result, call);
         var used = new ScriptUsage
         {
             Calls = host is InvocationHost { IsRerun: true } ? 0 : 1,
@@ -123,6 +127,7 @@ internal sealed class ScriptRun(
             if (step.State == ScriptState.Returned)
             {
                 output ??= step.Output;
+                _isRaw = step.IsRaw;
             }
 
             // Work that was not awaited can start more work or fail, so the call continues until it ends.

@@ -53,7 +53,7 @@ internal static class SandboxWasi
         return WasiErrno.Success;
     }
 
-    private static WasiErrno GetTime(Sandbox sandbox, Span<RawValue> values)
+    public static WasiErrno GetTime(Sandbox sandbox, Span<RawValue> values)
     {
         var clock = (uint)values[0].I32;
         if (clock > WasiClock.Monotonic)

@@ -1,0 +1,63 @@
+using System.Text;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Scripts.Grants;
+using Waverless.Scripts.JavaScript.Engine;
+using Waverless.Scripts.JavaScript.Modules;
+using Waverless.Scripts.JavaScript.Running;
+using Waverless.Scripts.Languages;
+using Waverless.Scripts.Sandboxes;
+
+namespace Waverless.Scripts.JavaScript;
+
+/// <summary>Runs ES modules with QuickJS.</summary>
+internal sealed class JavaScriptLanguage(IServiceProvider services) : IScriptLanguage
+{
+    private EngineImage? _engine;
+
+    public string Name => "javascript";
+
+    public IReadOnlyList<string> EntryFiles { get; } = [ModuleFiles.Entry];
+
+    public async Task StartAsync(CancellationToken ct) =>
+        _engine = await EngineImage.LoadAsync(services.GetRequiredService<SandboxHost>(), ct);
+
+    public async Task<IPreparedScript> PrepareAsync(
+        ScriptPreparation preparation,
+        CancellationToken ct
+    )
+    {
+        var engine = _engine!;
+        var compilation = new ScriptCompilation(
+            engine,
+            preparation,
+            GrantCatalog.Of(services).For(preparation.App).Names
+        );
+        var settings = SandboxSettings.Of(preparation, ct);
+        return await RunAsync(compilation.CaptureEvaluated)
+            ?? await RunAsync(compilation.CaptureCompiled);
+
+        async Task<T> RunAsync<T>(Func<Sandbox, T> step)
+        {
+            using var sandbox = await engine.Image.OpenAsync(settings);
+            try
+            {
+                return await sandbox.RunAsync(null, sandbox, step);
+            }
+            finally
+            {
+                preparation.AddProcessorTime(sandbox.ProcessorTime);
+            }
+        }
+    }
+
+    public ScriptDeclarations GetDeclarations(string app)
+    {
+        var parts = EmbeddedFiles
+            .ReadPrelude(".d.ts")
+            .Values.Select(file => Encoding.UTF8.GetString(file.Span));
+        return new(
+            "waverless.d.ts",
+            string.Join('\n', parts.Prepend(GrantCatalog.Of(services).For(app).TypeScript))
+        );
+    }
+}

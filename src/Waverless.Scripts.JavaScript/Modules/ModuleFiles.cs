@@ -1,0 +1,172 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using System.Text.Unicode;
+using Waverless.Scripts.Languages;
+
+namespace Waverless.Scripts.JavaScript.Modules;
+
+/// <summary>Resolves and reads the modules of a package.</summary>
+internal sealed partial class ModuleFiles(IReadOnlyDictionary<string, ReadOnlyMemory<byte>> files)
+{
+    public const string Entry = "app.js";
+
+    /// <summary>Maximum length of the path in an import.</summary>
+    public const int SpecifierBytesMax = 4096;
+
+    /// <summary>Returns a file without its byte order mark. Empty if the file does not exist.</summary>
+    public ReadOnlySpan<byte> TextOf(string path)
+    {
+        var text = files.GetValueOrDefault(path).Span;
+        return text.StartsWith(Encoding.UTF8.Preamble)
+            ? text[Encoding.UTF8.Preamble.Length..]
+            : text;
+    }
+
+    /// <summary>Returns the path of the module that an import names.</summary>
+    /// <exception cref="ScriptRejectedException">The package has no such module.</exception>
+    public string Resolve(string importer, string specifier)
+    {
+        var isRelative =
+            specifier.StartsWith("./", StringComparison.Ordinal)
+            || specifier.StartsWith("../", StringComparison.Ordinal);
+        var path = isRelative ? Combine(importer, specifier) : null;
+        if (path is not null && IsModule(path))
+        {
+            return path;
+        }
+
+        var reason = isRelative ? WhyMissing(path, specifier) : WhyNotRelative(importer, specifier);
+        var text = TextOf(importer);
+        var offset = "\"'`"
+            .Select(quote =>
+                TextOf(importer).IndexOf(Encoding.UTF8.GetBytes($"{quote}{specifier}{quote}"))
+            )
+            .FirstOrDefault(index => index >= 0, -1);
+        throw new ScriptRejectedException(
+            SourcePositions.At(importer, text, offset, $"Cannot import '{specifier}'. {reason}")
+        );
+    }
+
+    /// <summary>Returns the JavaScript of a module.</summary>
+    /// <exception cref="ScriptRejectedException">The file is not UTF-8, or is invalid JSON.</exception>
+    public ReadOnlySpan<byte> SourceOf(string path)
+    {
+        var text = TextOf(path);
+        if (!Utf8.IsValid(text))
+        {
+            Utf8.ToUtf16(
+                text,
+                new char[text.Length],
+                out var valid,
+                out _,
+                replaceInvalidSequences: false
+            );
+            throw new ScriptRejectedException(
+                SourcePositions.At(
+                    path,
+                    text,
+                    valid,
+                    "The file is not valid UTF-8. Save it as UTF-8."
+                )
+            );
+        }
+
+        if (Path.GetExtension(path) != ".json")
+        {
+            return text;
+        }
+
+        CheckJson(path, text);
+        var escaped = JsonEncodedText.Encode(text).EncodedUtf8Bytes;
+        return (byte[])[.. "export default JSON.parse(\""u8, .. escaped, .. "\");"u8];
+    }
+
+    /// <summary>Returns the modules that a module names in calls of <c>import()</c>.</summary>
+    public IEnumerable<string> DynamicImportsOf(string path) =>
+        TextOf(path).IndexOf("import("u8) < 0
+            ? []
+            : DynamicImport()
+                .Matches(Encoding.UTF8.GetString(TextOf(path)))
+                .Select(match => Combine(path, match.Groups[1].Value))
+                .OfType<string>()
+                .Where(IsModule);
+
+    [GeneratedRegex("""\bimport\(\s{0,100}["'`](\.\.?/[^"'`]{1,1000}\.m?js)["'`]""")]
+    private static partial Regex DynamicImport();
+
+    /// <summary>Returns null if the path leaves the package.</summary>
+    private static string? Combine(string importer, string specifier)
+    {
+        List<string> parts = [.. importer.Split('/').SkipLast(1)];
+        foreach (var part in specifier.Split('/'))
+        {
+            if (part == "..")
+            {
+                if (parts.Count == 0)
+                {
+                    return null;
+                }
+
+                parts.RemoveAt(parts.Count - 1);
+            }
+            else if (part is not ("." or ""))
+            {
+                parts.Add(part);
+            }
+        }
+
+        return string.Join('/', parts);
+    }
+
+    private static void CheckJson(string path, ReadOnlySpan<byte> text)
+    {
+        try
+        {
+            var reader = new Utf8JsonReader(
+                text,
+                new JsonReaderOptions { MaxDepth = int.MaxValue }
+            );
+            while (reader.Read())
+            {
+                reader.Skip();
+            }
+        }
+        catch (JsonException error)
+        {
+            var line = (int)error.LineNumber.GetValueOrDefault() + 1;
+            var column = SourcePositions.Column(
+                text,
+                line,
+                (int)error.BytePositionInLine.GetValueOrDefault() + 1
+            );
+            throw new ScriptRejectedException(
+                new ScriptDiagnostic(path, line, column, "SyntaxError: The file is not valid JSON.")
+            );
+        }
+    }
+
+    private bool IsModule(string path) =>
+        Path.GetExtension(path) is ".js" or ".mjs" or ".json" && files.ContainsKey(path);
+
+    private string WhyNotRelative(string importer, string specifier) =>
+        specifier.StartsWith("node:", StringComparison.Ordinal)
+            ? "The modules of Node.js are not available in scripts."
+        : specifier.Contains(':', StringComparison.Ordinal)
+            ? "Scripts cannot import URLs. Add the file to the app, and import it with a relative path."
+        : specifier.StartsWith('/') || IsModule(Combine(importer, specifier) ?? "")
+            ? "The path must start with './' or '../'."
+        : "Scripts cannot import packages by name. Bundle the package, for example with "
+            + "'esbuild --bundle --format=esm'.";
+
+    private string WhyMissing(string? path, string specifier) =>
+        path is null ? "The path leads out of the app."
+        : Path.GetExtension(path) is ".ts" or ".mts" or ".tsx" or ".jsx"
+            ? "TypeScript and JSX are not supported. Compile the file to JavaScript first."
+        : Path.GetExtension(path) is ".cjs"
+            ? "CommonJS is not supported. Use 'import' and 'export'."
+        : files.ContainsKey(path) ? "Only .js, .mjs and .json files can be imported."
+        : IsModule(path + ".js") ? $"Did you mean '{specifier}.js'?"
+        : IsModule(path + "/index.js") ? $"Did you mean '{specifier.TrimEnd('/')}/index.js'?"
+        : $"The app has no file '{path}'.";
+}

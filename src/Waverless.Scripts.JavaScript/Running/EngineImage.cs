@@ -1,0 +1,121 @@
+using System.Text;
+using System.Text.Json;
+using Waverless.Scripts.JavaScript.Engine;
+using Waverless.Scripts.JavaScript.Modules;
+using Waverless.Scripts.Sandboxes;
+
+namespace Waverless.Scripts.JavaScript.Running;
+
+/// <summary>The started engine with its prelude, from which all scripts begin.</summary>
+internal sealed class EngineImage(SandboxImage image, QuickJsExports exports)
+{
+    /// <summary>The engine's stack in memory has 1 MiB. The rest is for code without checks.</summary>
+    private const int StackBytes = 992 << 10;
+
+    private const string Main = EmbeddedFiles.PreludeFolder + "main.js";
+
+    private readonly EngineLayout _layout = EngineLayout.Read(image.Metadata);
+
+    public SandboxImage Image => image;
+
+    public static async Task<EngineImage> LoadAsync(SandboxHost host, CancellationToken ct)
+    {
+        var engine = await host.LoadEngineAsync(
+            "quickjs",
+            EmbeddedFiles.ReadEngine(),
+            EngineImports.Create(),
+            ct
+        );
+        var exports = new QuickJsExports(engine);
+
+        // The id of a deterministic build is a hash of the code and of the embedded prelude.
+        var key = $"prelude-{typeof(EngineImage).Module.ModuleVersionId:N}";
+        var image = await engine.GetImageAsync(key, sandbox => Start(sandbox, exports), ct);
+        return new(image, exports);
+    }
+
+    public QuickJs Attach(Sandbox sandbox) => new(sandbox, exports, _layout);
+
+    private static byte[] Start(Sandbox sandbox, QuickJsExports exports)
+    {
+        var engine = sandbox.Engine;
+        sandbox.Call(engine.Function("_initialize"));
+        sandbox.Call(engine.Function("qjs_init"));
+        sandbox.Call(engine.Function("qjs_set_max_stack_size"), StackBytes);
+        sandbox.Call(engine.Function("qjs_set_module_loader"), 1);
+
+        var names = Enum.GetNames<PreludeExport>();
+        var layout = new EngineLayout(
+            sandbox.Call(engine.Function("qjs_get_context_ptr")),
+            sandbox.Call(exports.Malloc, EngineLayout.ScratchBytes),
+            new long[names.Length]
+        );
+        var js = new QuickJs(sandbox, exports, layout);
+        AddHostFunctions(js);
+        var prelude = RunPrelude(
+            new(js, new ModuleFiles(EmbeddedFiles.ReadPrelude(".js")), new PreparationHost(null))
+        );
+        for (var i = 0; i < names.Length; i++)
+        {
+            layout.Prelude[i] = js.Invoke(
+                engine.Function("JS_GetPropertyStr"),
+                prelude.Bits,
+                Name(js, names[i])
+            ).Bits;
+        }
+
+        sandbox.Call(engine.Function("qjs_set_promise_rejection_handler"), 1);
+        sandbox.Call(engine.Function("qjs_set_interrupt_handler"), 1);
+        sandbox.Call(engine.Function("qjs_run_gc"));
+
+        // Free memory in the image saves calls the cost of growing.
+        js.Free(js.Allocate(2 * QuickJs.UncollectedBytes));
+        js.PostponeCollection();
+        return layout.ToBytes();
+    }
+
+    private static int Name(QuickJs js, string name) =>
+        js.Copy(JsonNamingPolicy.CamelCase.ConvertName(name));
+
+    private static void AddHostFunctions(QuickJs js)
+    {
+        var engine = js.Sandbox.Engine;
+        var set = engine.Function("JS_SetPropertyStr");
+        var natives = js.Invoke(engine.Function("JS_NewObject"));
+        foreach (var function in Enum.GetValues<HostFunction>())
+        {
+            var letter = js.Copy([(byte)(HostFunctions.FirstName + (int)function)]);
+            var handle = js.Sandbox.Call(engine.Function("qjs_new_host_function"), letter, 1, 0);
+            js.Invoke(set, natives.Bits, Name(js, function.ToString()), js.ReadHandle(handle).Bits);
+        }
+
+        js.Invoke(
+            set,
+            js.Invoke(engine.Function("JS_GetGlobalObject")).Bits,
+            js.Copy("natives"),
+            natives.Bits
+        );
+    }
+
+    /// <summary>Returns the exports of the prelude.</summary>
+    private static JsValue RunPrelude(Realm realm)
+    {
+        var js = realm.Js;
+        var engine = js.Sandbox.Engine;
+        var module = js.Compile(Main, realm.Files.SourceOf(Main));
+        var promise = module.IsException ? module : js.Invoke(js.Exports.EvalFunction, module.Bits);
+        var error = promise.IsException
+            ? js.TakeException()
+            : js.Invoke(engine.Function("JS_PromiseResult"), promise.Bits);
+        if (error.IsUndefined)
+        {
+            return js.Invoke(js.Exports.GetNamespace, module.Low);
+        }
+
+        using var text = js.Borrow(js.Invoke(engine.Function("JS_ToString"), error.Bits));
+        throw new InvalidOperationException(
+            $"The JavaScript prelude failed: {Encoding.UTF8.GetString(text.Span)}",
+            realm.RefusedImport
+        );
+    }
+}
