@@ -12,6 +12,9 @@ internal static unsafe class Host
     /// <summary>Number of operations that have no reply yet.</summary>
     public static int PendingCount => Pending.Count;
 
+    /// <summary>Id of an operation that has no reply yet. 0 if there is none.</summary>
+    public static int PendingId => Pending.Keys.FirstOrDefault();
+
     /// <summary>Starts an operation that replies in a later step.</summary>
     public static Task<HostReply> CallAsync(
         string operation,

@@ -1,18 +1,86 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
+using System.Text.Json.Serialization;
 using Waverless.Binary;
 
 namespace Waverless.Scripts.Engine;
 
 /// <summary>Reads and writes the typed values of a script, by the rules of the host's functions.</summary>
+/// <remarks>The generic methods are not inlined, so that <see cref="JsonContracts"/> finds their types.</remarks>
 internal static class ScriptJson
 {
+    private static readonly Dictionary<Type, JsonCodec> Codecs = [];
+
     public static JsonSerializerOptions Options => JsonSerializerOptions.Web;
 
-    public static T? Read<T>(ReadOnlySpan<byte> json) =>
-        JsonCodec.Read(json, (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T)));
+    private static JsonSerializerOptions StrictText =>
+        field ??= new(Options) { IncludeFields = true, Converters = { new StrictTextConverter() } };
 
-    /// <summary>Writes a value. A value that is declared as an object is written by its run-time type.</summary>
-    public static byte[] Write<T>(T value) =>
-        JsonCodec.Write(value, (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T)));
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static T? Read<T>(ReadOnlySpan<byte> json) => (T?)Read(json, typeof(T));
+
+    /// <summary>Writes a value. An <see cref="object"/> is written by its run-time type.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static byte[] Write<T>(T value) => Write(value, typeof(T));
+
+    public static object? Read(ReadOnlySpan<byte> json, Type type) =>
+        CodecOf(type).Read<object>(json);
+
+    public static byte[] Write(object? value, Type type)
+    {
+        var json = CodecOf(type).Write(value);
+
+        // The serializer writes the replacement character for half of a surrogate pair.
+        if (json.AsSpan().IndexOf(@"\uFFFD"u8) >= 0)
+        {
+            JsonSerializer.SerializeToUtf8Bytes(value, type, StrictText);
+        }
+
+        return json;
+    }
+
+    public static JsonCodec CodecOf(Type type) =>
+        Codecs.TryGetValue(type, out var codec)
+            ? codec
+            : Codecs[type] = JsonCodec.Of(Options.GetTypeInfo(type));
+
+    private sealed class StrictTextConverter : JsonConverter<string>
+    {
+        public override string? Read(
+            ref Utf8JsonReader reader,
+            Type typeToConvert,
+            JsonSerializerOptions options
+        ) => reader.GetString();
+
+        public override void Write(
+            Utf8JsonWriter writer,
+            string value,
+            JsonSerializerOptions options
+        ) => writer.WriteStringValue(Check(value));
+
+        public override void WriteAsPropertyName(
+            Utf8JsonWriter writer,
+            string value,
+            JsonSerializerOptions options
+        ) => writer.WritePropertyName(Check(value));
+
+        private static string Check(string text)
+        {
+            for (int at = 0, length; at < text.Length; at += length)
+            {
+                if (
+                    Rune.DecodeFromUtf16(text.AsSpan(at), out _, out length) != OperationStatus.Done
+                )
+                {
+                    throw new NotSupportedException(
+                        $"A string cannot be written as JSON, because it has a lone surrogate at index {at}."
+                    );
+                }
+            }
+
+            return text;
+        }
+    }
 }

@@ -1,0 +1,139 @@
+using System.Security.Cryptography;
+using Waverless.Invocations;
+using Waverless.Scripts.CSharp.Engine;
+using Waverless.Scripts.Languages;
+using Waverless.Scripts.Sandboxes;
+using Waverless.Wasm.Instances;
+
+namespace Waverless.Scripts.CSharp.Compiling;
+
+/// <summary>Runs Roslyn in a fresh sandbox for each script, from an image that is made on first use.</summary>
+internal sealed class CompilerSandbox(Func<CancellationToken, Task<SandboxEngine>> engine)
+{
+    public const int MemoryBytesMax = 256 << 20;
+
+    /// <summary>Maximum size of the compiled script and its symbols, without deployed libraries.</summary>
+    public const int OutputBytesMax = 16 << 20;
+
+    private const string Library = "Waverless.Scripts.Compiler";
+    private const string CollectorOptions = "nursery-size=16m";
+
+    private readonly Lock _lock = new();
+    private Task<SandboxImage>? _image;
+
+    /// <summary>Identifies the compiler and its references, for the keys of caches.</summary>
+    public static string Key =>
+        field ??=
+            $"compiler {MonoModule.Key} {CollectorOptions} {HashOf(Library)} {HashOf(EngineFiles.GuestName)}";
+
+    /// <summary>Returns the encoded <see cref="CompilerResult"/>.</summary>
+    public async Task<byte[]> CompileAsync(
+        ScriptPreparation preparation,
+        string entry,
+        byte[] request,
+        CancellationToken ct
+    )
+    {
+        // The warm-up does not count toward the script's time limit.
+        var image = await GetImageAsync().WaitAsync(ct);
+        var settings = SandboxSettings.Of(preparation, ct) with { MemoryBytesMax = MemoryBytesMax };
+        using var sandbox = await image.OpenAsync(settings);
+        try
+        {
+            var output = await sandbox.RunAsync(
+                null,
+                BitConverter.ToInt32(image.Metadata),
+                method => Call(sandbox, new MonoRuntime(sandbox), method, request)
+            );
+
+            // Roslyn reports some failed allocations as unrelated errors.
+            return sandbox.WasGrowthRefused ? throw settings.OutOfMemory() : output;
+        }
+        catch (GuestFaultException fault)
+            when (fault.Status is not (InvocationStatus.Cancelled or InvocationStatus.Overloaded))
+        {
+            throw CSharpCompiler.Reject(entry, Describe(fault, preparation.Timeout));
+        }
+        finally
+        {
+            preparation.AddProcessorTime(sandbox.ProcessorTime);
+        }
+    }
+
+    private static string Describe(GuestFaultException fault, TimeSpan timeout) =>
+        fault.Status switch
+        {
+            InvocationStatus.TimedOut =>
+                $"Compiling took longer than the limit of {timeout.TotalSeconds} s. Simplify nested lambdas "
+                    + "and generic types, or raise Waverless:Scripts:PreparationTimeout.",
+            InvocationStatus.OutOfMemory =>
+                $"Compiling needs more memory than the limit of {MemoryBytesMax >> 20} MiB. "
+                    + "Shorten large constants and simplify generic types.",
+            InvocationStatus.StackExhausted =>
+                "The code is nested too deeply to compile. Split long expressions.",
+            InvocationStatus.TooLarge => fault.Message,
+            _ => $"The compiler failed on this script: {fault.Message}",
+        };
+
+    private static string HashOf(string library) =>
+        Convert.ToHexStringLower(SHA256.HashData(EngineFiles.ReadLibrary(library).Content));
+
+    private static byte[] WarmUp(Sandbox sandbox)
+    {
+        EngineFile[] framework = [.. EngineFiles.ReadFolder("framework")];
+        var mono = new MonoRuntime(sandbox);
+        mono.Boot(
+            [.. framework, .. EngineFiles.ReadFolder("compiler"), EngineFiles.ReadLibrary(Library)],
+            new Dictionary<string, string> { ["MONO_GC_PARAMS"] = CollectorOptions }
+        );
+        var add = Find("AddReference");
+        foreach (var file in framework.Append(EngineFiles.ReadLibrary(EngineFiles.GuestName)))
+        {
+            Call(sandbox, mono, add, file.Content);
+        }
+
+        var result = CompilerMessages.Decode(
+            Call(sandbox, mono, Find("WarmUp"), []),
+            CompilerResult.Read
+        );
+        return result.Errors is [var error, ..]
+            ? throw new InvalidOperationException($"The C# compiler could not start: {error}")
+            : BitConverter.GetBytes(Find("Compile"));
+
+        int Find(string method) => mono.FindMethod(Library, Library, "Entry", method);
+    }
+
+    private static byte[] Call(Sandbox sandbox, MonoRuntime mono, int method, byte[] input)
+    {
+        var block = mono.Put([
+            .. BitConverter.GetBytes(mono.Put(input)),
+            .. BitConverter.GetBytes(input.Length),
+        ]);
+        mono.Invoke(method, block);
+        var output = sandbox.Span(sandbox.ReadInt32(block), sandbox.ReadInt32(block + sizeof(int)));
+        return output.Length <= input.Length + OutputBytesMax
+            ? output.ToArray()
+            : throw new GuestFaultException(
+                InvocationStatus.TooLarge,
+                $"The compiled script is larger than {OutputBytesMax >> 20} MiB. Shorten large constants."
+            );
+    }
+
+    private Task<SandboxImage> GetImageAsync()
+    {
+        lock (_lock)
+        {
+            // The warm-up outlives a cancelled deployment, so that the next attempt does not start over.
+            return _image is { IsFaulted: false, IsCanceled: false }
+                ? _image
+                : _image = Task.Run(LoadAsync);
+        }
+
+        async Task<SandboxImage> LoadAsync() =>
+            await (await engine(CancellationToken.None)).GetImageAsync(
+                Key,
+                WarmUp,
+                CancellationToken.None
+            );
+    }
+}

@@ -1,0 +1,172 @@
+using System.Globalization;
+using System.Text;
+using Waverless.Scripts.Engine;
+using Waverless.Scripts.Sandboxes;
+using Waverless.Wasm.Binary;
+
+namespace Waverless.Scripts.CSharp.Engine;
+
+/// <summary>Mono's WebAssembly module, with the changes that scripts need.</summary>
+/// <remarks>The offsets and byte patterns are those of the version in Engine.targets.</remarks>
+internal static class MonoModule
+{
+    /// <summary>An import of Mono's disabled JIT compiler, which the stack check calls instead.</summary>
+    public const string OverflowImport = "mono_interp_flush_jitcall_queue";
+
+    private const int StackTop = 6_152_016;
+    private const int StackBytes = 5 << 20;
+
+    /// <summary>Room for leaf functions, which use the stack without moving its pointer.</summary>
+    private const int StackReserveBytes = 64 << 10;
+
+    /// <summary>Index of a global that does not exist, and marks an instruction to be replaced.</summary>
+    private const byte Marker = 0x7f;
+
+    private const Opcode Load = (Opcode)0x28;
+    private const Opcode IsZero = (Opcode)0x45;
+    private const Opcode NotEqual = (Opcode)0x47;
+    private const Opcode LessThan = (Opcode)0x48;
+    private const Opcode And = (Opcode)0x71;
+
+    /// <summary>Identifies the runtime's files and settings, for the keys of images.</summary>
+    public static string Key => $"{EngineFiles.Hash} {string.Join(' ', MonoRuntime.Switches)}";
+
+    /// <summary>The optimizer's test that a block which only jumps is not its own predecessor.</summary>
+    private static ReadOnlySpan<byte> JumpTest =>
+        [0x20, 2, 0x20, 6, 0x46, 0x0d, 0, 0x20, 3, 0x28, 2, 36, 0x20, 6];
+
+    public static Task<SandboxEngine> LoadAsync(SandboxHost host, CancellationToken ct) =>
+        host.LoadEngineAsync("mono", Patch(), MonoImports.Create(), ct);
+
+    private static ReadOnlyMemory<byte> Patch()
+    {
+        var bytes = EngineFiles.Read("native/dotnet.native.wasm");
+        var module = WasmModule.Read(bytes);
+        var test = bytes.AsSpan().IndexOf(JumpTest);
+        if (
+            test < 0
+            || test != bytes.AsSpan().LastIndexOf(JumpTest)
+            || module.Tables[0].Limits.Minimum != MonoPatch.TableLength
+            || !module.Globals[0].Value.Span.StartsWith(new WasmWriter().Const(StackTop).Span)
+        )
+        {
+            throw new InvalidOperationException(
+                "The embedded Mono runtime is not the expected version."
+            );
+        }
+
+        var (editor, symbols) = (new ModuleEditor(module), ReadSymbols());
+        ExtendTable(editor, symbols);
+        AddGuards(editor, symbols);
+
+        // The optimizer forwards jumps to 'while (true) { }' until memory runs out. The changed test skips
+        // a block that is the target of its own jump.
+        (bytes[test], bytes[test + 1]) = ((byte)Opcode.GlobalGet, Marker);
+        var jumpTarget = Follow(new(), local: 11, 36);
+
+        // The C stack lies above Mono's static data, which an overflow would overwrite without a trap.
+        var checkedSet = new WasmWriter()
+            .Op(Opcode.GlobalSet, 0)
+            .Op(Opcode.GlobalGet, 0)
+            .Const(StackTop - StackBytes + StackReserveBytes)
+            .Op(LessThan)
+            .If()
+            .Op(Opcode.Call, symbols[OverflowImport])
+            .Op(Opcode.Unreachable)
+            .End();
+        editor.RewriteCode(
+            (opcode, operand) =>
+                (opcode, operand) switch
+                {
+                    (Opcode.GlobalSet, 0) => checkedSet,
+                    (Opcode.GlobalGet, Marker) => jumpTarget,
+                    _ => null,
+                }
+        );
+        return editor.Finish();
+    }
+
+    private static Dictionary<string, int> ReadSymbols()
+    {
+        var symbols = new Dictionary<string, int>();
+        var text = Encoding.UTF8.GetString(EngineFiles.Read("native/dotnet.native.js.symbols"));
+        foreach (var line in text.AsSpan().EnumerateLines())
+        {
+            if (line.IndexOf(':') is > 0 and var colon)
+            {
+                symbols[line[(colon + 1)..].ToString()] = int.Parse(
+                    line[..colon],
+                    CultureInfo.InvariantCulture
+                );
+            }
+        }
+
+        return symbols;
+    }
+
+    /// <summary>Lets the guest library call internal functions through pointers.</summary>
+    private static void ExtendTable(ModuleEditor editor, Dictionary<string, int> symbols)
+    {
+        var names = Enum.GetNames<MonoFunction>();
+        var length = (ulong)(MonoPatch.TableLength + names.Length);
+        new SizeLimits(length, length, Is64Bit: false).Write(
+            editor.Replace(SectionId.Table, 1).Bytes(ModuleEditor.FuncRef)
+        );
+        var segment = editor
+            .Append(SectionId.Element)
+            .Bytes(0)
+            .Const(MonoPatch.TableLength)
+            .End()
+            .Unsigned(names.Length);
+        foreach (var name in names)
+        {
+            segment.Unsigned(symbols[name]);
+        }
+    }
+
+    /// <summary>Implements <see cref="MonoPatch.GuardBit"/>.</summary>
+    private static void AddGuards(ModuleEditor editor, Dictionary<string, int> symbols)
+    {
+        // The path is: virtual table, class, image, reference count.
+        editor.Prologues[symbols["mono_runtime_class_init_full"]] = IfGuarded(0, 36, 0)
+            .Const(1)
+            .Op(Opcode.Return)
+            .End();
+
+        // The path is: interpreter's method, method, class, image, reference count.
+        var translate = IfGuarded(0, 8, 36, 0);
+        editor.Prologues[symbols["mono_interp_transform_method"]] = Follow(
+                translate,
+                local: 0,
+                0,
+                20
+            )
+            .Const(MonoPatch.WrapperBits)
+            .Op(And)
+            .Op(IsZero)
+            .Op(Opcode.LocalGet, 0)
+            .Const(MonoPatch.PermitAddress)
+            .Op(Load, 2, 0)
+            .Op(NotEqual)
+            .Op(And)
+            .If()
+            .Op(Opcode.Unreachable)
+            .End()
+            .End();
+
+        static WasmWriter IfGuarded(params ReadOnlySpan<int> path) =>
+            Follow(new(), local: 0, path).Const(MonoPatch.GuardBit).Op(And).If();
+    }
+
+    /// <summary>Writes code that follows pointers at the offsets, starting with a local.</summary>
+    private static WasmWriter Follow(WasmWriter code, int local, params ReadOnlySpan<int> offsets)
+    {
+        code.Op(Opcode.LocalGet, local);
+        foreach (var offset in offsets)
+        {
+            code.Op(Load, 2, offset);
+        }
+
+        return code;
+    }
+}

@@ -1,0 +1,45 @@
+using Waverless.Scripts.CSharp.Compiling;
+using Waverless.Scripts.CSharp.Engine;
+using Waverless.Scripts.Grants;
+using Waverless.Scripts.Languages;
+using Waverless.Scripts.Sandboxes;
+
+namespace Waverless.Scripts.CSharp.Running;
+
+/// <summary>Runs C# scripts in Mono's interpreter.</summary>
+internal sealed class CSharpLanguage(SandboxHost host, IServiceProvider services) : IScriptLanguage
+{
+    private CSharpCompiler? _compiler;
+    private ScriptImages? _images;
+
+    public string Name => "csharp";
+
+    public IReadOnlyList<string> EntryFiles { get; } = ["app.cs", "script.dll"];
+
+    public async Task StartAsync(CancellationToken ct)
+    {
+        var engine = await MonoModule.LoadAsync(host, ct);
+        _compiler = new(host, _ => Task.FromResult(engine));
+        _images = await ScriptImages.LoadAsync(engine, ct);
+    }
+
+    public async Task<IPreparedScript> PrepareAsync(
+        ScriptPreparation preparation,
+        CancellationToken ct
+    )
+    {
+        var script = await _compiler!.CompileAsync(
+            preparation,
+            GetDeclarations(preparation.App).Text,
+            ct
+        );
+        return new PreparedCSharp(
+            script,
+            await _images!.CreateAsync(script, preparation, ct),
+            _images.Entry
+        );
+    }
+
+    public ScriptDeclarations GetDeclarations(string app) =>
+        new("Grants.g.cs", GrantCatalog.Of(services).For(app).CSharp);
+}
