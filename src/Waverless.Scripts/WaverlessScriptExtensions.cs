@@ -2,6 +2,7 @@ using Microsoft.Extensions.Options;
 using Waverless.Hosting;
 using Waverless.Runtime;
 using Waverless.Scripts;
+using Waverless.Scripts.Editing;
 using Waverless.Scripts.Running;
 using Waverless.Scripts.Sandboxes;
 using Waverless.Scripts.Usage;
@@ -40,6 +41,9 @@ public static class WaverlessScriptExtensions
         services.AddSingleton<IConfigureOptions<ScriptOptions>, ScriptOptionsSetup>();
         services.AddSingleton<IValidateOptions<ScriptOptions>, ScriptOptionsSetup>();
         services.AddOptions<ScriptOptions>().ValidateOnStart();
+        services.AddSingleton<ScriptPackager>();
+        services.AddSingleton<IScripts, NodeScripts>();
+        services.AddSingleton<IScriptManagement, ScriptManagement>();
         services.AddSingleton<UsageLedger>();
         services.AddSingleton<IScriptUsage>(provider => provider.GetRequiredService<UsageLedger>());
         services.AddSingleton<ScriptRuntime>();

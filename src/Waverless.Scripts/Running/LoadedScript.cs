@@ -41,9 +41,11 @@ internal sealed class LoadedScript(ScriptRuntime runtime, LanguageEngine engine,
     private readonly InFlight _inFlight = new();
     private Binding? _binding;
     private Failure? _failure;
-    private bool _wasTried;
 
     public AppTraits Traits { get; private set; } = CommonTraits.WithSettings(package.Manifest);
+
+    /// <summary>Whether the version is only checked or tried.</summary>
+    public bool IsDraft { get; set; }
 
     public ScriptRuntime Runtime => runtime;
 
@@ -109,7 +111,6 @@ internal sealed class LoadedScript(ScriptRuntime runtime, LanguageEngine engine,
                 return refusal;
             }
 
-            _wasTried = call.IsDryRun;
             binding =
                 _binding is { } known && known.Cached.TryAcquire()
                     ? known
@@ -146,7 +147,7 @@ internal sealed class LoadedScript(ScriptRuntime runtime, LanguageEngine engine,
         if (Interlocked.Exchange(ref _binding, null) is { } binding)
         {
             // Code that was only tried is likely to be tried again or deployed.
-            runtime.Cache.RemoveVersion(binding.Cached, canEvict: !_wasTried);
+            runtime.Cache.RemoveVersion(binding.Cached, canEvict: !IsDraft);
         }
 
         // A stopping node unloads its apps after their last calls, and before it closes the store.

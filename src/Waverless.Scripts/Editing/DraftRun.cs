@@ -1,0 +1,130 @@
+using System.Buffers;
+using System.Text;
+using Waverless.Apps;
+using Waverless.Apps.Reading;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Nodes;
+using Waverless.Runtime;
+
+namespace Waverless.Scripts.Editing;
+
+/// <summary>Runs a function of a version that is not deployed, as a dry run.</summary>
+/// <remarks>The node's listeners are not notified, so a draft does not affect the app's statistics.</remarks>
+internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
+{
+    private readonly CommitPreview _preview = new(version.App);
+
+    public async Task<ScriptTrial> RunAsync(
+        string name,
+        string? json,
+        string? partitionKey,
+        CancellationToken ct
+    )
+    {
+        var app = new DeployedApp(
+            version,
+            loaded,
+            node.Deployer.Loader.FindManifest,
+            node.Runner.Time
+        );
+        if (node.Catalog.Current.Apps.TryGetValue(version.App, out var active))
+        {
+            app.Partitions = active.Partitions;
+        }
+
+        if (!app.TryFind(name, out var function))
+        {
+            return new()
+            {
+                Status = InvocationStatus.NotFound,
+                Error =
+                    $"The script has no function '{YamlScalar.Shorten(name)}'; expected one of: "
+                    + $"{string.Join(", ", app.Functions.Keys)}.",
+            };
+        }
+
+        var input = Encoding.UTF8.GetBytes(json ?? "");
+        var bytesMax = function.Manifest.Limits.Body;
+        if (input.Length > bytesMax)
+        {
+            return new()
+            {
+                Status = InvocationStatus.TooLarge,
+                Error = $"The input has {input.Length} bytes; expected at most {bytesMax}.",
+            };
+        }
+
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(
+            ct,
+            node.Runner.Stopping
+        );
+        var call = CreateCall(function, input, partitionKey);
+        using var run = new InvocationRun(
+            node.Runner,
+            function,
+            new(call, null, null, cancellation.Token),
+            activity: null
+        );
+        var host = new InvocationHost(run, isCold: false);
+        var outcome = await host.FinishAsync(
+            await loaded.InvokeAsync(call, host, cancellation.Token)
+        );
+        ct.ThrowIfCancellationRequested();
+        return Describe(run, outcome.Result);
+    }
+
+    private Invocation CreateCall(DeployedFunction function, byte[] input, string? key) =>
+        new()
+        {
+            Id = node.Runner.NextId(),
+            Address = function.Address,
+            App = function.App,
+            Function = function.Manifest,
+            FunctionIndex = function.Index,
+            Home = AttemptFactory.HomeOf(function, key),
+            PartitionKey = key is null ? null : PartitionKeyText.Normalize(key),
+            Trigger = TriggerKind.Rpc,
+            Payload = input.Length == 0 ? Payload.None : Payload.From(input, "application/json"),
+            Replay = new(default, _preview) { Draft = node.Catalog.Current.With(function.App) },
+            Deadline = Deadline.After(node.Runner.Time, function.Manifest.Limits.Timeout),
+            StartTimestamp = node.Runner.Time.GetTimestamp(),
+        };
+
+    private ScriptTrial Describe(InvocationRun run, InvocationResult result) =>
+        new()
+        {
+            Status = result.Status,
+            Output = result.Body.IsEmpty ? null : Encoding.UTF8.GetString(Mask(result.Body).Span),
+            Error = result.Error,
+            StackTrace = result.StackTrace,
+            Duration = TimeSpan.FromMicroseconds(run.MicrosSinceBegin),
+            Logs =
+            [
+                .. (run.UsedLog?.Lines ?? []).Select(line => new ScriptLogLine(
+                    TimeSpan.FromMicroseconds(line.AfterMicros),
+                    line.Level,
+                    line.Text
+                )),
+            ],
+            Writes =
+            [
+                .. _preview.Writes.Select(write => new ScriptWrite(
+                    Encoding.UTF8.GetString(Mask(write.Key.Utf8).Span),
+                    Mask(write.Value),
+                    IsDelete: write.Value is null
+                )),
+            ],
+            Messages =
+            [
+                .. _preview.Messages.Select(message => new ScriptMessage(
+                    message.Resolve(version.App).ToString(),
+                    Mask(message.Payload),
+                    message.Options.Delay
+                )),
+            ],
+        };
+
+    private ReadOnlyMemory<byte> Mask(ReadOnlyMemory<byte> bytes) =>
+        loaded.Traits.Secrets?.Apply(new ReadOnlySequence<byte>(bytes)) ?? bytes;
+}
