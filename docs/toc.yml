@@ -45,6 +45,7 @@
         - { name: "Snapshots", href: guides/snapshots.md }
         - { name: "Components", href: guides/components.md }
         - { name: "Outbound HTTP and secrets", href: guides/outbound-http.md }
+        - { name: "Scripts", href: guides/scripts.md }
         - { name: "Processes", href: guides/processes.md }
         - { name: "Faster starts", href: guides/checkpoints.md }
         - { name: "C", href: ../sdk/c/README.md }
