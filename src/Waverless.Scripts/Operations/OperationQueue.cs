@@ -105,13 +105,25 @@ internal sealed class OperationQueue(
 
             var (time, deadline) = (context.App.Time, context.Call.Deadline);
             var delay = deadline.Earlier(_sleeps?.Next ?? deadline).Remaining(time);
+            await using var cancellation = context.Ending.UnsafeRegister(_ => Wake(), null);
+            if (_sleeps?.Next.Timestamp < long.MaxValue)
+            {
+                // The test host advances a busy node only for timers that .NET itself creates in a function.
+                await changed
+                    .Task.WaitAsync(OutboundLimits.ForTimer(delay), time)
+                    .ConfigureAwait(
+                        ConfigureAwaitOptions.SuppressThrowing
+                            | ConfigureAwaitOptions.ContinueOnCapturedContext
+                    );
+                continue;
+            }
+
             await using var timer = time.CreateTimer(
                 _ => Wake(),
                 null,
                 OutboundLimits.ForTimer(delay),
                 Timeout.InfiniteTimeSpan
             );
-            await using var cancellation = context.Ending.UnsafeRegister(_ => Wake(), null);
             await changed.Task;
         }
     }
