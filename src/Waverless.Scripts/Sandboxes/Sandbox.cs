@@ -180,7 +180,7 @@ internal sealed class Sandbox(
         if (_step.IsLong)
         {
             Measure();
-            Engine.Host.Scheduler.Yield(ref _step);
+            Engine.Host.Scheduler.Yield(this, ref _step);
             ThrowIfInterrupted();
         }
     }

@@ -1,7 +1,9 @@
+using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Concurrency;
+using Waverless.Diagnostics;
 using Waverless.Hosting;
 using Waverless.Hosting.Threads;
 using Waverless.Runtime;
@@ -54,7 +56,7 @@ internal sealed class SandboxHost(
     public bool IsPortable { get; init; }
 
     public static SandboxHost Create(IServiceProvider services) =>
-        new(
+        new SandboxHost(
             services.GetRequiredService<IOptions<ScriptOptions>>().Value,
             services.GetRequiredService<TimeProvider>(),
             services.GetRequiredService<GuestThreads>(),
@@ -66,7 +68,7 @@ internal sealed class SandboxHost(
                     .Compilations,
             services.GetRequiredService<ILogger<SandboxHost>>(),
             services.GetRequiredService<NodeFolders>().CompiledCode
-        );
+        ).Publish(services.GetRequiredService<IMeterFactory>());
 
     /// <summary>Returns an engine, and compiles it unless the process or the cache has its code.</summary>
     public async Task<SandboxEngine> LoadEngineAsync(
@@ -119,5 +121,23 @@ internal sealed class SandboxHost(
             _pools.ForEach(pool => pool.Dispose());
             _pools.Clear();
         }
+    }
+
+    private SandboxHost Publish(IMeterFactory meters)
+    {
+        var meter = meters.Create(WaverlessTelemetry.MeterName);
+        meter.CreateObservableGauge(
+            "waverless.script.sandboxes",
+            () => Budget.Count,
+            "{sandbox}",
+            "Sandboxes of scripts that run or await the host."
+        );
+        meter.CreateObservableGauge(
+            "waverless.script.sandbox.size",
+            () => Budget.Bytes,
+            "By",
+            "Memory of the sandboxes of scripts."
+        );
+        return this;
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Waverless.Invocations;
 using Waverless.Scripts.Languages;
 using Waverless.Wasm.Instances;
@@ -16,8 +17,6 @@ internal readonly record struct SandboxSettings(
     CancellationToken Cancellation
 )
 {
-    private static readonly TimeSpan TimerMax = TimeSpan.FromDays(40);
-
     /// <summary>Clock of the deadline. Null for the node's clock.</summary>
     public TimeProvider? Clock { get; init; }
 
@@ -49,14 +48,19 @@ internal readonly record struct SandboxSettings(
     public bool IsOverdue(TimeProvider nodeClock) =>
         (Clock ?? nodeClock).GetTimestamp() >= Deadline.Timestamp;
 
+    /// <summary>Returns the time until the deadline, rounded up and limited to suit timers.</summary>
+    public TimeSpan TimeLeft(TimeProvider nodeClock) =>
+        TimeSpan.FromMilliseconds(
+            Math.Min(
+                int.MaxValue,
+                Math.Ceiling(Deadline.Remaining(Clock ?? nodeClock).TotalMilliseconds)
+            )
+        );
+
     /// <summary>Waits for a task, the deadline or cancellation, without throwing.</summary>
-    public async Task WaitAsync(Task task, TimeProvider nodeClock)
-    {
-        var clock = Clock ?? nodeClock;
-        var left = Deadline.Remaining(clock);
-        await task.WaitAsync(left < TimerMax ? left : TimerMax, clock, Cancellation)
+    public ConfiguredTaskAwaitable WaitAsync(Task task, TimeProvider nodeClock) =>
+        task.WaitAsync(TimeLeft(nodeClock), Clock ?? nodeClock, Cancellation)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
 
     /// <summary>Returns the failure after the deadline or cancellation.</summary>
     public GuestFaultException Interruption(TimeProvider nodeClock) =>

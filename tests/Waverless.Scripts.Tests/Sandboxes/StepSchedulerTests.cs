@@ -10,7 +10,7 @@ public sealed class StepSchedulerTests
     {
         using var test = await StartAsync(threads: 256);
         var paces = Enumerable
-            .Range(0, FullRun.Choose(8, PoolOverrun.CountMax + 8))
+            .Range(0, FullRun.Choose(8, LongStep.PoolThreadsMax + 8))
             .Select(_ => Quick())
             .ToList();
         var loops = paces.ConvertAll(async pace =>
@@ -26,14 +26,12 @@ public sealed class StepSchedulerTests
             );
             return (status, sandbox.ProcessorTime > TimeSpan.Zero);
         });
-        while (paces.Exists(pace => pace.IsQuick(default)))
-        {
-            await Task.Delay(5, Ct);
-        }
+        await Eventually.HoldsAsync(() => !paces.Exists(pace => pace.IsQuick(default)));
 
         using var other = test.Image.Open(Settings("other"));
         Assert.Equal(9, await other.RunAsync(Quick(), 0, _ => Call(other, "load", Page)));
         Assert.Equal(9, await CallAsync(other, "load", Page));
+        await Eventually.HoldsAsync(() => test.Threads.ActiveCount == 0);
         test.Clock.Now = long.MaxValue / 2;
         Assert.All(
             await Task.WhenAll(loops),
@@ -79,6 +77,40 @@ public sealed class StepSchedulerTests
         Assert.False(pace.IsQuick(default));
         pace.Record(default);
         Assert.True(pace.IsQuick(default));
+    }
+
+    [Fact]
+    public void A_script_with_one_long_step_gets_as_many_turns_as_a_script_with_fifty()
+    {
+        var turns = new ProcessorTurns(processors: 1);
+        var (greedy, modest) = (new StepPace(), new StepPace());
+        List<(ManualResetEventSlim Turn, StepPace Script)> steps = [];
+        Add(greedy, 50);
+        CountModestTurns(100);
+        Add(modest, 1);
+        Assert.Equal(ProcessorTurns.HeadStart, CountModestTurns(1 + ProcessorTurns.HeadStart));
+        Assert.InRange(CountModestTurns(100), 49, 51);
+        turns.Leave(steps[^1].Turn);
+        Assert.Equal(0, CountModestTurns(10));
+
+        void Add(StepPace script, int count)
+        {
+            for (; count > 0; count--)
+            {
+                steps.Add((new(), script));
+                turns.Request(steps[^1].Turn, script);
+            }
+        }
+
+        int CountModestTurns(int count) =>
+            Enumerable
+                .Range(0, count)
+                .Count(_ =>
+                {
+                    var (turn, script) = Assert.Single(steps, step => step.Turn.IsSet);
+                    turns.Request(turn, script);
+                    return script == modest;
+                });
     }
 
     private static StepPace Quick()

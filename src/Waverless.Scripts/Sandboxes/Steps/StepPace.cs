@@ -18,6 +18,9 @@ internal sealed class StepPace
     private int _penalty = 1;
     private long _averageTicks;
 
+    /// <summary>Round of the script's latest turn. Only for <see cref="ProcessorTurns"/>.</summary>
+    public long Round { get; set; }
+
     /// <summary>Returns whether the next step of a call that has used the given time is short.</summary>
     /// <remarks>An endless series of medium steps would fill the thread pool like one long step.</remarks>
     public bool IsQuick(TimeSpan used) =>
@@ -36,8 +39,10 @@ internal struct Step(StepPace? pace)
     private readonly TimeSpan _processorStart = ThreadClock.Now;
     private readonly long _start = Stopwatch.GetTimestamp();
 
-    /// <summary>Null unless the step has become long on a thread of the pool.</summary>
-    public PoolOverrun? Overrun { get; set; }
+    public readonly StepPace? Pace => pace;
+
+    /// <summary>Null until the step has yielded.</summary>
+    public LongStep? Long { get; set; }
 
     public readonly bool IsLong =>
         _start != 0
@@ -54,7 +59,7 @@ internal struct Step(StepPace? pace)
 
     public readonly TimeSpan End()
     {
-        Overrun?.Dispose();
+        Long?.Dispose();
         return Record();
     }
 }

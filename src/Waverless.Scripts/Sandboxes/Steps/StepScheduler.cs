@@ -13,6 +13,8 @@ internal sealed class StepScheduler(IGuestThreads threads)
     /// <summary>Stack for the frames between the scheduler's check and the sandbox's check.</summary>
     private const int FrameBytes = 16 << 10;
 
+    private readonly ProcessorTurns _turns = new(threads.Slots);
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<T> RunAsync<TState, T>(
         Sandbox sandbox,
@@ -35,7 +37,7 @@ internal sealed class StepScheduler(IGuestThreads threads)
 
             if (
                 pace.IsQuick(sandbox.ProcessorTime)
-                && PoolOverrun.HasRoom
+                && LongStep.HasPoolRoom
                 && NativeStack.HasRoomFor(SandboxHost.StackBytes + FrameBytes)
             )
             {
@@ -52,24 +54,18 @@ internal sealed class StepScheduler(IGuestThreads threads)
             );
         }
 
-        await sandbox.Settings.WaitAsync(work.Task, sandbox.Time).ConfigureAwait(false);
+        await sandbox.Settings.WaitAsync(work.Task, sandbox.Time);
         return work.TryClaim()
             ? throw sandbox.Settings.Interruption(sandbox.Time)
             : await work.Task.ConfigureAwait(false);
     }
 
     /// <summary>Lets other work use the processor of a long step.</summary>
-    public void Yield(ref Step step)
+    public void Yield(Sandbox sandbox, ref Step step)
     {
         step.Record();
-        if (threads.IsGuestThread)
-        {
-            threads.Yield();
-        }
-        else
-        {
-            (step.Overrun ??= new()).Yield();
-        }
+        step.Long ??= new(threads, _turns, step.Pace ?? new());
+        step.Long.Yield(sandbox.Settings, sandbox.Time);
     }
 
     private static PoolAwaiter LeaveCaller() => default;

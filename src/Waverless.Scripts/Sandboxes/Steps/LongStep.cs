@@ -1,0 +1,79 @@
+using Waverless.Concurrency;
+using Waverless.Hosting.Threads;
+
+namespace Waverless.Scripts.Sandboxes;
+
+/// <summary>A step that has become long, and takes turns with other long steps.</summary>
+/// <remarks>
+/// A running step cannot move to another thread. Instead, a guest thread releases its permit, and the .NET
+/// thread pool gets a replacement thread. Short work thus never queues behind long steps.
+/// </remarks>
+internal sealed class LongStep : IDisposable
+{
+    /// <summary>Number of occupied pool threads from which no further steps start on the pool.</summary>
+    public const int PoolThreadsMax = 64;
+
+    private static int s_poolThreads;
+    private static int s_unreplaced;
+
+    private readonly ManualResetEventSlim _turn = new(initialState: false, spinCount: 0);
+    private readonly IGuestThreads _threads;
+    private readonly ProcessorTurns _turns;
+    private readonly StepPace _script;
+    private readonly bool _isReplaced;
+
+    public LongStep(IGuestThreads threads, ProcessorTurns turns, StepPace script)
+    {
+        (_threads, _turns, _script) = (threads, turns, script);
+        if (threads.IsGuestThread)
+        {
+            threads.BeginWait();
+        }
+        else
+        {
+            _isReplaced = PoolReserve.TryChange(1);
+            Book(1);
+        }
+    }
+
+    public static bool HasPoolRoom =>
+        Volatile.Read(ref s_poolThreads) < PoolThreadsMax && Volatile.Read(ref s_unreplaced) == 0;
+
+    /// <summary>Blocks until the step's next turn, its deadline or its cancellation.</summary>
+    public void Yield(SandboxSettings settings, TimeProvider nodeClock)
+    {
+        _turns.Request(_turn, _script);
+        try
+        {
+            _turn.Wait(settings.TimeLeft(nodeClock), settings.Cancellation);
+        }
+        catch (OperationCanceledException)
+        {
+            throw settings.Interruption(nodeClock);
+        }
+    }
+
+    public void Dispose()
+    {
+        _turns.Leave(_turn);
+        _turn.Dispose();
+        if (_threads.IsGuestThread)
+        {
+            _threads.EndWait();
+            return;
+        }
+
+        if (_isReplaced)
+        {
+            PoolReserve.TryChange(-1);
+        }
+
+        Book(-1);
+    }
+
+    private void Book(int sign)
+    {
+        Interlocked.Add(ref s_poolThreads, sign);
+        Interlocked.Add(ref s_unreplaced, _isReplaced ? 0 : sign);
+    }
+}
