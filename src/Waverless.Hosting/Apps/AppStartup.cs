@@ -19,6 +19,9 @@ internal sealed class AppStartup(
     ILogger<AppStartup> logger
 )
 {
+    /// <summary>With more uploaded apps, the start logs only their number.</summary>
+    private const int LoggedApps = 100;
+
     private readonly Dictionary<string, AppPackage> _builtIn = new(StringComparer.Ordinal);
 
     /// <inheritdoc cref="WaverlessOptions.CodeVersion"/>
@@ -67,6 +70,8 @@ internal sealed class AppStartup(
         var uploaded = FindUploaded();
         var rejections = new List<AppRejectedException>();
         var count = 0;
+        deployer.DeployedLevel =
+            uploaded.Count > LoggedApps ? LogLevel.Debug : LogLevel.Information;
         foreach (var app in _builtIn.Keys.Union(uploaded.Keys).Order(StringComparer.Ordinal))
         {
             if (catalog.Removals.GetValueOrDefault(app).Phase == RemovalPhase.Deleting)
@@ -91,6 +96,7 @@ internal sealed class AppStartup(
             }
         }
 
+        deployer.DeployedLevel = LogLevel.Information;
         ThrowIfAny(rejections);
         return count;
     }

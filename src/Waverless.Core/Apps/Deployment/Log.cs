@@ -6,8 +6,8 @@ namespace Waverless.Apps;
 [ExcludeFromCodeCoverage]
 internal static partial class Log
 {
-    [LoggerMessage(1000, LogLevel.Information, "Deployed {App} as version {Hash}.")]
-    public static partial void Deployed(ILogger logger, string app, string hash);
+    [LoggerMessage(EventId = 1000, Message = "Deployed {App} as version {Hash}.")]
+    public static partial void Deployed(ILogger logger, LogLevel level, string app, string hash);
 
     [LoggerMessage(
         1001,

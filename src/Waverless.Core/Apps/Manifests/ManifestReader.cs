@@ -43,10 +43,25 @@ public static class ManifestReader
         ErrorList errors
     )
     {
+        if (
+            errors.AcceptsIneffective
+            && appName is not null
+            && SharedManifests.Find(yaml.Span) is { } known
+        )
+        {
+            return [known with { Name = appName }];
+        }
+
+        var dependsOnName = true;
         var text = YamlText.Decode(yaml.Span, errors);
         var root = text is null ? null : YamlTreeReader.Read(text, errors);
-        var apps = root is null ? [] : ReadRoot(root, appName, errors);
+        var apps = root is null ? [] : ReadRoot(root, appName, errors, ref dependsOnName);
         errors.ThrowIfAny(appName ?? (apps.Length == 1 ? apps[0].Name : null));
+        if (errors is { AcceptsIneffective: true, Warnings: [] } && !dependsOnName)
+        {
+            SharedManifests.Add(yaml.Span, apps[0]);
+        }
+
         return apps;
     }
 
@@ -64,7 +79,8 @@ public static class ManifestReader
     private static ImmutableArray<AppManifest> ReadRoot(
         YamlNode root,
         string? appName,
-        ErrorList errors
+        ErrorList errors,
+        ref bool dependsOnName
     )
     {
         if (root is not YamlMapping mapping || mapping.Entries.IsEmpty)
@@ -77,7 +93,7 @@ public static class ManifestReader
         {
             if (appName is not null)
             {
-                return [AppReader.Read(appName, functions.Key, mapping, errors)];
+                return [AppReader.Read(appName, functions.Key, mapping, errors, out dependsOnName)];
             }
 
             errors.Add(
@@ -97,7 +113,9 @@ public static class ManifestReader
 
         return
         [
-            .. mapping.Entries.Select(app => AppReader.Read(app.Name, app.Key, app.Value, errors)),
+            .. mapping.Entries.Select(app =>
+                AppReader.Read(app.Name, app.Key, app.Value, errors, out _)
+            ),
         ];
     }
 }

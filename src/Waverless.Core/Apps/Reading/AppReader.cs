@@ -7,15 +7,23 @@ internal sealed class AppReader
 {
     private const string FunctionsExpected = "a mapping of function names";
 
+    private readonly string _name;
     private readonly ManifestContext _context;
 
-    private AppReader(ManifestContext context) => _context = context;
+    private AppReader(string name, ErrorList errors) =>
+        (_name, _context) = (name, new(name, errors));
 
     /// <summary>
     /// Reads an app. <paramref name="body"/> either lists the functions directly, or contains app
     /// settings and lists the functions under <c>fns</c>.
     /// </summary>
-    public static AppManifest Read(string name, YamlNode place, YamlNode body, ErrorList errors)
+    public static AppManifest Read(
+        string name,
+        YamlNode place,
+        YamlNode body,
+        ErrorList errors,
+        out bool dependsOnName
+    )
     {
         if (NameRules.RefuseApp(name) is { } reason)
         {
@@ -23,16 +31,19 @@ internal sealed class AppReader
             errors.Add(place, $"The app name '{shown}' {reason}", NameRules.Expected);
         }
 
-        var reader = new AppReader(new ManifestContext(name, errors));
-        return body is YamlMapping mapping && mapping.Find("fns") is { } functions
-            ? reader.ReadWithSettings(mapping, functions)
-            : reader.Finish(reader.ReadFunctions(body, place, Seed), body);
+        var reader = new AppReader(name, errors);
+        var manifest =
+            body is YamlMapping mapping && mapping.Find("fns") is { } functions
+                ? reader.ReadWithSettings(mapping, functions)
+                : reader.Finish(reader.ReadFunctions(body, place, Seed), body);
+        dependsOnName = reader._context.HasUsedName;
+        return manifest;
     }
 
     private AppManifest ReadWithSettings(YamlMapping mapping, YamlEntry functions)
     {
         var errors = _context.Errors;
-        var fields = Fields.Of(mapping, ManifestKeys.App, $"The app '{_context.App}'", errors);
+        var fields = Fields.Of(mapping, ManifestKeys.App, $"The app '{_name}'", errors);
         NamedLimitsReader.Declare(_context, fields["named_limits"]);
         var seed = SettingsReader.Apply(_context, fields, Seed);
         var manifest = Finish(ReadFunctions(functions.Value, functions.Key, seed), functions.Value);
@@ -82,7 +93,7 @@ internal sealed class AppReader
         if (node is not YamlMapping { Entries.IsEmpty: false } mapping)
         {
             var at = node is YamlScalar { IsNull: true } ? place : node;
-            var message = $"The app '{YamlScalar.Shorten(_context.App)}' has no functions";
+            var message = $"The app '{YamlScalar.Shorten(_name)}' has no functions";
             _context.Errors.Add(at, message, FunctionsExpected);
             return [];
         }
@@ -103,7 +114,7 @@ internal sealed class AppReader
     {
         var manifest = new AppManifest
         {
-            Name = _context.App,
+            Name = _name,
             Functions = functions,
             DefaultFunction = FindDefault(body),
         };

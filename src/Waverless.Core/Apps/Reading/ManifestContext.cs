@@ -3,7 +3,17 @@ namespace Waverless.Apps.Reading;
 /// <summary>State shared by the readers while one app is read.</summary>
 internal sealed class ManifestContext(string app, ErrorList errors)
 {
-    public string App { get; } = app;
+    public string App
+    {
+        get
+        {
+            HasUsedName = true;
+            return app;
+        }
+    }
+
+    /// <summary>Whether a setting or a check has read <see cref="App"/>.</summary>
+    public bool HasUsedName { get; private set; }
 
     public ErrorList Errors { get; } = errors;
 

@@ -53,6 +53,9 @@ internal sealed class AppDeployer(
     /// <summary>Checks and receives the named limits of the versions.</summary>
     public required LimitCatalog Limits { get; init; }
 
+    /// <summary>Level of the log line for each deployed version.</summary>
+    public LogLevel DeployedLevel { get; set; } = LogLevel.Information;
+
     public AppLoader Loader => loader;
 
     /// <summary>
@@ -108,7 +111,7 @@ internal sealed class AppDeployer(
             Limits.Replace(null, app.Manifest);
             var replaced = catalog.Switch(app);
             Limits.Replace(replaced?.Manifest, app.Manifest);
-            Log.Deployed(logger, version.App, version.Hash);
+            Log.Deployed(logger, DeployedLevel, version.App, version.Hash);
             Metrics.Deployed();
             deployed(version.App);
             if (replaced is not null)

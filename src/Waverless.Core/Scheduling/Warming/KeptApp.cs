@@ -52,6 +52,17 @@ internal sealed class KeptApp(DeployedApp app, BackgroundHealth health)
     /// <summary>Number of running invocations.</summary>
     public int Active => app.Active - app.Warmth.Changes;
 
+    public static int ByUrgency(KeptApp one, KeptApp other)
+    {
+        var order = (one.Expected?.Hops ?? int.MaxValue).CompareTo(
+            other.Expected?.Hops ?? int.MaxValue
+        );
+        order = order != 0 ? order : other.Demand.Concurrency.CompareTo(one.Demand.Concurrency);
+        return order != 0
+            ? order
+            : string.CompareOrdinal(one.App.Manifest.Name, other.App.Manifest.Name);
+    }
+
     /// <summary>Returns whether an app has no instance, no invocation and no expected call.</summary>
     public static bool IsDormant(DeployedApp app, long nowMs)
     {

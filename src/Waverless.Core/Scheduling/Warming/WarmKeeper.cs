@@ -186,17 +186,6 @@ internal sealed class WarmKeeper(
         }
     }
 
-    private static int ByUrgency(KeptApp one, KeptApp other)
-    {
-        var order = (one.Expected?.Hops ?? int.MaxValue).CompareTo(
-            other.Expected?.Hops ?? int.MaxValue
-        );
-        order = order != 0 ? order : other.Demand.Concurrency.CompareTo(one.Demand.Concurrency);
-        return order != 0
-            ? order
-            : string.CompareOrdinal(one.App.Manifest.Name, other.App.Manifest.Name);
-    }
-
     /// <summary>Removes replaced versions, and returns the deployed apps.</summary>
     private AppTable<DeployedApp> RemoveReplaced()
     {
@@ -306,7 +295,7 @@ internal sealed class WarmKeeper(
             _policy = null;
         }
 
-        apps.Sort(ByUrgency);
+        apps.Sort(KeptApp.ByUrgency);
         var (plan, processors) = (new int[apps.Count], settings.Processors);
         for (var i = 0; i < plan.Length; i++)
         {
