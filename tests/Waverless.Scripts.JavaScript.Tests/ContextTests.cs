@@ -1,0 +1,100 @@
+using System.Text;
+
+namespace Waverless.Scripts.JavaScript;
+
+[Collection(nameof(JavaScriptNode))]
+public sealed class ContextTests(JavaScriptNode node)
+{
+    [Fact]
+    public async Task The_store_reads_writes_lists_and_deletes()
+    {
+        var result = await node.CallAsync(
+            """
+            const { get, set, getBytes, setBytes, list, delete: remove } = context.store;
+            await Promise.all([set("a1", { n: 1 }), set("a2", null), set("a3", 3), set("b", 4)]);
+            await setBytes("c", new Uint8Array([0, 255, 7]).subarray(1), { ttl: 1e6 });
+            await remove("b");
+            const { entries, cursor } = await list({ prefix: "a", limit: 2 });
+            const rest = await list({ prefix: "a", cursor });
+            return [entries.map((e) => e.value), rest, typeof (await get("b")), ...(await getBytes("c"))];
+            """
+        );
+
+        Assert.Equal(
+            """[[{"n":1},null],{"entries":[{"key":"a3","value":3}]},"undefined",255,7]""",
+            result
+        );
+    }
+
+    [Theory]
+    [InlineData("const { sum } = context; return sum(2n ** 60n);", "1152921504606847086")]
+    [InlineData("return context.grants.sum(1, undefined, 5);", "16")]
+    [InlineData(
+        "return context.sum('x').catch((e) => e instanceof HostError && e.code);",
+        "\"invalid_argument\""
+    )]
+    [InlineData(
+        "return [context.invocation.function, typeof context.request];",
+        """["run","undefined"]"""
+    )]
+    [InlineData("return input ? input + 1 : context.call('run', 1);", "2")]
+    [InlineData("return input ? input.length : context.call('run', new Uint8Array(3));", "3")]
+    public async Task The_context_reaches_the_host(string body, string expected)
+    {
+        Assert.Equal(expected, await node.CallAsync(body));
+    }
+
+    [Fact]
+    public async Task Messages_jobs_and_stored_timers_run_functions()
+    {
+        var script = Script.JavaScript(
+            """
+            export async function run(_, { send, startJob, timers }) {
+              send("note", "message");
+              await startJob("note", "job");
+              await timers.set("once", "note", "timer", { delay: 1 });
+            }
+            export const note = (key, { store }) => store.set(key, 1);
+            export const count = async (_, { store }) => (await store.list()).entries.length;
+            """
+        );
+        var app = await node.DeployAsync(script.Configure("run", run => run.Sends("note")));
+
+        await app.CallAsync("run");
+
+        await Eventually.HoldsAsync(async () => await app.CallAsync("count") == "3");
+    }
+
+    [Fact]
+    public async Task Timers_fire_after_microtasks_until_they_are_cleared()
+    {
+        var result = await node.CallAsync(
+            """
+            const seen = [];
+            clearTimeout(setTimeout(() => seen.push(-1)));
+            setTimeout((value) => seen.push(value), 0, 2);
+            queueMicrotask(() => seen.push(1));
+            await new Promise((resolve) => {
+              const id = setInterval(() => seen.push(3) === 4 && resolve(clearInterval(id)), 1);
+            });
+            await new Promise((resolve) => setTimeout(resolve, 5));
+            return seen;
+            """
+        );
+
+        Assert.Equal("[1,2,3,3]", result);
+    }
+
+    [Fact]
+    public async Task A_returned_response_keeps_its_status_headers_and_bytes()
+    {
+        var result = await node.InvokeAsync(
+            """
+            return new Response('"a","b"', { status: 201, headers: { "content-type": "text/csv" } });
+            """
+        );
+
+        Assert.Equal((201, "text/csv"), (result.HttpStatus, result.ContentType));
+        Assert.Equal("\"a\",\"b\"", Encoding.UTF8.GetString(result.Body.Span));
+    }
+}
