@@ -7,7 +7,9 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Adds C# to the script languages of a host.</summary>
 public static class CSharpScriptExtensions
 {
-    /// <summary>Lets the node run apps that consist of <c>app.cs</c> or a compiled <c>script.dll</c>.</summary>
+    /// <summary>
+    /// Lets the node run apps that consist of <c>app.cs</c> or a compiled <c>script.dll</c>.
+    /// </summary>
     /// <remarks>Experimental, because it depends on internals of Mono's WebAssembly runtime.</remarks>
     /// <param name="scripts">The builder.</param>
     [Experimental("WVL900")]

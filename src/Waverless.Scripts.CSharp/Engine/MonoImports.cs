@@ -38,8 +38,9 @@ internal static class MonoImports
             "emscripten_get_heap_max" => Constant(HeapBytesMax),
             "emscripten_resize_heap" => Grow,
             "mono_wasm_trace_logger" => Trace,
-            "abort" => static (sandbox, _) => throw SandboxImports.Abort(sandbox, "aborted"),
-            "exit" or "emscripten_force_exit" => Exit,
+            "abort" or "exit" => static (sandbox, _) =>
+                throw SandboxImports.Abort(sandbox, "aborted"),
+            "emscripten_force_exit" => Exit,
             MonoModule.OverflowImport => static (_, _) =>
                 throw new GuestFaultException(
                     InvocationStatus.StackExhausted,
@@ -103,6 +104,6 @@ internal static class MonoImports
     private static void Exit(Sandbox sandbox, Span<RawValue> values) =>
         throw new GuestFaultException(
             InvocationStatus.Failed,
-            $"The script has exited with code {values[0].I32}. Return or throw instead of calling Environment.Exit."
+            $"The script has exited with code {values[0].I32}. Return or throw instead."
         );
 }

@@ -13,6 +13,7 @@ internal static class MonoModule
     /// <summary>An import of Mono's disabled JIT compiler, which the stack check calls instead.</summary>
     public const string OverflowImport = "mono_interp_flush_jitcall_queue";
 
+    private const int DomainAddress = 863_912;
     private const int StackTop = 6_152_016;
     private const int StackBytes = 5 << 20;
 
@@ -58,6 +59,9 @@ internal static class MonoModule
         var (editor, symbols) = (new ModuleEditor(module), ReadSymbols());
         ExtendTable(editor, symbols);
         AddGuards(editor, symbols);
+        ReportEndings(editor, symbols);
+        var code = module.Sections.Single(section => section.Id == SectionId.Code);
+        SaturateConversions(bytes.AsSpan(code.Start..code.End));
 
         // The optimizer forwards jumps to 'while (true) { }' until memory runs out. The changed test skips
         // a block that is the target of its own jump.
@@ -156,6 +160,72 @@ internal static class MonoModule
 
         static WasmWriter IfGuarded(params ReadOnlySpan<int> path) =>
             Follow(new(), local: 0, path).Const(MonoPatch.GuardBit).Op(And).If();
+    }
+
+    /// <summary>Separates stack overflows and <c>Environment.Exit</c> from Mono's other exits.</summary>
+    private static void ReportEndings(ModuleEditor editor, Dictionary<string, int> symbols)
+    {
+        var (overflow, context) = (symbols[OverflowImport], symbols["get_context"]);
+
+        // The interpreter has a stack of its own. If that is full, a call throws the domain's exception.
+        editor.Prologues[symbols["interp_throw_ex_general"]] = new WasmWriter()
+            .Op(Opcode.LocalGet, 0)
+            .Const(DomainAddress)
+            .Op(Load, 2, 0)
+            .Op(Load, 2, 12)
+            .Op(Opcode.I32Eq)
+            .If()
+            .Op(Opcode.Call, overflow)
+            .End();
+
+        // A call from native code asserts instead that the stack's pointer is below its end.
+        editor.Prologues[symbols["mono_assertion_message_disabled"]] = new WasmWriter()
+            .Op(Opcode.Call, context)
+            .Op(Load, 2, 32)
+            .Op(Opcode.Call, context)
+            .Op(Load, 2, 24)
+            .Op(LessThan)
+            .Op(IsZero)
+            .If()
+            .Op(Opcode.Call, overflow)
+            .End();
+
+        editor.Prologues[symbols["ves_icall_System_Environment_Exit"]] = new WasmWriter()
+            .Op(Opcode.LocalGet, 0)
+            .Op(Opcode.Call, symbols["emscripten_force_exit"]);
+    }
+
+    /// <summary>
+    /// Makes a cast of a floating-point number that is out of range give the nearest integer, as in the host.
+    /// Replaces <c>if (local.get; trunc; br 1)</c> with <c>drop; local.get; trunc_sat; br 0; nop</c>.
+    /// </summary>
+    private static void SaturateConversions(Span<byte> code)
+    {
+        ReadOnlySpan<byte> start = [0x04, 0x40, 0x20];
+        ReadOnlySpan<byte> truncations = [0xa8, 0xa9, 0xaa, 0xab, 0xae, 0xaf, 0xb0, 0xb1];
+        while (code.IndexOf(start) is >= 0 and var at)
+        {
+            if (
+                code[(at + start.Length)..] is [< 0x80 and var local, var opcode, 0x0c, 1, 0x0b, ..]
+                && truncations.IndexOf(opcode) is >= 0 and var kind
+            )
+            {
+                ReadOnlySpan<byte> saturating =
+                [
+                    0x1a,
+                    0x20,
+                    local,
+                    0xfc,
+                    (byte)kind,
+                    0x0c,
+                    0,
+                    0x01,
+                ];
+                saturating.CopyTo(code[at..]);
+            }
+
+            code = code[(at + start.Length)..];
+        }
     }
 
     /// <summary>Writes code that follows pointers at the offsets, starting with a local.</summary>

@@ -29,7 +29,9 @@ internal sealed class MonoRuntime
     /// <summary>Receives the guest library's messages, and returns the reply to write over them.</summary>
     public Func<MessageKind, Message, Message>? Receiver { get; set; }
 
-    /// <summary>The monotonic clock. A warm-up uses real time, because the node's clock may be stopped.</summary>
+    /// <summary>
+    /// The monotonic clock. A warm-up uses real time, because the node's clock may be stopped.
+    /// </summary>
     public TimeSpan Now =>
         _bootTimestamp is { } start ? Stopwatch.GetElapsedTime(start) : _sandbox.MonotonicTime;
 
@@ -85,7 +87,9 @@ internal sealed class MonoRuntime
     /// <summary>Grows the memory so that the heap has room, which saves each call the system calls.</summary>
     public void Reserve(int bytes) => _sandbox.TryGrowTo(Call("sbrk", 0) + bytes);
 
-    /// <summary>Finds a static method that takes a pointer. The result is valid in all later images.</summary>
+    /// <summary>
+    /// Finds a static method that takes a pointer. The result is valid in all later images.
+    /// </summary>
     public int FindMethod(string assembly, string space, string type, string name)
     {
         var loaded = Require(Call("mono_wasm_assembly_load", Put(assembly)), assembly);

@@ -62,7 +62,9 @@ internal sealed class BoundFunction
 
     public IEnumerable<Type> JsonTypes => new[] { _input, _result }.OfType<Type>();
 
-    /// <summary>Converts the payload to the argument. Returns the reason if it does not fit, or null.</summary>
+    /// <summary>
+    /// Converts the payload to the argument. Returns the reason if it does not fit, or null.
+    /// </summary>
     public string? ReadInput(ReadOnlySpan<byte> payload, bool isBinary, out object? input)
     {
         input = _default;
@@ -100,7 +102,9 @@ internal sealed class BoundFunction
 
     public object? Call(object? input) => _call(input);
 
-    /// <summary>Returns the JSON of a returned value or a completed task. Empty if there is no result.</summary>
+    /// <summary>
+    /// Returns the JSON of a returned value or a completed task. Empty if there is no result.
+    /// </summary>
     public byte[] WriteResult(object? returned)
     {
         if (IsAsync)

@@ -22,6 +22,12 @@ internal sealed class FunctionCall(BoundFunction function)
     /// <summary>Ends the call with an exception.</summary>
     public static void Fail(Exception failure, string prefix = "")
     {
+        if (failure is BadPayloadException)
+        {
+            Fail(FailureKind.BadPayload, failure.Message);
+            return;
+        }
+
         var causes = new List<Exception>();
         for (
             var cause = failure;
@@ -35,8 +41,7 @@ internal sealed class FunctionCall(BoundFunction function)
         var kind = causes[^1] switch
         {
             OutOfMemoryException => FailureKind.OutOfMemory,
-            StackOverflowException or InsufficientExecutionStackException =>
-                FailureKind.StackExhausted,
+            InsufficientExecutionStackException => FailureKind.StackExhausted,
             _ => FailureKind.Exception,
         };
         var message = string.Join(

@@ -42,7 +42,9 @@ internal readonly unsafe struct MonoMethod(int address)
 
     public int CodeBytes => Mono.At(address + 56) is not 0 and var info ? Mono.At(info + 16) : 0;
 
-    /// <summary>The methods, virtual tables and other addresses that instructions refer to by index.</summary>
+    /// <summary>
+    /// The methods, virtual tables and other addresses that instructions refer to by index.
+    /// </summary>
     public int* Operands => (int*)Mono.At(address + 20);
 
     private int Metadata => Mono.At(address);

@@ -82,8 +82,8 @@ internal static class MonoPatch
     public const int TableLength = 4429;
 
     /// <summary>
-    /// A bit in the reference count of an assembly's image. While the bit is set, Mono initializes none of the
-    /// assembly's types, and traps instead of translating one of the assembly's methods.
+    /// A bit in the reference count of an assembly's image. While the bit is set, Mono initializes none of
+    /// the assembly's types, and traps instead of translating one of the assembly's methods.
     /// </summary>
     public const int GuardBit = 1 << 30;
 

@@ -29,7 +29,9 @@ internal static class Redirects
         }
     }
 
-    /// <summary>Replaces a method with a static method, whose first parameter receives the instance.</summary>
+    /// <summary>
+    /// Replaces a method with a static method, whose first parameter receives the instance.
+    /// </summary>
     public static void Replace(Type type, string name, Delegate replacement)
     {
         var count = replacement.Method.GetParameters().Length;

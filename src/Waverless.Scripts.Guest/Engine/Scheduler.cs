@@ -113,7 +113,9 @@ internal static class Scheduler
         }
     }
 
-    /// <summary>Returns the exception of a failed task that no code has observed. Null if there is none.</summary>
+    /// <summary>
+    /// Returns the exception of a failed task that no code has observed. Null if there is none.
+    /// </summary>
     public static Exception? FindUnobserved()
     {
         Faulted.RemoveAll(IsSettled);

@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Globalization;
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -8,12 +10,12 @@ using Waverless.Binary;
 namespace Waverless.Scripts.Engine;
 
 /// <summary>Reads and writes the typed values of a script, by the rules of the host's functions.</summary>
-/// <remarks>The generic methods are not inlined, so that <see cref="JsonContracts"/> finds their types.</remarks>
+/// <remarks>Generic methods are not inlined, so that the preparation finds their types.</remarks>
 internal static class ScriptJson
 {
     private static readonly Dictionary<Type, JsonCodec> Codecs = [];
 
-    public static JsonSerializerOptions Options => JsonSerializerOptions.Web;
+    public static JsonSerializerOptions Options { get; } = CreateOptions();
 
     private static JsonSerializerOptions StrictText =>
         field ??= new(Options) { IncludeFields = true, Converters = { new StrictTextConverter() } };
@@ -45,6 +47,39 @@ internal static class ScriptJson
         Codecs.TryGetValue(type, out var codec)
             ? codec
             : Codecs[type] = JsonCodec.Of(Options.GetTypeInfo(type));
+
+    private static JsonSerializerOptions CreateOptions()
+    {
+        var options = new JsonSerializerOptions(JsonSerializerOptions.Web)
+        {
+            Converters = { new BigIntegerConverter() },
+        };
+        options.MakeReadOnly();
+        return options;
+    }
+
+    /// <summary>The serializer would write only properties such as the sign.</summary>
+    private sealed class BigIntegerConverter : JsonConverter<BigInteger>
+    {
+        public override BigInteger Read(
+            ref Utf8JsonReader reader,
+            Type typeToConvert,
+            JsonSerializerOptions options
+        ) =>
+            BigInteger.TryParse(
+                JsonElement.ParseValue(ref reader).ToString(),
+                CultureInfo.InvariantCulture,
+                out var value
+            )
+                ? value
+                : throw new JsonException();
+
+        public override void Write(
+            Utf8JsonWriter writer,
+            BigInteger value,
+            JsonSerializerOptions options
+        ) => writer.WriteRawValue(value.ToString(CultureInfo.InvariantCulture));
+    }
 
     private sealed class StrictTextConverter : JsonConverter<string>
     {

@@ -60,7 +60,9 @@ internal sealed class CallGraph
         }
     }
 
-    /// <summary>Follows the added calls, and the calls of all methods that have run since the survey.</summary>
+    /// <summary>
+    /// Follows the added calls, and the calls of all methods that have run since the survey.
+    /// </summary>
     public void Translate()
     {
         do

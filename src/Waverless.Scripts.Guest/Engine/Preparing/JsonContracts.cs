@@ -7,7 +7,9 @@ internal sealed class JsonContracts
 {
     private const int ContractsMax = 64;
 
-    /// <summary>Equal options share their contracts, so these also serve options that a script creates.</summary>
+    /// <summary>
+    /// Equal options share their contracts, so these also serve options that a script creates.
+    /// </summary>
     private static readonly JsonSerializerOptions[] CommonOptions =
     [
         JsonSerializerOptions.Default,
@@ -23,7 +25,9 @@ internal sealed class JsonContracts
 
     public bool HasWork => _open.Count > 0;
 
-    /// <summary>Adds a type that crosses the boundary, or that is passed directly to the serializer.</summary>
+    /// <summary>
+    /// Adds a type that crosses the boundary, or that is passed directly to the serializer.
+    /// </summary>
     public void Add(Type type, bool isDirect = false)
     {
         _hasUntypedValues |=
@@ -44,9 +48,12 @@ internal sealed class JsonContracts
         }
 
         var owner = method.Class.Name;
-        var isDirect = owner.SequenceEqual("JsonSerializer"u8);
-        var isWeb = owner.SequenceEqual("ScriptJson"u8) || owner.EndsWith("JsonExtensions"u8);
-        if ((isDirect || isWeb) && method.Reflect().GetGenericArguments() is [var type])
+        var isDirect =
+            owner.SequenceEqual("JsonSerializer"u8) || owner.EndsWith("JsonExtensions"u8);
+        if (
+            (isDirect || owner.SequenceEqual("ScriptJson"u8))
+            && method.Reflect().GetGenericArguments() is [var type]
+        )
         {
             Add(type, isDirect);
         }

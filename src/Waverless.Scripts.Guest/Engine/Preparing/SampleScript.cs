@@ -12,7 +12,8 @@ using System.Text.RegularExpressions;
 namespace Waverless.Scripts.Engine;
 
 // The sample uses the overloads that scripts use, including those that the analyzers advise against.
-#pragma warning disable CA1304, CA1305, CA1309, CA1310, CA1311, CA1826, CA1829, CA1850, CA1860, CA1862, CA1869, SYSLIB1045, RS0030
+#pragma warning disable CA1304, CA1305, CA1309, CA1310, CA1311, CA1826, CA1829
+#pragma warning disable CA1850, CA1860, CA1862, CA1869, SYSLIB1045, RS0030
 
 /// <summary>The functions that the warm-up calls. They use what typical scripts use.</summary>
 internal static class SampleScript
@@ -202,7 +203,10 @@ internal static class SampleScript
         await context.SendAsync("a", order.Lines[0]);
         await context.Grants.CallAsync<decimal>("a", "b", 1, 2m);
         Reply = (
-            """{"entries":[{"key":"a","length":2}],"status":200,"redirected":false,"headers":[["content-type","application/json"]]}""",
+            """
+            {"entries":[{"key":"a","length":2}],"status":200,"redirected":false,
+            "headers":[["content-type","application/json"]]}
+            """,
             "{}"
         );
         await context.Store.ListAsync<Line>("a");

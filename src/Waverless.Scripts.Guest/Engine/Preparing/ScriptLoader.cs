@@ -73,7 +73,9 @@ internal static class ScriptLoader
         }
     }
 
-    /// <summary>Prevents the inlining of the script's methods, which would hide them in stack traces.</summary>
+    /// <summary>
+    /// Prevents the inlining of the script's methods, which would hide them in stack traces.
+    /// </summary>
     public static void KeepFrames(Type[] types)
     {
         foreach (var method in types.SelectMany(type => type.GetMethods(Mono.Declared)))

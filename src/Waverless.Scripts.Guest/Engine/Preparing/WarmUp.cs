@@ -5,12 +5,15 @@ using System.Text.Json;
 
 namespace Waverless.Scripts.Engine;
 
-/// <summary>Runs common code before the engine's image is taken, so that no script has to translate it.</summary>
+/// <summary>
+/// Runs common code before the engine's image is taken, so that no script has to translate it.
+/// </summary>
 /// <remarks>The host ignores operations during the warm-up, and this class makes up their replies.</remarks>
 internal static unsafe class WarmUp
 {
     private const string Order = """
-        {"id":"0b0e7a54-3c5e-4f0e-9d6a-1d2f3a4b5c6d", "Customer":{"name":"Zo\u00eb \"Z\" é","tier":1,"isNew":true,
+        {"id":"0b0e7a54-3c5e-4f0e-9d6a-1d2f3a4b5c6d",
+        "Customer":{"name":"Zo\u00eb \"Z\" é","tier":1,"isNew":true,
         "since":"2020-01-02T03:04:05.678Z","tags":["a","b"],"age":null,"home":{"x":1.5,"y":2e1},"visits":"12",
         "last":{"sku":"c"},"codes":[1,2],"more":[1]},"at":"2024-05-06T07:08:09+02:00","day":"2024-05-06",
         "lines":[{"sku":"a-1","count":2,"price":19.99,"other":{"a":[1]}},{"Sku":"b-2","count":11,"price":5}],
