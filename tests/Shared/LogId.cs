@@ -143,6 +143,7 @@ internal static class LogId
     public const int ScriptNotPrepared = 7011;
     public const int ScriptUsageLost = 7012;
     public const int ScriptQuotaFailed = 7013;
+    public const int GrantFailed = 7020;
 
     /// <summary>Returns the name of an id's constant, or the number if there is no constant.</summary>
     public static string NameOf(int id) =>

@@ -178,7 +178,11 @@ internal sealed class GrantBinder(IServiceProvider services, IServiceCollection 
                 : !part.CanBeRead
                     ? $"cannot come from a script, because JSON cannot create {name}. {ServiceHint[..^1]}"
                 : !declaration.IsDefined(typeof(FromScriptAttribute))
-                && MayBeService(part.Type, isParameter: part.Type == parameter.Type)
+                && MayBeService(
+                    part.Type,
+                    isParameter: part.Type == parameter.Type
+                        || parameter.Type == typeof(IEnumerable<>).MakeGenericType(part.Type)
+                )
                     ? $"is ambiguous, because {name} could be a service. {ServiceHint} If the script "
                         + "supplies the value, mark the parameter [FromScript]"
                 : null

@@ -18,7 +18,7 @@ public static class ScriptGrantExtensions
     /// </remarks>
     /// <param name="scripts">The builder.</param>
     /// <param name="name">Name in scripts: a letter, then up to 63 letters, digits or underscores.</param>
-    /// <param name="function">The function. Scripts see only exceptions of type <see cref="GrantException"/>.</param>
+    /// <param name="function">The function. Its exceptions are hidden from scripts.</param>
     /// <param name="apps">
     /// Returns whether the app with a name has the grant. The answer is cached, and must not change. Null for
     /// all apps.
@@ -64,9 +64,9 @@ public static class ScriptGrantExtensions
         return scripts;
     }
 
-    /// <summary>Lets scripts call functions of other apps. Without a rule, they can call only their own.</summary>
+    /// <summary>Lets scripts call functions of other apps.</summary>
     /// <param name="scripts">The builder.</param>
-    /// <param name="rule">Returns whether the app with a name may call a function. Runs for each call.</param>
+    /// <param name="rule">Returns whether the app with a name may call a function. Not cached.</param>
     public static ScriptsBuilder AllowCalls(
         this ScriptsBuilder scripts,
         Func<string, FunctionAddress, bool> rule

@@ -26,7 +26,7 @@ internal sealed class ScriptPermissions
 
     public bool MayLoop(string app) => Loops.Exists(rule => Ask(rule, app));
 
-    /// <summary>Runs a predicate of the host, whose exception must not become an error for the script.</summary>
+    /// <summary>Runs a predicate of the host, whose exception the script must not see.</summary>
     public static bool Ask(Func<string, bool> predicate, string app)
     {
         try

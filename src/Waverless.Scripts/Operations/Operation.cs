@@ -40,7 +40,7 @@ internal sealed class Operation(int id, OperationKind kind)
     /// <summary>The part that runs now. Null before the start.</summary>
     public Task<ScriptReply>? Running { get; set; }
 
-    /// <summary>The part that overlaps with later operations and has the reply. Null if there is none.</summary>
+    /// <summary>The part that overlaps with later operations. Null if there is none.</summary>
     public Task<ScriptReply>? Remainder { get; set; }
 
     public ScriptReply Reply { get; set; }

@@ -3,7 +3,7 @@ namespace Waverless.Scripts.Operations;
 /// <summary>Bounds what one call of a script can hold in the host.</summary>
 internal static class OperationLimits
 {
-    /// <summary>Operations and sleeps that have begun, and whose replies the script has not received.</summary>
+    /// <summary>Operations and sleeps whose replies the script has not received.</summary>
     internal const int PendingMax = 20_000;
 
     /// <summary>Requests and grants that run at the same time. Later operations wait.</summary>

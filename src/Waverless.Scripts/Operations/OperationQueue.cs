@@ -5,7 +5,7 @@ using Waverless.Wasm.Platform;
 
 namespace Waverless.Scripts.Operations;
 
-/// <summary>Starts the operations of one call in order, and collects their replies. Not thread-safe.</summary>
+/// <summary>Starts the operations of one call in order, and collects replies. Not thread-safe.</summary>
 /// <remarks>
 /// Only one operation at a time uses the invocation's host. An operation starts only while no reply is
 /// waiting, so that many reads do not fill the memory.

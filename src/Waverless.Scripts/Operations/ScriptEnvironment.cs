@@ -6,7 +6,7 @@ using Waverless.Wasm.Settings;
 
 namespace Waverless.Scripts.Operations;
 
-/// <summary>What the calls of one app version share. Each part is created on first use. Thread-safe.</summary>
+/// <summary>What the calls of one app version share, created on first use. Thread-safe.</summary>
 internal sealed class ScriptEnvironment(
     string app,
     IServiceProvider services,

@@ -67,6 +67,16 @@ internal static class WorkOperations
                 ? 0
                 : CallBytes + result.Body.Length
         );
+        if (result.HttpStatus >= 400)
+        {
+            throw new PlatformException(
+                new(
+                    InvocationStatus.Failed,
+                    $"'{target}' responded with the status {result.HttpStatus}."
+                )
+            );
+        }
+
         return Replies.Members(
             json =>
             {
@@ -201,6 +211,15 @@ internal static class WorkOperations
     private static FunctionAddress TargetOf(OperationContext context, OperationOptions options)
     {
         var name = options.Text("function");
+        if (
+            NameRules.RefuseFunction(name) is null
+            && context.Call.App?.Functions.ContainsKey(name) == false
+        )
+        {
+            // A script can use the spelling of its own source, such as 'applyDiscount'.
+            name = ScriptFunctionName.Of(name);
+        }
+
         return
             FunctionAddress.TryParse(name, out var address)
             || FunctionAddress.TryParse($"{context.Call.Address.App}/{name}", out address)

@@ -73,7 +73,8 @@ internal sealed class CSharpDeclarations(IReadOnlyList<BoundGrant> grants)
         }
 
         var result = grant.Result is { } known ? $"<{Of(known.Shape)}>" : "";
-        yield return $"public static Tasks::Task{result} {grant.Registration.MethodName}({string.Join(", ", parameters)}) =>";
+        yield return $"public static Tasks::Task{result} {grant.Registration.MethodName}"
+            + $"({string.Join(", ", parameters)}) =>";
         yield return $"    {self}.CallAsync{result}({Quote(grant.Name)}, [{string.Join(", ", arguments)}]);";
     }
 
@@ -114,13 +115,21 @@ internal sealed class CSharpDeclarations(IReadOnlyList<BoundGrant> grants)
             string text => Quote(text),
             bool flag => flag ? "true" : "false",
             char letter => $"(char){(int)letter}",
-            double or float =>
-                $"({Of(shape with { IsNullable = false })})({Real(Convert.ToDouble(value, CultureInfo.InvariantCulture))})",
-            IConvertible and not DateTime => FormattableString.Invariant(
-                $"({Of(shape with { IsNullable = false })})({Convert.ToDecimal(value, CultureInfo.InvariantCulture)}m)"
+            double or float => Cast(
+                shape,
+                Real(Convert.ToDouble(value, CultureInfo.InvariantCulture))
+            ),
+            IConvertible and not DateTime => Cast(
+                shape,
+                FormattableString.Invariant(
+                    $"{Convert.ToDecimal(value, CultureInfo.InvariantCulture)}m"
+                )
             ),
             _ => "default",
         };
+
+    private string Cast(JsonShape shape, string number) =>
+        $"({Of(shape with { IsNullable = false })})({number})";
 
     private static string Real(double number) =>
         double.IsNaN(number)
@@ -158,7 +167,7 @@ internal sealed class CSharpDeclarations(IReadOnlyList<BoundGrant> grants)
         yield return "}";
     }
 
-    /// <summary>Returns the nearest type with subtypes from which a type derives. Null if there is none.</summary>
+    /// <summary>Returns the nearest base type that declares subtypes. Null if there is none.</summary>
     private ObjectType? BaseOf(ObjectType type)
     {
         var bases = _types
@@ -188,7 +197,8 @@ internal sealed class CSharpDeclarations(IReadOnlyList<BoundGrant> grants)
             }
         }
 
-        yield return $"public class {_types[type]}{(BaseOf(type) is { } parent ? $" : {_types[parent]}" : "")}";
+        yield return $"public class {_types[type]}"
+            + (BaseOf(type) is { } parent ? $" : {_types[parent]}" : "");
         yield return "{";
         var own = type.Members.Where(member => OwnerOf(type, member) == type);
         foreach (
@@ -203,7 +213,8 @@ internal sealed class CSharpDeclarations(IReadOnlyList<BoundGrant> grants)
         if (type.IsOpen && !BasesOf(type).Any(one => one.IsOpen))
         {
             yield return "    [Json::JsonExtensionData]";
-            yield return $"    public Collections::Dictionary<string, {Element}>? {FreeName(type, "ExtensionData")} {{ get; set; }}";
+            yield return $"    public Collections::Dictionary<string, {Element}>? "
+                + $"{FreeName(type, "ExtensionData")} {{ get; set; }}";
         }
 
         yield return "}";
@@ -237,11 +248,13 @@ internal sealed class CSharpDeclarations(IReadOnlyList<BoundGrant> grants)
         )
         {
             // A member that the script has not set must keep the value of the host's initializer.
+            var unset = member.Shape is CollectionShape ? "??= new()" : $"?? default({shape})";
             var store = FreeName(type, $"_{name.TrimStart('@')}");
             yield return $"[{attributes}, Json::JsonInclude{Omitted}]";
             yield return $"private {shape}? {store} {{ get; set; }}";
             yield return "[Json::JsonIgnore]";
-            yield return $"public {shape} {name} {{ get => {store} ?? default({shape}); set => {store} = value; }}";
+            yield return $"public {shape} {name} "
+                + $"{{ get => {store} {unset}; set => {store} = value; }}";
             yield break;
         }
 

@@ -66,7 +66,7 @@ internal sealed class ObjectType(Type type) : NamedType(type)
 {
     public List<ObjectMember> Members { get; } = [];
 
-    /// <summary>The subtypes, with the JSON of their discriminators. Null for a subtype without one.</summary>
+    /// <summary>The subtypes, with their discriminators. Null for a subtype without one.</summary>
     public List<(ObjectType Type, JsonElement? Tag)> Cases { get; } = [];
 
     /// <summary>Name of the member that selects a subtype. Null if there are no subtypes.</summary>

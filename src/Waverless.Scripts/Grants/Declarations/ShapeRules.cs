@@ -9,7 +9,7 @@ namespace Waverless.Scripts.Grants;
 /// </summary>
 internal static class ShapeRules
 {
-    /// <summary>Returns a path with a description, such as <c>[0].sku is missing.</c> Null if valid.</summary>
+    /// <summary>Returns a path and reason, such as <c>[0].sku is missing.</c> Null if valid.</summary>
     public static string? FindError(JsonShape shape, JsonElement json) =>
         (shape, json.ValueKind) switch
         {

@@ -43,7 +43,8 @@ internal sealed class TypeScriptDeclarations(IReadOnlyList<BoundGrant> grants)
             }
         );
         var result = grant.Result is { } value ? Of(value.Shape) : "void";
-        return $"  {(grant.Name == "new" ? "\"new\"" : grant.Name)}({string.Join(", ", parameters)}): Promise<{result}>;";
+        return $"  {(grant.Name == "new" ? "\"new\"" : grant.Name)}"
+            + $"({string.Join(", ", parameters)}): Promise<{result}>;";
     }
 
     private string Of(JsonShape shape) =>
