@@ -30,7 +30,8 @@ public sealed class CSharpDeclarationTests
                         await grants.NothingAsync();
                         var circle = new Granted.Circle("c", 2);
                         var figure = await grants.FigureAsync(new Granted.Group("g", [circle]));
-                        var tree = await grants.TreeAsync(new() { Children = { ["a"] = new() { Weight = 0 } } });
+                        var leaf = new Granted.Tree { Weight = 0 };
+                        var tree = await grants.TreeAsync(new() { Children = { ["a"] = leaf } });
                         var defaults = await grants.DefaultsAsync(function: 3);
                         return string.Join(' ',
                             await grants.SumAsync([1, 2]), await grants.JoinAsync("-", "a", "b"),
