@@ -1,8 +1,8 @@
+import { framesOf } from "./frames.js";
 import { define, natives } from "./natives.js";
 import { inspect } from "./web/inspect.js";
 
 const CAUSES_MAX = 8;
-const HIDDEN_FRAME = /\((\/prelude\/.*|native|missing)\)$|^ {4}at <input>/;
 const STACK_OVERFLOW = /^(RangeError: Maximum call stack size exceeded|InternalError: stack overflow)/;
 const OUT_OF_MEMORY = /^(Internal|Range)Error: (out of memory|string too long|invalid string length)/;
 
@@ -43,13 +43,6 @@ const engine = /** @type {any} */ (Error);
 const { captureStackTrace } = engine;
 const { toString } = Error.prototype;
 const engineStack = /** @type {any} */ (Object.getOwnPropertyDescriptor(Error.prototype, "stack"));
-
-/** @param {unknown} stack */
-export function framesOf(stack) {
-  return typeof stack === "string"
-    ? stack.split("\n").filter((line) => line.startsWith("    at ") && !HIDDEN_FRAME.test(line))
-    : [];
-}
 
 /**
  * Starts a stack with the error's message, which libraries expect and the engine omits.

@@ -156,7 +156,7 @@ function timeText(date) {
 
 /** @type {Record<string, (date: Date) => string>} */
 const DATE_FORMATS = {
-  toLocaleString: (date) => `${dateText(date)}, ${timeText(date)}`,
+  toLocaleString: (/** @type {Date} */ date) => `${dateText(date)}, ${timeText(date)}`,
   toLocaleDateString: dateText,
   toLocaleTimeString: timeText,
 };

@@ -142,7 +142,7 @@ function complete(result) {
 /** @param {InstanceType<typeof Response>} response */
 async function respond(response) {
   const body = await response.bytes();
-  const headers = [...response.headers].filter(([name]) => !CONNECTION_HEADERS.includes(name));
+  const headers = [...response.headers.entries()].filter(([name]) => !CONNECTION_HEADERS.includes(name));
   if (body.length > 0 && !response.headers.has("content-type")) {
     headers.push(["content-type", "application/octet-stream"]);
   }

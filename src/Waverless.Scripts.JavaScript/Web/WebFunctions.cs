@@ -9,8 +9,6 @@ internal static class WebFunctions
     /// <summary>Largest input of one hash. The deadline cannot interrupt the computation.</summary>
     public const int HashedBytesMax = 64 << 20;
 
-    private const int ArgumentsBytesMax = 256;
-
     /// <summary>Runs a function of the prelude. All arguments are untrusted.</summary>
     /// <param name="name"><c>digest</c> or <c>hmac</c>.</param>
     /// <param name="json">An object with <c>hash</c> and, for an HMAC, <c>keyLength</c>.</param>
@@ -29,7 +27,8 @@ internal static class WebFunctions
             );
         }
 
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(json.Length, ArgumentsBytesMax);
+        // The prelude sends fewer than 50 bytes.
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(json.Length, 256);
         try
         {
             var arguments = JsonElement.Parse(json);

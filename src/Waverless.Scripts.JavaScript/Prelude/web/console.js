@@ -1,5 +1,5 @@
 // Each call of a method writes one entry to the app's log.
-import { framesOf } from "../errors.js";
+import { framesOf } from "../frames.js";
 import { log } from "../host.js";
 import { inspect } from "./inspect.js";
 import { isObject } from "./webidl.js";

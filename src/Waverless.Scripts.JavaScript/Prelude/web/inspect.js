@@ -1,5 +1,5 @@
 // Describes any value for the log. Getters of the script's objects are not called.
-import { framesOf } from "../errors.js";
+import { framesOf } from "../frames.js";
 import { isObject, shown, tagOf } from "./webidl.js";
 
 const DEPTH_MAX = 6;
