@@ -67,6 +67,9 @@ internal sealed class NodeAccess(IServiceProvider services)
 
     public NodeApps Apps => services.GetRequiredService<NodeApps>();
 
+    /// <summary>Null unless the host has added scripts.</summary>
+    public IScriptManagement? Scripts => services.GetService<IScriptManagement>();
+
     /// <summary>
     /// The storage engine. In a cluster, it gives access to the partitions of all nodes.
     /// </summary>

@@ -36,6 +36,7 @@ internal static class CommandTree
             GraphCommand.Create(),
             RollbackCommand.Create(),
             RemoveCommand.Create(),
+            ScriptsCommand.Create(),
             LogsCommand.Create(),
             TopCommand.Create(),
             SeriesCommand.Create(),

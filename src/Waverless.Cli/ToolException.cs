@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Waverless.Cli;
 
 /// <summary>An error that ends a command with an exit code and a message for the user.</summary>
@@ -13,6 +15,9 @@ internal sealed class ToolException(ExitCode exit, string code, string message, 
     public string Code => code;
 
     public string? Hint => hint;
+
+    /// <summary>The node's problem details. Null if the error has another cause.</summary>
+    public JsonElement? Problem { get; init; }
 
     /// <summary>Creates the exception for an invalid argument.</summary>
     public static ToolException Usage(string message) => new(ExitCode.Usage, "usage", message);

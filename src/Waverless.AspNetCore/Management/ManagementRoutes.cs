@@ -59,6 +59,7 @@ internal static class ManagementRoutes
         new ClusterRoutes(node).Map(routes, guard);
         new NodeChangeRoutes(node).Map(routes, guard);
         new VersionRoutes(node, logger).Map(routes, guard);
+        new ScriptRoutes(node, options, logger).Map(routes, guard);
         DocumentRoute.Map(routes, guard);
         new SessionRoute(node).Map(routes, guard);
         new TryRoute(node, time).Map(routes, guard);

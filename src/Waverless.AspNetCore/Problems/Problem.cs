@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Hosting.Api;
 
 namespace Waverless.AspNetCore.Problems;
 
@@ -17,6 +18,9 @@ internal sealed record Problem(ProblemKind Kind, string? Detail)
 
     /// <summary>All reasons why the deployment was rejected.</summary>
     public IReadOnlyList<string> Reasons { get; init; } = [];
+
+    /// <summary>The reasons with their positions. Null unless a script was rejected.</summary>
+    public ScriptProblemInfo[]? ScriptErrors { get; init; }
 
     /// <summary>Fields of a function's input that are not valid, with the reasons.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Errors { get; init; } = [];

@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Cluster;
 
 namespace Waverless.AspNetCore.Problems;
@@ -79,6 +80,12 @@ internal static class ProblemWriter
         WriteErrors(json, problem.Errors);
         WriteList(json, "reasons", problem.Reasons);
         WriteList(json, "deployed", problem.Deployed);
+        if (problem.ScriptErrors is { } errors)
+        {
+            json.WritePropertyName("scriptErrors");
+            JsonSerializer.Serialize(json, errors, ApiJson.ContractOf(errors.GetType()));
+        }
+
         json.WriteEndObject();
     }
 

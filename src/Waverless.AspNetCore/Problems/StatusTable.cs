@@ -208,6 +208,11 @@ internal static class StatusTable
         "not_switched",
         "A node cannot run the requested app version"
     );
+    public static readonly ProblemKind VersionChanged = new(
+        409,
+        "version_changed",
+        "Another version of the app is active"
+    );
     public static readonly ProblemKind NotRemovable = new(
         409,
         "not_removable",
@@ -320,7 +325,7 @@ internal static class StatusTable
         "package_too_large",
         "The package exceeds a limit"
     );
-    private static readonly ProblemKind RuntimeMissing = new(
+    public static readonly ProblemKind RuntimeMissing = new(
         422,
         "runtime_missing",
         "No runtime supports the package"

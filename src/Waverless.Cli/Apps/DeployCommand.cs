@@ -10,29 +10,31 @@ namespace Waverless.Cli.Apps;
 
 /// <summary>
 /// <c>waverless deploy</c>: deploys apps. It accepts the same paths as <c>AddApps</c> and checks
-/// the apps before it uploads them.
+/// the apps before it uploads them. It also accepts scripts, which the node checks.
 /// </summary>
 internal static class DeployCommand
 {
     private const string Upload = "appmgmt/upload_app";
+    private const string OneAppRequired = "--name requires a path with exactly one app.";
 
     public static Command Create()
     {
         var paths = new Argument<string[]>("path")
         {
             Description =
-                "Folders or zip archives with an app.yaml, or folders that contain such apps",
+                "Folders or zip archives with an app.yaml, folders that contain such apps, or scripts",
             Arity = ArgumentArity.OneOrMore,
         };
         var name = new Option<string?>("--name")
         {
-            Description = "The app's name, if it differs from the name of its folder",
+            Description = "The app's name, if it differs from the name of its folder or file",
             HelpName = "APP",
         };
         return new ToolCommand(
             "deploy",
             "Deploys apps to all nodes without interrupting traffic",
             "waverless deploy apps/shop",
+            "waverless deploy rules.js",
             "waverless deploy build/out --name shop"
         )
         {
@@ -41,9 +43,7 @@ internal static class DeployCommand
         }.WithAction(
             async (run, ct) =>
             {
-                var packages = Read(run, run.Get(paths), run.Get(name));
-                var progress = new CompileProgress(run.Output.Note, run.Terminal.Time);
-                var response = await SendAsync(run.Node, packages, progress, ct);
+                var response = await DeployAsync(run, run.Get(paths), run.Get(name), ct);
                 run.Output.PrintResponse(response, TableOf);
                 foreach (var warning in response.Value.Apps.SelectMany(app => app.Warnings ?? []))
                 {
@@ -87,7 +87,53 @@ internal static class DeployCommand
         }
     }
 
-    private static List<AppPackage> Read(CommandRun run, string[] paths, string? name)
+    private static async Task<NodeResponse<UploadResult>> DeployAsync(
+        CommandRun run,
+        string[] paths,
+        string? name,
+        CancellationToken ct
+    )
+    {
+        var (scripts, others) = (new List<LocalScript>(), new List<string>());
+        foreach (var path in paths)
+        {
+            // On a node without scripts, a runtime of the host can claim a package with app.js.
+            if (
+                LocalScript.Find(run, path) is { } script
+                && (!script.HasManifest || await RunsScriptsAsync(run.Node, ct))
+            )
+            {
+                scripts.Add(script);
+            }
+            else
+            {
+                others.Add(path);
+            }
+        }
+
+        if (name is not null && scripts.Count > 0 && paths.Length > 1)
+        {
+            throw ToolException.Usage(OneAppRequired);
+        }
+
+        var progress = new CompileProgress(run.Output.Note, run.Terminal.Time);
+        var response = others is []
+            ? new("apps", [])
+            : await SendAsync(run.Node, Read(run, others, name), progress, ct);
+        foreach (var script in scripts)
+        {
+            var deployed = await script.DeployAsync(run.Node, name ?? script.Name, ct);
+            response = new("apps", response.JsonOf("apps").Append(deployed));
+        }
+
+        return response;
+    }
+
+    private static async Task<bool> RunsScriptsAsync(NodeClient node, CancellationToken ct) =>
+        (await node.GetAsync<SessionInfo>("session", QueryText.None, ct)).Value.ScriptLanguages
+            is not null;
+
+    private static List<AppPackage> Read(CommandRun run, List<string> paths, string? name)
     {
         try
         {
@@ -101,7 +147,7 @@ internal static class DeployCommand
                 .ToList();
             return name is null || packages.Count == 1
                 ? packages
-                : throw ToolException.Usage("--name requires a path with exactly one app.");
+                : throw ToolException.Usage(OneAppRequired);
         }
         catch (AppRejectedException wrong)
         {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Waverless.Cli.Apps;
 using Waverless.Cli.Children;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Dev.Apps;
@@ -50,6 +51,11 @@ internal static class DevCommand
     private static async Task<ExitCode> RunAsync(CommandRun run, CancellationToken ct)
     {
         var root = Path.TrimEndingDirectorySeparator(run.Terminal.PathOf(run.Get(Folder)));
+        if (LocalScript.Find(run, root) is { HasManifest: false })
+        {
+            run.Output.Note(LocalScript.NotInDev);
+        }
+
         if (!Directory.Exists(root))
         {
             throw new ToolException(

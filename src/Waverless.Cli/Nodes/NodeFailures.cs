@@ -55,7 +55,7 @@ internal static class NodeFailures
             reasons.Count > 0 && problem.Member("app") is { } app
                 ? ListOf($"The app '{app}' was not deployed:", reasons)
                 : told;
-        return new ToolException(exit, code, message, HintOf(code));
+        return new ToolException(exit, code, message, HintOf(code)) { Problem = problem };
     }
 
     /// <summary>

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.AspNetCore;
+using Waverless.Hosting;
 using Waverless.Runtime;
 
 namespace Waverless.Cli.Hosts;
@@ -18,6 +19,8 @@ public sealed class ToolNode : IAsyncLifetime
     private WebApplication _app = null!;
 
     internal ToolSession Tool { get; private set; } = null!;
+
+    internal Action<IWaverlessBuilder>? Configure { get; init; }
 
     internal IServiceProvider Services => _app.Services;
 
@@ -42,6 +45,7 @@ public sealed class ToolNode : IAsyncLifetime
                 .AddFunction("shop/break", BreakAsync, f => f.OnSet("broken_{}").Retry(attempts: 1))
                 .AddFunction("shop/tidy", () => "tidy", f => f.Timer("1h"))
         );
+        builder.Services.AddWaverless(Configure);
         _app = builder.Build();
         _app.MapWaverless(options =>
         {

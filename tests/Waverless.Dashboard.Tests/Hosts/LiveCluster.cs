@@ -5,6 +5,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.AspNetCore;
+using Waverless.Hosting;
 using Waverless.Kv;
 
 namespace Waverless.Dashboard.Hosts;
@@ -16,6 +17,7 @@ internal sealed class LiveCluster : IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("waverless-page-").FullName;
     private readonly List<WebApplication> _hosts = [];
+    private Action<IWaverlessBuilder>? _configure;
 
     /// <summary>HTTP address of the first node.</summary>
     public Uri Address =>
@@ -30,13 +32,15 @@ internal sealed class LiveCluster : IAsyncDisposable
 
     /// <param name="nodes">Number of nodes. With 1, there is no cluster.</param>
     /// <param name="http">Changes the HTTP options.</param>
+    /// <param name="configure">Adds features to each node.</param>
     public static async Task<LiveCluster> StartAsync(
         int nodes,
-        Action<WaverlessHttpOptions>? http = null
+        Action<WaverlessHttpOptions>? http = null,
+        Action<IWaverlessBuilder>? configure = null
     )
     {
         NodeLog.Expect(Faults.Peers);
-        var cluster = new LiveCluster();
+        var cluster = new LiveCluster { _configure = configure };
         var ports = FreePorts.Find(nodes);
         for (var node = 1; node <= nodes; node++)
         {
@@ -107,15 +111,13 @@ internal sealed class LiveCluster : IAsyncDisposable
         return Finish(builder, http);
     }
 
-    private static WebApplication Finish(
-        WebApplicationBuilder builder,
-        Action<WaverlessHttpOptions>? http
-    )
+    private WebApplication Finish(WebApplicationBuilder builder, Action<WaverlessHttpOptions>? http)
     {
         builder.Services.AddWaverless(waverless =>
         {
             waverless.AddApps(Path.Combine(AppContext.BaseDirectory, "samples"));
             Shop.AddTo(waverless);
+            _configure?.Invoke(waverless);
         });
         var host = builder.Build();
         host.MapWaverless(options =>

@@ -24,7 +24,8 @@ internal sealed class SessionRoute(NodeAccess node)
             caller.Role.ToString().ToLowerInvariant(),
             node.Id.Value,
             NodeDetails.Version,
-            Clustered: node.Cluster is not null
+            Clustered: node.Cluster is not null,
+            node.Scripts?.Languages
         );
         return ManagementResponse.WriteAsync(context, session);
     }

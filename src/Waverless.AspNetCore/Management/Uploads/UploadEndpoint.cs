@@ -54,7 +54,13 @@ internal sealed class UploadEndpoint(WaverlessHttpOptions options, NodeAccess no
             );
             foreach (var package in packages)
             {
-                await InstallAsync(package);
+                // Complete the installation even if the caller disconnects.
+                await InstallAsync(
+                    package.Manifest.Name,
+                    () => node.Apps.DeployAsync(package, CancellationToken.None),
+                    logger
+                );
+                Log.Uploaded(logger, package.Manifest.Name, package.ContentHash);
                 deployed.Add(package);
             }
 
@@ -83,14 +89,12 @@ internal sealed class UploadEndpoint(WaverlessHttpOptions options, NodeAccess no
         }
     }
 
-    private async Task InstallAsync(AppPackage package)
+    /// <summary>Runs a deployment, and converts a disk error to an <see cref="UploadException"/>.</summary>
+    public static async Task<T> InstallAsync<T>(string app, Func<Task<T>> deploy, ILogger logger)
     {
-        var app = package.Manifest.Name;
         try
         {
-            // Complete the installation even if the caller disconnects.
-            await node.Apps.DeployAsync(package, CancellationToken.None);
-            Log.Uploaded(logger, app, package.ContentHash);
+            return await deploy();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -47,6 +47,7 @@ internal sealed class VersionRoutes(NodeAccess node, ILogger logger)
                 AppOperationError.VersionNotKept => StatusTable.VersionNotKept,
                 AppOperationError.NotSwitched => StatusTable.NotSwitched,
                 AppOperationError.RemovalPending => StatusTable.RemovalPending,
+                AppOperationError.VersionChanged => StatusTable.VersionChanged,
                 _ => StatusTable.NotRemovable,
             },
             refused.Message

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Cli.Apps;
 using Waverless.Cli.Dev.Logs;
 using Waverless.Hosting.Packages;
 
@@ -100,6 +101,15 @@ internal sealed class DevApp(AppFolder app, DevServices parts)
         if (build is not null && !await TryBuildAsync(build, ct))
         {
             return;
+        }
+
+        if (build is null && LocalScript.EntryIn(app.Path) is not null)
+        {
+            throw new AppRejectedException(
+                app.Name,
+                AppRejectionCode.RuntimeMissing,
+                [LocalScript.NotInDev]
+            );
         }
 
         var package = AppPackageReader.FromFolder(

@@ -24,8 +24,7 @@ internal static class ScriptFiles
         var content = new PackageContent(app, limits)
         {
             Excludes = static path =>
-                path is "bin" or "obj" or "node_modules"
-                || path.StartsWith("waverless.", StringComparison.OrdinalIgnoreCase),
+                path is "bin" or "obj" or "node_modules" or "waverless.d.ts" or "Grants.g.cs",
         };
         FolderReader.Read(folder, content);
         return content.LinkPaths.FirstOrDefault() is { } link

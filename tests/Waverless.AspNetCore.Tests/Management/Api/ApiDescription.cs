@@ -39,7 +39,7 @@ internal sealed partial class ApiDescription
             role.Success ? Enum.Parse<ManagementRole>(role.Value, ignoreCase: true)
                 : route.Groups["method"].Value == "GET" ? ManagementRole.View
                 : ManagementRole.Operate,
-            route.Groups["body"].Success,
+            route.Groups["body"] is { Success: true } body ? body.Value : null,
             summary.Trim(),
             response["  -> ".Length..]
         );
@@ -47,7 +47,7 @@ internal sealed partial class ApiDescription
 
     [GeneratedRegex(
         @"^(?<method>GET|POST|PUT|DELETE) (?<path>\S+)( \?(?<query>\S+))?"
-            + @"( \[(?<role>\w+)\])?(?<body> <- any)?$"
+            + @"( \[(?<role>\w+)\])?( <- (?<body>\w+))?$"
     )]
     private static partial Regex Route();
 }

@@ -83,9 +83,12 @@ internal static partial class ApiDocument
             described["parameters"] = new JsonArray(parameters);
         }
 
-        if (operation.HasBody)
+        if (operation.Body is { } body)
         {
-            described["requestBody"] = new JsonObject { ["content"] = Content("*/*", []) };
+            described["requestBody"] = new JsonObject
+            {
+                ["content"] = Content(body == "any" ? "*/*" : "application/json", shapes.Of(body)),
+            };
         }
 
         described["responses"] = new JsonObject

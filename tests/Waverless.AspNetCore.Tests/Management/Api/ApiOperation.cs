@@ -5,7 +5,7 @@ namespace Waverless.AspNetCore.Management.Api;
 /// <param name="Path">Path from the root of the host.</param>
 /// <param name="Query">Query parameters.</param>
 /// <param name="Role">Required role.</param>
-/// <param name="HasBody">Whether the request has a body.</param>
+/// <param name="Body">Name of the request's record, or any. Null if the request has no body.</param>
 /// <param name="Summary">Description of the operation.</param>
 /// <param name="Answer">Name of the response's record, or any, events or binary.</param>
 internal sealed record ApiOperation(
@@ -13,7 +13,7 @@ internal sealed record ApiOperation(
     string Path,
     IReadOnlyList<string> Query,
     ManagementRole Role,
-    bool HasBody,
+    string? Body,
     string Summary,
     string Answer
 )

@@ -38,7 +38,10 @@ internal sealed class ApiSchemas
             .Select(type => type.Name)
             .Where(name => name.EndsWith("Event", StringComparison.Ordinal))
             .Order();
-        foreach (var record in responses.Concat(events).Append(nameof(ProblemInfo)))
+        var requests = description.Operations.Select(one => one.Body).OfType<string>();
+        foreach (
+            var record in responses.Concat(requests).Concat(events).Append(nameof(ProblemInfo))
+        )
         {
             Of(record);
         }

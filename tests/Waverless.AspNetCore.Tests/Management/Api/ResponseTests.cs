@@ -13,11 +13,16 @@ public sealed class ResponseTests
 {
     private const string Root = "/_waverless/api/v1/";
 
-    /// <summary>Operations that need a disk or three nodes. Other tests call them.</summary>
+    /// <summary>Operations that need a disk, three nodes or a script engine. Other tests call them.</summary>
     private static readonly string[] CalledElsewhere =
     [
         $"POST {Root}backups",
         $"POST {Root}cluster/leave",
+        .. ApiDescription
+            .Instance.Operations.Where(one =>
+                one.Path.StartsWith($"{Root}scripts/", StringComparison.Ordinal)
+            )
+            .Select(one => one.ToString()),
     ];
 
     private readonly ResponseShapes _shapes = new();

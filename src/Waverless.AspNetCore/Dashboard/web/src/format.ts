@@ -88,7 +88,7 @@ export function relative(time: string, from = Date.now()): string {
   return seconds > 0 ? `in ${longDuration(seconds)}` : `${longDuration(-seconds)} ago`;
 }
 
-const runtimes: Record<string, string> = { managed: '.NET', wasm: 'Wasm' };
+const runtimes: Record<string, string> = { managed: '.NET', wasm: 'Wasm', script: 'Script' };
 
 /** Returns the name of a runtime for people, such as the programming language. */
 export const runtimeName = (runtime: string | undefined): string =>

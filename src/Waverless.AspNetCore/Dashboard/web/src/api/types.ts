@@ -7,6 +7,8 @@ export interface Session {
   node: number;
   version: string;
   clustered: boolean;
+  /** Languages of scripts on the node. Missing if it runs no scripts. */
+  scriptLanguages?: string[];
 }
 
 /** The state of the whole cluster. */
@@ -249,6 +251,71 @@ export interface Deployment {
 /** The outcome of an app's removal. */
 export interface RemovalResult { app: string; dataDeleted: boolean }
 
+/** A stored version of a script. */
+export interface ScriptSource {
+  app: string;
+  version: string;
+  language: 'javascript' | 'csharp';
+  /** The source files, and the manifest as `app.yaml`. */
+  files: ScriptFile[];
+  functions: string[];
+}
+
+/** A file of a script, with its content in `text` if it is UTF-8, or else in `base64`. */
+export interface ScriptFile { path: string; text?: string; base64?: string }
+
+/** The result of checking a script. */
+export interface ScriptCheck {
+  functions: string[];
+  /** The manifest that applies. Missing if the script has errors. */
+  manifest?: string;
+  errors: ScriptProblem[];
+  warnings: ScriptProblem[];
+}
+
+/** An error or warning in a script. Line and column start at 1, and are 0 if unknown. */
+export interface ScriptProblem { file?: string; line: number; column: number; message: string }
+
+/** The result of trying a script. The writes and messages were not committed. */
+export interface ScriptTrial {
+  outcome: string;
+  output?: string;
+  error?: string;
+  stackTrace?: string;
+  durationMs: number;
+  /** Errors that prevented the run. */
+  errors: ScriptProblem[];
+  logs: ScriptLine[];
+  writes: ReplayWrite[];
+  messages: ReplayMessage[];
+}
+
+export interface ScriptLine { afterMs: number; level: string; text: string }
+
+export interface ReplayWrite {
+  op: 'set' | 'delete';
+  key?: string;
+  keyBase64?: string;
+  valueText?: string;
+  valueBase64?: string;
+  bytes?: number;
+}
+
+export interface ReplayMessage { to: string; text?: string; base64?: string; delayMs?: number }
+
+/** The resources that a script has used on all nodes. */
+export interface ScriptUsage {
+  app: string;
+  calls: number;
+  failures: number;
+  processorMs: number;
+  inputBytes: number;
+  outputBytes: number;
+  storeBytes: number;
+  httpBytes: number;
+  logBytes: number;
+}
+
 export interface RemovedAppList { apps: RemovedApp[] }
 
 /** A removed app that still has data. */
@@ -486,17 +553,6 @@ export interface Replay {
   writes?: ReplayWrite[];
   messages?: ReplayMessage[];
 }
-
-export interface ReplayWrite {
-  op: 'set' | 'delete';
-  key?: string;
-  keyBase64?: string;
-  valueText?: string;
-  valueBase64?: string;
-  bytes?: number;
-}
-
-export interface ReplayMessage { to: string; text?: string; base64?: string; delayMs?: number }
 
 export interface ReplayAllResult {
   replayed: number;
@@ -1067,6 +1123,24 @@ export interface JoinToken { token: string; address: string; node: number; expir
 
 export interface UploadResult { apps: Deployment[] }
 
+/** A script to check or deploy. */
+export interface ScriptDraft {
+  /** The source files. Without `app.yaml`, the app keeps its settings. */
+  files: ScriptFile[];
+  /** The only version that may be replaced. Empty if the app must be new. */
+  replaces?: string;
+}
+
+/** A script to run without deploying it. */
+export interface ScriptTrialRequest {
+  /** The source files. Without `app.yaml`, the app's settings apply. */
+  files: ScriptFile[];
+  function: string;
+  /** The function's input as JSON text. */
+  input?: string;
+  partitionKey?: string;
+}
+
 /** Event `deadletter`: the number of an app's dead letters has changed. */
 export interface DeadLetterEvent { app: string; count: number }
 
@@ -1101,4 +1175,5 @@ export interface Problem {
   reasons?: string[];
   /** Apps of the same upload that were deployed before the failure. */
   deployed?: string[];
+  scriptErrors?: ScriptProblem[];
 }

@@ -5,6 +5,8 @@ import type { AppDetail, FunctionInfo, Version } from '../api/types';
 import { count, duration, none, runtimeName, shortHash } from '../format';
 import { useLoad } from '../load';
 import { filter, functionHref, href, query } from '../router';
+import { canEditScripts } from '../scripts/drafts';
+import { editorHref } from '../scripts/new';
 import { Badge, Button, Code, Facts, Missing, Panel, When } from '../ui/basics';
 import { ask } from '../ui/dialog';
 import { SearchField, Segments } from '../ui/fields';
@@ -33,7 +35,7 @@ export function AppPage({ app }: { app: string }) {
     isPointed && query('order') !== '' ? 0 : 5,
     deployments.value,
   );
-  const tab = query('tab') || 'functions';
+  const tab = tabs.find(([name]) => name === query('tab'))?.[0] ?? 'functions';
   if (data === null) {
     return <Missing error={error} retry={reload} />;
   }
@@ -44,6 +46,12 @@ export function AppPage({ app }: { app: string }) {
           ['Version', <Code>{shortHash(data.version)}</Code>],
           ['Deployed', <Deployed at={data.deployed} />],
           ['Runtime', runtimeName(data.runtime)],
+          [
+            'Source',
+            data.runtime === 'script' && canEditScripts() ? (
+              <a href={editorHref(app)}>Edit script</a>
+            ) : null,
+          ],
           ['Backlog', count(data.backlog)],
           ['Dead letters', <a href={href(['deadletters'], { app })}>{count(data.deadLetters)}</a>],
           ['Data', <a href={href(['data', app])}>Keys</a>],
@@ -164,7 +172,13 @@ function Functions({ all }: { all: FunctionInfo[] }) {
   );
 }
 
-function Versions(props: { app: string; versions: Version[]; onSwitch: () => void }) {
+export function Versions(props: {
+  app: string;
+  versions: Version[];
+  onSwitch: () => void;
+  /** Loads a version into the script editor. */
+  onOpen?: (version: string) => void;
+}) {
   const { app } = props;
   const rollBack = async (version: string) => {
     const sure = await ask({
@@ -197,12 +211,19 @@ function Versions(props: { app: string; versions: Version[]; onSwitch: () => voi
         ),
     },
   ];
+  if (props.onOpen) {
+    columns.push({
+      head: 'Source',
+      width: '150px',
+      cell: ({ version }) => <Button onClick={() => props.onOpen!(version)}>Open as draft</Button>,
+    });
+  }
   return (
     <Panel
       title="Versions"
       actions={
         <>
-          <DeployButton />
+          {!props.onOpen && <DeployButton />}
           {props.versions.every(({ deployed }) => deployed !== undefined) && (
             <>
               <RemoveButton app={app} deleteData={false} label="Remove app" />

@@ -1,3 +1,4 @@
+import { useRef } from 'preact/hooks';
 import { get } from '../api/client';
 import { deployments } from '../api/live';
 import { can } from '../api/session';
@@ -5,6 +6,9 @@ import type { App } from '../api/types';
 import { count, duration, rate, runtimeName, shortHash } from '../format';
 import { usePages } from '../load';
 import { filter, href, query, route } from '../router';
+import { canEditScripts } from '../scripts/drafts';
+import { ScriptPage } from '../scripts/editor';
+import { NewScriptButton, OpenDrafts } from '../scripts/new';
 import { Needs } from '../shell/rights';
 import { Code, Empty, Failure, Panel } from '../ui/basics';
 import { SearchField } from '../ui/fields';
@@ -21,6 +25,9 @@ export default function AppsView() {
   const [, app, name] = route.value.path;
   if (app !== undefined && name !== undefined) {
     return <FunctionPage address={`${app}/${name}`} key={`${app}/${name}`} />;
+  }
+  if (app !== undefined && query('tab') === 'script' && canEditScripts()) {
+    return <ScriptPage app={app} key={app} />;
   }
   return app === undefined ? <AppList /> : <AppPage app={app} key={app} />;
 }
@@ -88,6 +95,9 @@ const beatsPerReading = 5;
 /** Maximum number of apps in one response of the API. */
 const pageMax = 1_000;
 
+/** Maximum length of a list that is loaded again after each deployment. */
+const shortListMax = 100;
+
 interface AppsAnswer {
   apps: App[];
   next?: string;
@@ -110,6 +120,11 @@ function AppList() {
   const order = query('order');
   const isByName = order === '';
   const { isPointed, handlers } = usePointed();
+  // With many tenants, deployments are frequent. Each would restart the list and lose its position.
+  const shown = useRef({ isLong: false, requests: 1, deployments: deployments.value }).current;
+  if (!shown.isLong) {
+    shown.deployments = deployments.value;
+  }
   const pages = usePages(
     async (after, signal) => {
       if (!isByName) {
@@ -118,13 +133,16 @@ function AppList() {
       const page = await get<AppsAnswer>('apps', { text, after }, signal);
       return { items: page.apps, next: page.next };
     },
-    [text, isByName, deployments.value],
+    [text, isByName, shown.deployments],
     // Rows that are sorted by name do not move during a refresh, so the refresh is never paused.
-    isPointed && !isByName ? 0 : beatsPerReading,
+    isPointed && !isByName ? 0 : beatsPerReading * shown.requests,
   );
+  shown.isLong = pages.more || pages.rows.length > shortListMax;
+  shown.requests = Math.max(1, Math.ceil(pages.rows.length / pageMax));
   return (
     <Upload>
       <Compilations />
+      <OpenDrafts />
       <Panel
         title="Apps"
         actions={
@@ -134,6 +152,7 @@ function AppList() {
               value={text}
               onChange={(value) => filter({ text: value })}
             />
+            <NewScriptButton />
             <DeployButton />
           </>
         }

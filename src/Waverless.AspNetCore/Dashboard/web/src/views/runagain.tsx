@@ -61,7 +61,7 @@ export function RunAgain({ entry }: { entry: InvocationDetail }) {
   );
 }
 
-function Result({ dry, replay }: { dry: boolean; replay: Replay }) {
+export function Result({ dry, replay }: { dry: boolean; replay: Replay }) {
   const writes = replay.writes ?? [];
   const messages = replay.messages ?? [];
   return (

@@ -1,0 +1,115 @@
+import { useState } from 'preact/hooks';
+import { get } from '../api/client';
+import { session } from '../api/session';
+import type { AppList } from '../api/types';
+import { go, href } from '../router';
+import { Button, Failure } from '../ui/basics';
+import { Dialog } from '../ui/dialog';
+import { Choice } from '../ui/fields';
+import { canEditScripts, drafts, setDraft } from './drafts';
+import { check } from './requests';
+
+const starters: Record<string, { name: string; path: string; text: string }> = {
+  javascript: {
+    name: 'JavaScript',
+    path: 'app.js',
+    text: 'export async function hello(input, context) {\n  return `Hello, ${input?.name ?? "world"}`;\n}\n',
+  },
+  csharp: {
+    name: 'C#',
+    path: 'app.cs',
+    text: 'public record Person(string? Name);\n\npublic static class Rules\n{\n    public static string Hello(Person input) => $"Hello, {input.Name ?? "world"}";\n}\n',
+  },
+};
+
+export const editorHref = (app: string): string => href(['apps', app], { tab: 'script' });
+
+export function NewScriptButton() {
+  const [isOpen, setOpen] = useState(false);
+  return canEditScripts() ? (
+    <>
+      <Button onClick={() => setOpen(true)}>New script</Button>
+      {isOpen && <NewScript onClose={() => setOpen(false)} />}
+    </>
+  ) : null;
+}
+
+function NewScript({ onClose }: { onClose: () => void }) {
+  const languages = session.value!.scriptLanguages!;
+  const [app, setApp] = useState('');
+  const [language, setLanguage] = useState(languages[0]!);
+  const [error, setError] = useState<Error | null>(null);
+  const [busy, setBusy] = useState(false);
+  const create = async () => {
+    const { apps } = await get<AppList>('apps', { text: app, limit: 1_000 });
+    if (drafts.value.has(app) || apps.some((one) => one.app === app)) {
+      throw new Error(`The app '${app}' exists. Choose another name.`);
+    }
+    const { path, text } = starters[language]!;
+    const { errors, manifest } = await check(app, [{ path, text }]);
+    if (errors[0]) {
+      throw new Error(errors[0].message);
+    }
+    setDraft(app, {
+      files: [
+        { path, text },
+        { path: 'app.yaml', text: manifest },
+      ],
+      replaces: '',
+    });
+    go(editorHref(app));
+  };
+  return (
+    <Dialog title="New script" onClose={onClose} class="small">
+      <h2>New script</h2>
+      <form
+        class="tryit"
+        onSubmit={(event) => {
+          event.preventDefault();
+          setBusy(true);
+          create()
+            .catch(setError)
+            .finally(() => setBusy(false));
+        }}
+      >
+        <div class="row">
+          <input
+            class="field"
+            aria-label="App name"
+            placeholder="App name"
+            required
+            spellcheck={false}
+            value={app}
+            onInput={(event) => setApp(event.currentTarget.value.trim())}
+          />
+          <Choice
+            label="Language"
+            value={language}
+            options={languages.map((one) => [one, starters[one]!.name])}
+            onChange={setLanguage}
+          />
+        </div>
+        {error && <Failure title="The script was not created" error={error} />}
+        <div class="row end">
+          <Button onClick={onClose}>Cancel</Button>
+          <Button type="submit" kind="primary" disabled={busy}>
+            Create
+          </Button>
+        </div>
+      </form>
+    </Dialog>
+  );
+}
+
+/** Links to the scripts whose changes exist only in this tab. */
+export const OpenDrafts = () =>
+  drafts.value.size === 0 ? null : (
+    <p class="note warning row">
+      Changes that are not deployed:
+      {[...drafts.value.keys()].map((app) => (
+        <a key={app} href={editorHref(app)}>
+          Continue editing {app}
+        </a>
+      ))}
+    </p>
+  );

@@ -1,0 +1,62 @@
+using Waverless.Cli.Hosts;
+using Waverless.Scripts;
+
+namespace Waverless.Cli;
+
+public sealed class ScriptCommandTests
+{
+    private const StringComparison Ordinal = StringComparison.Ordinal;
+
+    [Fact]
+    public async Task Scripts_are_checked_and_deployed_from_files_and_folders()
+    {
+        await using var node = new ToolNode { Configure = JavaScriptEngine.AddOrSkip() };
+        await node.InitializeAsync();
+        Write("rules.js", "export const twice = n => 2 * n;");
+        Write("taxes/app.js", "export { rate } from './lib/rate.js';");
+        Write("taxes/lib/rate.js", "export const rate = (_, { config }) => +config('rate');");
+        Write("taxes/app.yaml", "config: {rate: '19'}");
+
+        Assert.Contains("twice", (await RunAsync("scripts check rules.js")).Out, Ordinal);
+        var deployed = await RunAsync("deploy rules.js taxes --json");
+        Assert.Equal(2, deployed.Json.GetProperty("apps").GetArrayLength());
+        Assert.Equal("42", (await RunAsync("invoke rules/twice 21")).Out.Trim());
+
+        File.Delete(Path.Combine(node.Tool.Folder, "taxes/app.yaml"));
+        await RunAsync("deploy taxes");
+        Assert.Equal("19", (await RunAsync("invoke taxes/rate")).Out.Trim());
+        Assert.Contains(
+            "ScriptContext",
+            (await RunAsync("scripts declarations taxes")).Out,
+            Ordinal
+        );
+        Assert.Matches(@"calls\W+1\b", (await RunAsync("scripts usage taxes")).Out);
+
+        Write("rules.js", "\nlet a = ;");
+        Write("rules.cs", "class Rules;");
+        Assert.Matches(
+            @"rules\.js:2:\d+: ",
+            (await RunAsync("deploy rules.js", ExitCode.Failed)).Error
+        );
+        Assert.Contains(
+            "rules.js:2:",
+            (await RunAsync("scripts check rules.js", ExitCode.Failed)).Error,
+            Ordinal
+        );
+        Assert.Contains(
+            "AddCSharp()",
+            (await RunAsync("deploy rules.cs", ExitCode.Failed)).Error,
+            Ordinal
+        );
+
+        async Task<ToolResult> RunAsync(string line, ExitCode exit = ExitCode.Ok) =>
+            (await node.Tool.RunAsync(line.Split(' '))).Ends(exit);
+
+        void Write(string path, string text)
+        {
+            var file = new FileInfo(Path.Combine(node.Tool.Folder, path));
+            file.Directory!.Create();
+            File.WriteAllText(file.FullName, text);
+        }
+    }
+}
