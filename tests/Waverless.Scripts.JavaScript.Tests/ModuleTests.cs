@@ -23,6 +23,7 @@ public sealed class ModuleTests(JavaScriptNode node)
     [InlineData("export const run = () => 1;", "run")]
     [InlineData("export { one as run } from './lib/one.js';", "run")]
     [InlineData("export * from './lib/one.js';", "one")]
+    [InlineData("export const run = Object.freeze(function () { return 1; });", "run")]
     [InlineData("export default () => 1;", "default")]
     [InlineData("export default { one: 1, run() { return this.one; } };", "run")]
     [InlineData("export function applyVATRate() { return 1; }", "apply_vat_rate")]

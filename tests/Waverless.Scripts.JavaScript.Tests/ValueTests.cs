@@ -77,6 +77,7 @@ public sealed class ValueTests(JavaScriptNode node)
     [InlineData("return { total: 0 / 0 };", "Property 'total' is NaN")]
     [InlineData("return -1 / 0;", "The value is -Infinity")]
     [InlineData("return [1, undefined];", "Element 1 is undefined")]
+    [InlineData("const a = []; a.sku = 1; return a;", "Use an object")]
     [InlineData("return new Map();", "Object.fromEntries")]
     [InlineData("return [context.sum(1)];", "Await it first")]
     [InlineData("return { f() {} };", "is a function")]

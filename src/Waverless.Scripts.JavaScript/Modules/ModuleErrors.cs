@@ -54,10 +54,13 @@ internal static partial class ModuleErrors
                 ?? new(ModuleFiles.Entry, 0, 0, failure.Message);
         }
 
-        var hasCallers = failure.Stack!.Contains('\n', StringComparison.Ordinal);
+        string[] frames = [.. failure.Stack!.Split('\n').Distinct()];
         return place with
         {
-            Message = hasCallers ? $"{failure.Message}\n{failure.Stack}" : failure.Message,
+            Message =
+                frames.Length > 1
+                    ? string.Join('\n', frames.Prepend(failure.Message))
+                    : failure.Message,
         };
     }
 

@@ -128,7 +128,9 @@ export const context = {
 const recorder = new Proxy(Object.prototype, {
   get(target, name, receiver) {
     const isMissing = typeof name === "string" && !(name in target) && name !== "then" && name !== "toJSON";
-    if (isMissing && missingMembers.size < MISSING_MEMBERS_MAX) missingMembers.add(name);
+    if (isMissing && missingMembers.size < MISSING_MEMBERS_MAX) {
+      missingMembers.add(receiver === store ? `store.${name}` : name);
+    }
     return Reflect.get(target, name, receiver);
   },
 });

@@ -72,16 +72,19 @@ Object.defineProperty(Error.prototype, "stack", {
   },
 });
 
-/** @param {unknown} thrown */
-function describe(thrown) {
+/**
+ * @param {unknown} thrown
+ * @param {string} [label] Precedes a value that is not an error.
+ */
+function describe(thrown, label = "") {
   try {
     if (thrown instanceof Error) {
       const name = thrown.name === "Error" ? thrown.constructor.name || "Error" : thrown.name;
       return thrown.message ? `${name}: ${thrown.message}` : String(name);
     }
-    return `Uncaught ${typeof thrown === "string" ? thrown : inspect(thrown)}`;
+    return label + (typeof thrown === "string" ? thrown : inspect(thrown));
   } catch {
-    return "Uncaught object that cannot be converted to text";
+    return `${label}object that cannot be converted to text`;
   }
 }
 
@@ -121,7 +124,7 @@ function hintFor(message) {
  * @param {string} [prefix]
  */
 export function reportError(thrown, prefix = "") {
-  const message = describe(thrown);
+  const message = describe(thrown, prefix ? "" : "Uncaught ");
   const hint = hintFor(message);
   let kind = "error";
   if (thrown instanceof BadPayloadError) kind = "payload";

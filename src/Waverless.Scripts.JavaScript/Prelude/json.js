@@ -86,7 +86,10 @@ function replace(key, value) {
     return null;
   }
   if (type === "object") {
-    return getPrototypeOf(value) === plain || isArray(value) ? value : replaceInstance(this, key, value);
+    if (getPrototypeOf(value) === plain) return value;
+    if (!isArray(value)) return replaceInstance(this, key, value);
+    if (value.length > 0 || keys(value).length === 0) return value;
+    throw refusal(this, key, "an array with names instead of elements", "Use an object.");
   }
   if (type === "bigint") return rawJSON(String(value));
   if (value !== undefined) throw refusal(this, key, `a ${type}`);

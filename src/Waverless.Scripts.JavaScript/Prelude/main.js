@@ -69,7 +69,7 @@ function functionsOf(owner) {
   return Object.getOwnPropertyNames(owner).filter((name) => {
     try {
       const value = owner[name];
-      const isClass = () => Object.getOwnPropertyDescriptor(value, "prototype")?.writable === false;
+      const isClass = () => /^class[\s{]/.test(Function.prototype.toString.call(value));
       return typeof value === "function" && !isClass();
     } catch (error) {
       // The export has no value yet, because the top-level code waits for the host.

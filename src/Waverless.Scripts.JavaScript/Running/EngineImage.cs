@@ -12,6 +12,9 @@ internal sealed class EngineImage(SandboxImage image, QuickJsExports exports)
     /// <summary>The engine's stack in memory has 1 MiB. The rest is for code without checks.</summary>
     private const int StackBytes = 992 << 10;
 
+    /// <summary>The engine takes blocks up to this size from pools of equal blocks.</summary>
+    private const int PooledBytesMax = 512;
+
     private const string Main = EmbeddedFiles.PreludeFolder + "main.js";
 
     private readonly EngineLayout _layout = EngineLayout.Read(image.Metadata);
@@ -69,9 +72,33 @@ internal sealed class EngineImage(SandboxImage image, QuickJsExports exports)
         sandbox.Call(engine.Function("qjs_run_gc"));
 
         // Free memory in the image saves calls the cost of growing.
-        js.Free(js.Allocate(2 * QuickJs.UncollectedBytes));
+        var free = js.Allocate(2 * QuickJs.UncollectedBytes);
+        js.Free(free);
+        FillGaps(js, free);
         js.PostponeCollection();
         return layout.ToBytes();
+    }
+
+    /// <summary>Occupies the gaps below an address, so that new objects lie together on few pages.</summary>
+    /// <remarks>Each page that a call writes has to be restored for the next call.</remarks>
+    private static void FillGaps(QuickJs js, int end)
+    {
+        for (var bytes = 1 << 16; bytes >= sizeof(long); bytes /= 2)
+        {
+            int address;
+            do
+            {
+                address = js.Allocate(bytes);
+            } while (address < end);
+
+            js.Free(address);
+        }
+
+        var allocate = js.Sandbox.Engine.Function("js_malloc");
+        for (var bytes = sizeof(long); bytes <= PooledBytesMax; )
+        {
+            bytes += js.Invoke(allocate, bytes).Low < end ? 0 : sizeof(long);
+        }
     }
 
     private static int Name(QuickJs js, string name) =>

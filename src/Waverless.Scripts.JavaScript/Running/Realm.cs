@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Waverless.Invocations;
 using Waverless.Scripts.JavaScript.Engine;
 using Waverless.Scripts.JavaScript.Modules;
@@ -15,10 +14,7 @@ internal sealed class Realm
     {
         (Js, Files, Host) = (js, files, host);
         js.Sandbox.State = this;
-
-        // The generator would stay at zero.
-        RandomNumberGenerator.Fill(js.RandomState);
-        js.RandomState[0] |= 1;
+        RandomSeeds.Fill(js.RandomState);
     }
 
     public QuickJs Js { get; }

@@ -17,7 +17,7 @@ internal sealed class ScriptCompilation(
 )
 {
     /// <summary>Free memory that is added to the image of a large script.</summary>
-    private const int SpareBytes = 256 << 10;
+    private const int SpareBytes = QuickJs.UncollectedBytes;
 
     private readonly ModuleFiles _files = new(preparation.Files);
     private readonly List<string> _loaded = [];
