@@ -88,6 +88,7 @@
     - { name: "Settings", href: reference/settings.md }
     - { name: "Manifest", href: reference/manifest.md }
     - { name: "Grants of scripts", href: reference/script-grants.md }
+    - { name: "JavaScript in scripts", href: reference/script-javascript.md }
     - { name: "HTTP", href: reference/http.md }
     - { name: "Management API", href: reference/management.md }
     - { name: "Command line", href: reference/cli.md }

@@ -1,4 +1,6 @@
 using System.Text;
+using Waverless.Apps;
+using Waverless.Invocations;
 
 namespace Waverless.Scripts.JavaScript;
 
@@ -83,6 +85,33 @@ public sealed class ContextTests(JavaScriptNode node)
         );
 
         Assert.Equal("[1,2,3,3]", result);
+    }
+
+    [Fact]
+    public async Task An_http_function_reads_its_request_and_settings()
+    {
+        var script = Script.JavaScript(
+            """
+            export const run = (_, { request: { method, query, headers }, config }) =>
+              [method, query.get("a"), headers.get("x-tag"), config("rate"), typeof config("other")].join();
+            """
+        );
+        var app = await node.DeployAsync(
+            script.Configure("run", run => run.Http(HttpVerb.Post).Config("rate", "5"))
+        );
+        var request = new InvocationRequest($"{app.App}/run", default(Payload))
+        {
+            Trigger = TriggerKind.Http,
+            HttpMethod = "POST",
+            HttpHead = new("a=b+c", [new("X-Tag", "t")]),
+        };
+
+        var result = await node.Host.Functions.InvokeAsync(
+            request,
+            TestContext.Current.CancellationToken
+        );
+
+        Assert.Equal("\"POST,b c,t,5,undefined\"", result.Error ?? result.Text);
     }
 
     [Fact]

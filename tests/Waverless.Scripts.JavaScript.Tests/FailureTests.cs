@@ -68,7 +68,7 @@ public sealed class FailureTests(JavaScriptNode node)
     {
         var result = await node.InvokeAsync("throw new Error('x'.repeat(1e6));");
 
-        Assert.InRange(result.Error!.Length, 1000, HostFunctions.ErrorBytesMax);
+        Assert.InRange(result.Error!.Length, 1000, PreludeCall.ErrorBytesMax);
     }
 
     [Theory]

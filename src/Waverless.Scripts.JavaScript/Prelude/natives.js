@@ -1,5 +1,5 @@
 /**
- * The functions that HostFunctions.cs implements. The host trusts none of their arguments.
+ * The functions that PreludeCall.cs implements. The host trusts none of their arguments.
  * @typedef {object} Natives
  * @property {(id: number, operation: string, json: string, body?: Bytes) => void} begin
  * @property {(operation: string, json: string, body?: Bytes) => [boolean, any, Uint8Array]} ask

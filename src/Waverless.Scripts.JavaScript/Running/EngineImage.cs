@@ -111,7 +111,7 @@ internal sealed class EngineImage(SandboxImage image, QuickJsExports exports)
         var natives = js.Invoke(engine.Function("JS_NewObject"));
         foreach (var function in Enum.GetValues<HostFunction>())
         {
-            var letter = js.Copy([(byte)(HostFunctions.FirstName + (int)function)]);
+            var letter = js.Copy([(byte)(PreludeCall.FirstName + (int)function)]);
             var handle = js.Sandbox.Call(engine.Function("qjs_new_host_function"), letter, 1, 0);
             js.Invoke(set, natives.Bits, Name(js, function.ToString()), js.ReadHandle(handle).Bits);
         }

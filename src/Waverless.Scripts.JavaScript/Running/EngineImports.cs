@@ -114,8 +114,8 @@ internal static class EngineImports
     private static void Call(Sandbox sandbox, Span<RawValue> values)
     {
         var realm = RealmOf(sandbox);
-        var function = (HostFunction)(sandbox.Span(values[0].I32, 1)[0] - HostFunctions.FirstName);
-        var result = new HostFunctions(realm, values[3].I32, values[4].I32).Run(function);
+        var function = (HostFunction)(sandbox.Span(values[0].I32, 1)[0] - PreludeCall.FirstName);
+        var result = new PreludeCall(realm, values[3].I32, values[4].I32).Run(function);
         values[0].I32 = result.IsException ? 0 : realm.Js.NewHandle(result);
     }
 }

@@ -59,7 +59,7 @@ internal sealed class PreparationHost(Action<LogLevel, string>? log) : IScriptHo
     public void Log(LogLevel level, ReadOnlySpan<byte> text) =>
         log?.Invoke(
             level,
-            Encoding.UTF8.GetString(text[..Math.Min(text.Length, HostFunctions.ErrorBytesMax)])
+            Encoding.UTF8.GetString(text[..Math.Min(text.Length, PreludeCall.ErrorBytesMax)])
         );
 
     /// <summary>Returns the next timer, unless it could be the timeout of another operation.</summary>

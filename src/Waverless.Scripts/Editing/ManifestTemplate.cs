@@ -143,7 +143,7 @@ internal sealed class ManifestTemplate
 
         // The tree still has the template's positions, which the generated text lacks.
         var errors = new ErrorList(ManifestFile);
-        var manifest = AppReader.Read(_app, root, root, errors);
+        var manifest = AppReader.Read(_app, root, root, errors, out _);
         try
         {
             errors.ThrowIfAny(_app);

@@ -29,7 +29,7 @@ internal enum HostFunction
 /// <param name="realm">The caller.</param>
 /// <param name="count">Number of arguments.</param>
 /// <param name="handles">Address of the arguments' handles.</param>
-internal readonly struct HostFunctions(Realm realm, int count, int handles)
+internal readonly struct PreludeCall(Realm realm, int count, int handles)
 {
     /// <summary>The engine identifies a host function by name. Each has one letter, from this one.</summary>
     public const byte FirstName = (byte)'a';
