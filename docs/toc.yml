@@ -87,6 +87,7 @@
   items:
     - { name: "Settings", href: reference/settings.md }
     - { name: "Manifest", href: reference/manifest.md }
+    - { name: "C# in scripts", href: reference/script-csharp.md }
     - { name: "Grants of scripts", href: reference/script-grants.md }
     - { name: "JavaScript in scripts", href: reference/script-javascript.md }
     - { name: "HTTP", href: reference/http.md }
@@ -104,6 +105,7 @@
     - { name: "Decisions", href: internals/adr/README.md }
     - { name: "Dashboard", href: internals/dashboard.md }
     - { name: "Script protocol", href: internals/script-protocol.md }
+    - { name: "Mono in the sandbox", href: internals/mono.md }
     - { name: "Membership", href: internals/membership.md }
     - { name: "Transport", href: internals/transport.md }
     - { name: "Schedulers", href: internals/schedulers.md }

@@ -28,6 +28,7 @@ internal static class MonoModule
     private const Opcode NotEqual = (Opcode)0x47;
     private const Opcode LessThan = (Opcode)0x48;
     private const Opcode And = (Opcode)0x71;
+    private const Opcode Saturate = (Opcode)0xfc_0000;
 
     /// <summary>Identifies the runtime's files and settings, for the keys of images.</summary>
     public static string Key => $"{EngineFiles.Hash} {string.Join(' ', MonoRuntime.Switches)}";
@@ -62,6 +63,23 @@ internal static class MonoModule
         ReportEndings(editor, symbols);
         var code = module.Sections.Single(section => section.Id == SectionId.Code);
         SaturateConversions(bytes.AsSpan(code.Start..code.End));
+
+        // These casts to unsigned integers have a special case that returns 0 for infinity.
+        foreach (
+            var (name, kind) in new[]
+            {
+                ("rconv_u4", 1),
+                ("fconv_u4", 3),
+                ("rconv_u8", 5),
+                ("fconv_u8", 7),
+            }
+        )
+        {
+            editor.Prologues[symbols[$"mono_{name}"]] = new WasmWriter()
+                .Op(Opcode.LocalGet, 0)
+                .Op(Saturate + kind)
+                .Op(Opcode.Return);
+        }
 
         // The optimizer forwards jumps to 'while (true) { }' until memory runs out. The changed test skips
         // a block that is the target of its own jump.

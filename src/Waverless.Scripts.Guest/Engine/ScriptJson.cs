@@ -32,6 +32,16 @@ internal static class ScriptJson
 
     public static byte[] Write(object? value, Type type)
     {
+        // The class of a query depends on its source, so only the contract of the interface is prepared.
+        if (
+            type == typeof(object)
+            && value?.GetType() is { } actual
+            && actual.DeclaringType == typeof(Enumerable)
+        )
+        {
+            type = actual.GetInterface(typeof(IEnumerable<>).Name) ?? type;
+        }
+
         var json = CodecOf(type).Write(value);
 
         // The serializer writes the replacement character for half of a surrogate pair.

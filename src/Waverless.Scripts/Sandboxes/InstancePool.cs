@@ -30,7 +30,7 @@ internal sealed class InstancePool(SandboxEngine engine, BaseMemory basis) : IDi
     public EngineInstance Rent(ImagePages image, SandboxBudget.Lease? lease)
     {
         // The pages of earlier calls stay resident, so the new sandbox must have room for them.
-        var instance = Take();
+        var instance = Take(image);
         if (
             instance is not null
             && lease is not null
@@ -98,20 +98,34 @@ internal sealed class InstancePool(SandboxEngine engine, BaseMemory basis) : IDi
     private static long SizeOf(EngineInstance instance) =>
         instance.Memory.PrivateBytes + SandboxBudget.OverheadBytes;
 
-    private EngineInstance? Take()
+    private EngineInstance? Take(ImagePages image)
     {
         lock (_lock)
         {
-            if (_idle is not [.., var instance])
+            var index = image.Numbers.Length < MappedImage.PagesMin ? -1 : FindLast(image);
+            index = index < 0 ? FindLast(fixedImage: null) : index;
+            if (index < 0)
             {
                 return null;
             }
 
-            _idle.RemoveAt(_idle.Count - 1);
-            _unused = Math.Min(_unused, _idle.Count);
+            var instance = _idle[index];
+            _idle.RemoveAt(index);
+            _unused -= index < _unused ? 1 : 0;
             _bytes -= SizeOf(instance);
             return instance;
         }
+    }
+
+    private int FindLast(ImagePages? fixedImage)
+    {
+        var index = _idle.Count - 1;
+        while (index >= 0 && _idle[index].Memory.FixedImage != fixedImage)
+        {
+            index--;
+        }
+
+        return index;
     }
 
     private bool TryKeep(EngineInstance instance)

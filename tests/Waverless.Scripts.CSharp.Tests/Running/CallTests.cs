@@ -73,7 +73,8 @@ public sealed class CallTests(RulesFixture rules)
     [Fact]
     public async Task Every_call_runs_the_initializers_and_has_fresh_statics()
     {
-        for (var call = 0; call < 3; call++)
+        // Later calls restore a mapped image.
+        for (var call = 0; call < 3 * Sandboxes.MappedImage.RestoresMin; call++)
         {
             Assert.Equal("\"module call type 1 5 3 4\"", await Host.CallAsync("rules/statics"));
         }

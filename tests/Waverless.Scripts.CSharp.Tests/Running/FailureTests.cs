@@ -48,6 +48,7 @@ public sealed class FailureTests(RulesFixture rules)
     [InlineData("recurse", InvocationStatus.StackExhausted)]
     [InlineData("recurse without frame", InvocationStatus.StackExhausted)]
     [InlineData("recurse by reflection", InvocationStatus.StackExhausted)]
+    [InlineData("recurse with handlers", InvocationStatus.StackExhausted)]
     [InlineData("recurse async", InvocationStatus.StackExhausted)]
     [InlineData("allocate", InvocationStatus.OutOfMemory)]
     [InlineData("allocate once", InvocationStatus.OutOfMemory)]

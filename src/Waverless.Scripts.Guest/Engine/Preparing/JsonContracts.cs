@@ -65,6 +65,13 @@ internal sealed class JsonContracts
     /// <summary>Adds a type whose instances the script can pass as an <see cref="object"/>.</summary>
     public void AddInstance(MonoClass created)
     {
+        if (created.Name.EndsWith("SelectIterator`2"u8) && !created.IsGuarded)
+        {
+            _instances.Add(
+                typeof(IEnumerable<>).MakeGenericType(created.Type.GenericTypeArguments[1])
+            );
+        }
+
         var isData = created.IsGuarded
             ? created.Name.StartsWith("<>f__"u8) || !created.Name.StartsWith("<"u8)
             : created.Name.SequenceEqual("List`1"u8)

@@ -71,6 +71,8 @@ internal static class SampleScript
                     Copy((1, "a")),
                     Copy(first),
                     Copy(node),
+                    node.AsArray().Sum(line => (decimal)line!["Price"]!),
+                    ScriptJson.Write<object>(order.Lines.Select(line => line.Sku)),
                     Copy(Channel.Web),
                     Copy<string[]>(["a"]),
                     Copy<byte[]>([1]),
@@ -153,7 +155,7 @@ internal static class SampleScript
                     ["a"] = 1,
                 }.GetValueOrDefault("A"),
                 Enum.Parse<Tier>("Gold"),
-                Uri.EscapeDataString(name),
+                Uri.EscapeDataString($"{name} {28.75 / 3:F1} {0.1 + 0.2}"),
             ];
     }
 

@@ -16,6 +16,7 @@ internal sealed unsafe class LinearMemory : IDisposable
 
     private readonly BaseMemory _base;
     private readonly List<int> _private = [];
+    private readonly MappedImage _mapped = new();
     private nint _block;
     private int _peakLength;
     private int _wastefulRestores;
@@ -43,7 +44,11 @@ internal sealed unsafe class LinearMemory : IDisposable
     public Span<byte> Bytes => new((byte*)Start, Length);
 
     /// <summary>Upper bound of the bytes that only this memory occupied at the last scan.</summary>
-    public long PrivateBytes => ((long)_private.Count * ImagePages.PageBytes) + HiddenBytes;
+    public long PrivateBytes =>
+        ((long)_private.Count * ImagePages.PageBytes) + HiddenBytes + _mapped.Bytes;
+
+    /// <summary>The only image that this memory can restore. Null if it can restore any.</summary>
+    public ImagePages? FixedImage => _mapped.Image;
 
     /// <summary>Bytes beyond the length that earlier calls may have left resident.</summary>
     public long HiddenBytes => _peakLength - Length;
@@ -94,7 +99,7 @@ internal sealed unsafe class LinearMemory : IDisposable
         }
 
         var numbers = image.Numbers;
-        for (var index = 0; index < numbers.Length; index++)
+        for (var index = 0; FixedImage is null && index < numbers.Length; index++)
         {
             image.At(index).CopyTo(Page(numbers[index]));
         }
@@ -107,12 +112,13 @@ internal sealed unsafe class LinearMemory : IDisposable
                 next++;
             }
 
-            if (next < numbers.Length && numbers[next] == number)
+            var isInImage = next < numbers.Length && numbers[next] == number;
+            if (isInImage && FixedImage is null)
             {
                 continue;
             }
 
-            var original = _base.Page(number);
+            var original = isInImage ? image.At(next) : _base.Page(number);
             var page = Page(number);
             if (original.SequenceEqual(page))
             {
@@ -136,6 +142,10 @@ internal sealed unsafe class LinearMemory : IDisposable
         }
 
         Length = image.MemoryBytes;
+        if (_isTracked)
+        {
+            _mapped.OnRestored(image, Start);
+        }
     }
 
     /// <summary>Saves the pages that differ from the base.</summary>
@@ -144,7 +154,10 @@ internal sealed unsafe class LinearMemory : IDisposable
         Scan();
         int[] changed =
         [
-            .. _private.Where(number => !_base.Page(number).SequenceEqual(Page(number))),
+            .. _private
+                .Union(FixedImage?.Numbers.ToArray() ?? [])
+                .Order()
+                .Where(number => !_base.Page(number).SequenceEqual(Page(number))),
         ];
         return ImagePages.Create(Length, Bytes, changed, globals, metadata);
     }
@@ -156,6 +169,7 @@ internal sealed unsafe class LinearMemory : IDisposable
             AddressSpace.Release(_block, BlockBytes);
         }
 
+        _mapped.Dispose();
         (_block, Length) = (0, 0);
     }
 

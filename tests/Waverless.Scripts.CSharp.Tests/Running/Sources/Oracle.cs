@@ -47,6 +47,7 @@ public static class Oracle
             seed * 1e30,
             -1e30,
             double.NaN,
+            1 / 0.0,
             -1.5,
             3e9,
             300.7,

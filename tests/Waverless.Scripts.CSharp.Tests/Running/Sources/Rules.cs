@@ -208,6 +208,8 @@ public static class Faults
             case "recurse by reflection":
                 Reflect();
                 break;
+            case "recurse with handlers":
+                return Retry();
             case "recurse async":
                 return await RecurseAsync();
             case "allocate":
@@ -238,6 +240,22 @@ public static class Faults
     private static int Recurse(int depth) => Recurse(depth + 1) + 1;
 
     private static async Task<int> RecurseAsync() => await RecurseAsync() + 1;
+
+    private static int Retry()
+    {
+        try
+        {
+            return Retry() + 1;
+        }
+        catch (Exception)
+        {
+            return 0;
+        }
+        finally
+        {
+            GC.KeepAlive(null);
+        }
+    }
 
     private static void Descend() => Descend();
 
