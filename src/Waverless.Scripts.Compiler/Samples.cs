@@ -16,6 +16,7 @@ internal static class Samples
         public sealed class Order
         {
             public required string Customer { get; init; }
+            [System.Text.Json.Serialization.JsonPropertyName("level")]
             public Tier? Tier { get; set; }
             public List<Line> Lines { get; set; } = [];
         }
@@ -63,7 +64,8 @@ internal static class Samples
         internal static class Grants
         {
             public static Task<decimal> PriceAsync(this ScriptGrants grants, string sku) =>
-                grants.CallAsync<decimal>("price", new object?[] { sku });
+                grants.CallAsync<decimal>("price", [(object?)sku]);
+            public static void Unused() { }
         }
         """;
 

@@ -60,7 +60,7 @@ internal static class ScriptCompilation
         compilation = compilation.AddSyntaxTrees([
             .. trees,
             Sources.Usings,
-            Sources.Generate("Grants.cs", request.Grants),
+            .. UsedGrants.Select(request.Grants, nodes),
         ]);
         compilation = GeneratedRegexes.Implement(compilation, nodes, report);
         UnsupportedCode.CheckDeclarations(compilation.Assembly, report);

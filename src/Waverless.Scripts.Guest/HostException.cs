@@ -1,6 +1,6 @@
 namespace Waverless.Scripts;
 
-/// <summary>Thrown if the host has refused an operation, or if a grant or called function has failed.</summary>
+/// <summary>Thrown if the host refuses an operation, or if a grant or called function fails.</summary>
 public sealed class HostException : Exception
 {
     internal HostException(string code, string message)
