@@ -87,7 +87,7 @@ public sealed class ScriptContext
         var reply = await InvokeAsync(function, payload, partitionKey, idempotencyKey);
         var isJson =
             reply.Parse().Text("contentType")?.Contains("json", StringComparison.OrdinalIgnoreCase)
-            == true;
+            != false;
         return !isJson && typeof(T) == typeof(byte[]) ? (T)(object)reply.Body
             : !isJson && typeof(T) == typeof(string) && reply.Body is not []
                 ? (T)(object)Operation.StrictUtf8.GetString(reply.Body)
