@@ -1,4 +1,5 @@
 using System.Globalization;
+using static Waverless.Scripts.CSharp.Compiling.CompilerLimits;
 
 namespace Waverless.Scripts.Compiler;
 
@@ -6,9 +7,6 @@ namespace Waverless.Scripts.Compiler;
 /// <param name="entry">File that is named for diagnostics without a position.</param>
 internal sealed class Report(string entry)
 {
-    public const int DiagnosticsMax = 50;
-    public const int MessageLengthMax = 1_000;
-
     private readonly List<CompilerDiagnostic> _errors = [];
     private readonly List<CompilerDiagnostic> _warnings = [];
 

@@ -1,14 +1,12 @@
 using System.Text;
 using Microsoft.CodeAnalysis.Text;
+using static Waverless.Scripts.CSharp.Compiling.CompilerLimits;
 
 namespace Waverless.Scripts.Compiler;
 
 /// <summary>Parses source files, and rejects those that would be too expensive to compile.</summary>
 internal static class Sources
 {
-    public const int NestingMax = 200;
-    public const int LambdaNestingMax = 10;
-
     private const string GeneratedFolder = "<generated>/";
 
     private static readonly CSharpParseOptions Options = new(
@@ -72,7 +70,7 @@ internal static class Sources
         report.Add(
             tree.GetDiagnostics()
                 .Where(one => one.Severity == DiagnosticSeverity.Error)
-                .Take(Report.DiagnosticsMax)
+                .Take(DiagnosticsMax)
         );
         var members = tree.GetCompilationUnitRoot().Members;
         if (

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
-using System.Text.Json;
 using Waverless.Scripts.Languages;
 using Waverless.Scripts.Sandboxes;
+using static Waverless.Scripts.CSharp.Compiling.CompilerLimits;
 
 namespace Waverless.Scripts.CSharp.Compiling;
 
@@ -11,8 +11,6 @@ internal sealed class CSharpCompiler(
     Func<CancellationToken, Task<SandboxEngine>> engine
 )
 {
-    public const int SourceBytesMax = 512 << 10;
-
     private readonly CompilerSandbox _sandbox = new(engine);
 
     /// <exception cref="ScriptRejectedException">The script is invalid or has exceeded a limit.</exception>
@@ -87,11 +85,7 @@ internal sealed class CSharpCompiler(
         var names = new HashSet<string>();
         return methods.ConvertAll(method =>
         {
-            var name = JsonNamingPolicy.SnakeCaseLower.ConvertName(
-                method.Name is [_, .., 'A', 's', 'y', 'n', 'c']
-                    ? method.Name[..^"Async".Length]
-                    : method.Name
-            );
+            var name = ScriptFunctionName.Of(method.Name);
             return names.Add(name)
                 ? method with
                 {

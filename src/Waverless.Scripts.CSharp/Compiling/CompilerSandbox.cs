@@ -4,17 +4,13 @@ using Waverless.Scripts.CSharp.Engine;
 using Waverless.Scripts.Languages;
 using Waverless.Scripts.Sandboxes;
 using Waverless.Wasm.Instances;
+using static Waverless.Scripts.CSharp.Compiling.CompilerLimits;
 
 namespace Waverless.Scripts.CSharp.Compiling;
 
 /// <summary>Runs Roslyn in a fresh sandbox for each script, from an image that is made on first use.</summary>
 internal sealed class CompilerSandbox(Func<CancellationToken, Task<SandboxEngine>> engine)
 {
-    public const int MemoryBytesMax = 256 << 20;
-
-    /// <summary>Maximum size of the compiled script and its symbols, without deployed libraries.</summary>
-    public const int OutputBytesMax = 16 << 20;
-
     private const string Library = "Waverless.Scripts.Compiler";
     private const string CollectorOptions = "nursery-size=16m";
 

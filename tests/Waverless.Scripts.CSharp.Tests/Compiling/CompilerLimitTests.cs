@@ -11,7 +11,7 @@ public sealed class CompilerLimitTests(CompilerFixture compiler)
     [InlineData("F(x => ", ")", 11, "Lambdas are nested more than 10 levels")]
     [InlineData("!", "", 50_000, "nested")]
     [InlineData("$\"{", "}\"", 50_000, "nested")]
-    [InlineData(" ", "", CSharpCompiler.SourceBytesMax, "but the limit is 524288")]
+    [InlineData(" ", "", CompilerLimits.SourceBytesMax, "but the limit is 524288")]
     public async Task Source_that_is_too_deep_or_too_long_is_rejected(string open, string close, int count, string expected)
     {
         var error = await compiler.RejectAsync(Method($"return {Repeat(open, count)}a{Repeat(close, count)};"));

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 
 namespace Waverless.Scripts.CSharp.Context;
 
