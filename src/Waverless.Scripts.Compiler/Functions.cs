@@ -43,7 +43,8 @@ internal static class Functions
         {
             report.Error(
                 Location.None,
-                $"The script has no function. {Example} " + "A class with public properties or fields counts as data."
+                $"The script has no function. {Example} "
+                    + "A class with public properties or fields counts as data."
             );
         }
 

@@ -79,6 +79,7 @@ internal sealed class Report(string entry)
             "CS1061" when text.StartsWith("'ScriptGrants'", StringComparison.Ordinal) =>
                 $"The host has not granted '{text.Split('\'')[3]}' to this app. The method of a grant "
                     + "such as 'prices' is named 'PricesAsync'.",
+            "CS8078" => "The code is nested too deeply to compile. Split long expressions.",
             "CS8795" => $"{text} Source generators do not run for scripts.",
             _ => text,
         };

@@ -51,7 +51,7 @@ internal static class ScriptCompilation
         var nodes = report.HasErrors
             ? []
             : trees.SelectMany(tree => tree.GetRoot().DescendantNodes()).ToList();
-        Sources.CheckLambdas(nodes, report);
+        Sources.CheckDepth(nodes, report);
         if (report.HasErrors)
         {
             return [];

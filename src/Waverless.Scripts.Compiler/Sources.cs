@@ -72,11 +72,11 @@ internal static class Sources
                 .Where(one => one.Severity == DiagnosticSeverity.Error)
                 .Take(DiagnosticsMax)
         );
-        var members = tree.GetCompilationUnitRoot().Members;
-        if (
-            !report.HasErrors
-            && members.OfType<GlobalStatementSyntax>().FirstOrDefault() is { } statement
-        )
+
+        // After a class, a top-level statement is more likely the result of a misplaced brace.
+        var members = tree.GetCompilationUnitRoot()
+            .Members.Take(report.HasErrors ? 1 : int.MaxValue);
+        if (members.OfType<GlobalStatementSyntax>().FirstOrDefault() is { } statement)
         {
             report.Error(
                 statement.GetLocation(),
@@ -87,26 +87,27 @@ internal static class Sources
         return tree;
     }
 
-    /// <summary>Rejects deeply nested lambdas, whose cost grows exponentially with the depth.</summary>
-    public static void CheckLambdas(List<SyntaxNode> nodes, Report report)
+    /// <summary>Rejects long chains and nested lambdas, whose cost is quadratic or exponential.</summary>
+    public static void CheckDepth(List<SyntaxNode> nodes, Report report)
     {
-        var open = new Stack<SyntaxNode>();
-        foreach (var lambda in nodes.OfType<AnonymousFunctionExpressionSyntax>())
+        var open = new Stack<(SyntaxNode Node, int Lambdas)>();
+        foreach (var node in nodes)
         {
-            while (
-                open.TryPeek(out var outer)
-                && (outer.SyntaxTree != lambda.SyntaxTree || !outer.Span.Contains(lambda.Span))
-            )
+            (SyntaxNode Node, int Lambdas) outer;
+            while (open.TryPeek(out outer) && outer.Node != node.Parent)
             {
                 open.Pop();
             }
 
-            open.Push(lambda);
-            if (open.Count > LambdaNestingMax)
+            var lambdas = outer.Lambdas + (node is AnonymousFunctionExpressionSyntax ? 1 : 0);
+            open.Push((node, lambdas));
+            if (lambdas > LambdaNestingMax || open.Count > SyntaxDepthMax)
             {
                 report.Error(
-                    lambda.GetLocation(),
-                    $"Lambdas are nested more than {LambdaNestingMax} levels deep. Move some into methods."
+                    node.GetLocation(),
+                    lambdas > LambdaNestingMax
+                        ? $"Lambdas are nested more than {LambdaNestingMax} levels deep. Use methods."
+                        : $"The code chains more than {SyntaxDepthMax} operations. Split the statement."
                 );
                 return;
             }

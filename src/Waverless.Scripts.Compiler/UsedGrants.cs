@@ -23,7 +23,10 @@ internal static class UsedGrants
             names.UnionWith(NamesIn(used.DescendantNodes()));
         }
 
-        return [tree.WithRootAndOptions(tree.GetRoot().RemoveNodes(unused, default)!, tree.Options)];
+        return
+        [
+            tree.WithRootAndOptions(tree.GetRoot().RemoveNodes(unused, default)!, tree.Options),
+        ];
     }
 
     private static bool IsUsed(MemberDeclarationSyntax member, HashSet<string> names) =>

@@ -18,7 +18,7 @@ public sealed class ScriptRequest
     /// <summary>The encoded query string, which <c>HttpUtility.ParseQueryString</c> can parse.</summary>
     public string Query => _json.Text("query")!;
 
-    /// <summary>The headers by case-insensitive name. Repeated values are joined with commas.</summary>
+    /// <summary>The headers that the host passes on. Repeated values are joined with commas.</summary>
     public IReadOnlyDictionary<string, string> Headers =>
         field ??= _json
             .Headers()

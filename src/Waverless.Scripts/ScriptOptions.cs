@@ -29,9 +29,15 @@ public sealed class ScriptOptions
     /// <value>Default: 16 MiB. From 1 byte to 1 GiB.</value>
     public int ResultBytesMax { get; set; } = 16 << 20;
 
-    /// <summary>Maximum time for compiling and initializing a script.</summary>
+    /// <summary>Maximum time for loading and initializing a script.</summary>
     /// <value>Default: 30 s. From 1 ms to 10 min.</value>
     public TimeSpan PreparationTimeout { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// Maximum time for compiling C#. A script below 32 KiB gets a proportional share, at least a quarter.
+    /// </summary>
+    /// <value>Default: 1 min. From 1 ms to 10 min.</value>
+    public TimeSpan CompilationTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// Maximum number of scripts of one language that are prepared at the same time for deployments. As many

@@ -41,6 +41,12 @@ internal sealed class ScriptOptionsSetup(IServiceProvider services)
             millisecond,
             TimeSpan.FromMinutes(10)
         );
+        Check(
+            nameof(options.CompilationTimeout),
+            options.CompilationTimeout,
+            millisecond,
+            TimeSpan.FromMinutes(10)
+        );
         Check(nameof(options.PreparationsMax), options.PreparationsMax, 1, 256);
         Check(nameof(options.IdleTimeout), options.IdleTimeout, millisecond, TimeSpan.FromDays(30));
         Check(nameof(options.PreparedBytesMax), options.PreparedBytesMax, 0, long.MaxValue);

@@ -8,15 +8,26 @@ namespace Waverless.Scripts.CSharp.Compiling;
 /// <summary>Turns the files of a package into assemblies, and caches the results. Thread-safe.</summary>
 internal sealed class CSharpCompiler(
     SandboxHost host,
-    Func<CancellationToken, Task<SandboxEngine>> engine
+    Func<CancellationToken, Task<SandboxEngine>> engine,
+    CancellationToken stopping = default
 )
 {
-    private readonly CompilerSandbox _sandbox = new(engine);
+    /// <summary>Size of a request from which the whole time limit applies.</summary>
+    private const double LargeBytes = 32 << 10;
+
+    private readonly CompilerSandbox _sandbox = new(engine, stopping);
+
+    /// <summary>Loads the compiler ahead of its first use, which retries and reports a failure.</summary>
+    public async Task WarmUpAsync() =>
+        await ((Task)_sandbox.GetImageAsync()).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing
+        );
 
     /// <exception cref="ScriptRejectedException">The script is invalid or has exceeded a limit.</exception>
     public async Task<CompiledScript> CompileAsync(
         ScriptPreparation preparation,
         string grants,
+        TimeSpan timeout,
         CancellationToken ct
     )
     {
@@ -27,7 +38,10 @@ internal sealed class CSharpCompiler(
         var request = CompilerMessages.Encode(new CompilerRequest(grants, files).Write);
         var key = $"{CompilerSandbox.Key} {Convert.ToHexStringLower(SHA256.HashData(request))}";
         var cached = host.Cache.Read(key);
-        var output = cached ?? await _sandbox.CompileAsync(preparation, entry, request, ct);
+
+        // Only pathological code makes a small script slow, so it gives way to other deployments sooner.
+        var limit = timeout * Math.Clamp(request.Length / LargeBytes, 0.25, 1);
+        var output = cached ?? await _sandbox.CompileAsync(preparation, entry, request, limit, ct);
         var result = CompilerMessages.Decode(output, CompilerResult.Read);
         if (result.Errors.Count > 0)
         {

@@ -5,6 +5,7 @@ internal static class CompilerLimits
 {
     public const int SourceBytesMax = 512 << 10;
     public const int NestingMax = 200;
+    public const int SyntaxDepthMax = 2_500;
     public const int LambdaNestingMax = 10;
     public const int MemoryBytesMax = 256 << 20;
 

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Waverless.Invocations;
 using Waverless.Scripts.CSharp.Engine;
@@ -8,8 +9,11 @@ using static Waverless.Scripts.CSharp.Compiling.CompilerLimits;
 
 namespace Waverless.Scripts.CSharp.Compiling;
 
-/// <summary>Runs Roslyn in a fresh sandbox for each script, from an image that is made on first use.</summary>
-internal sealed class CompilerSandbox(Func<CancellationToken, Task<SandboxEngine>> engine)
+/// <summary>Runs Roslyn in a fresh sandbox for each script, from a warmed image.</summary>
+internal sealed class CompilerSandbox(
+    Func<CancellationToken, Task<SandboxEngine>> engine,
+    CancellationToken stopping
+)
 {
     private const string Library = "Waverless.Scripts.Compiler";
     private const string CollectorOptions = "nursery-size=16m";
@@ -27,12 +31,17 @@ internal sealed class CompilerSandbox(Func<CancellationToken, Task<SandboxEngine
         ScriptPreparation preparation,
         string entry,
         byte[] request,
+        TimeSpan timeout,
         CancellationToken ct
     )
     {
         // The warm-up does not count toward the script's time limit.
         var image = await GetImageAsync().WaitAsync(ct);
-        var settings = SandboxSettings.Of(preparation, ct) with { MemoryBytesMax = MemoryBytesMax };
+        var settings = SandboxSettings.Of(preparation, ct) with
+        {
+            MemoryBytesMax = MemoryBytesMax,
+            Deadline = Deadline.After(TimeProvider.System, timeout),
+        };
         using var sandbox = await image.OpenAsync(settings);
         try
         {
@@ -48,7 +57,7 @@ internal sealed class CompilerSandbox(Func<CancellationToken, Task<SandboxEngine
         catch (GuestFaultException fault)
             when (fault.Status is not (InvocationStatus.Cancelled or InvocationStatus.Overloaded))
         {
-            throw CSharpCompiler.Reject(entry, Describe(fault, preparation.Timeout));
+            throw CSharpCompiler.Reject(entry, Describe(fault, timeout));
         }
         finally
         {
@@ -60,15 +69,18 @@ internal sealed class CompilerSandbox(Func<CancellationToken, Task<SandboxEngine
         fault.Status switch
         {
             InvocationStatus.TimedOut =>
-                $"Compiling took longer than the limit of {timeout.TotalSeconds} s. Simplify nested lambdas "
-                    + "and generic types, or raise Waverless:Scripts:PreparationTimeout.",
+                $"Compiling took longer than the limit of {timeout.TotalSeconds:0.###} s. Simplify nested "
+                    + "lambdas and generic types, or raise Waverless:Scripts:CompilationTimeout.",
             InvocationStatus.OutOfMemory =>
                 $"Compiling needs more memory than the limit of {MemoryBytesMax >> 20} MiB. "
                     + "Shorten large constants and simplify generic types.",
             InvocationStatus.StackExhausted =>
                 "The code is nested too deeply to compile. Split long expressions.",
             InvocationStatus.TooLarge => fault.Message,
-            _ => $"The compiler failed on this script: {fault.Message}",
+
+            // Some stack overflows make Mono exit.
+            _ =>
+                "The compiler has crashed, probably on code that is nested too deeply. Simplify the code.",
         };
 
     private static string HashOf(string library) =>
@@ -76,16 +88,21 @@ internal sealed class CompilerSandbox(Func<CancellationToken, Task<SandboxEngine
 
     private static byte[] WarmUp(Sandbox sandbox)
     {
-        EngineFile[] framework = [.. EngineFiles.ReadFolder("framework")];
         var mono = new MonoRuntime(sandbox);
-        mono.Boot(
-            [.. framework, .. EngineFiles.ReadFolder("compiler"), EngineFiles.ReadLibrary(Library)],
+        var files = mono.Boot(
+            EngineFiles
+                .ReadFolder("framework")
+                .Concat(EngineFiles.ReadFolder("compiler"))
+                .Concat([
+                    EngineFiles.ReadLibrary(Library),
+                    EngineFiles.ReadLibrary(EngineFiles.GuestName),
+                ]),
             new Dictionary<string, string> { ["MONO_GC_PARAMS"] = CollectorOptions }
         );
         var add = Find("AddReference");
-        foreach (var file in framework.Append(EngineFiles.ReadLibrary(EngineFiles.GuestName)))
+        foreach (var name in EngineFiles.List("framework").Append($"{EngineFiles.GuestName}.dll"))
         {
-            Call(sandbox, mono, add, file.Content);
+            mono.Invoke(add, mono.Put(MemoryMarshal.AsBytes([files[name]])));
         }
 
         var result = CompilerMessages.Decode(
@@ -101,10 +118,7 @@ internal sealed class CompilerSandbox(Func<CancellationToken, Task<SandboxEngine
 
     private static byte[] Call(Sandbox sandbox, MonoRuntime mono, int method, byte[] input)
     {
-        var block = mono.Put([
-            .. BitConverter.GetBytes(mono.Put(input)),
-            .. BitConverter.GetBytes(input.Length),
-        ]);
+        var block = mono.Put(MemoryMarshal.AsBytes([mono.Copy(input)]));
         mono.Invoke(method, block);
         var output = sandbox.Span(sandbox.ReadInt32(block), sandbox.ReadInt32(block + sizeof(int)));
         return output.Length <= input.Length + OutputBytesMax
@@ -115,21 +129,17 @@ internal sealed class CompilerSandbox(Func<CancellationToken, Task<SandboxEngine
             );
     }
 
-    private Task<SandboxImage> GetImageAsync()
+    public Task<SandboxImage> GetImageAsync()
     {
         lock (_lock)
         {
             // The warm-up outlives a cancelled deployment, so that the next attempt does not start over.
             return _image is { IsFaulted: false, IsCanceled: false }
                 ? _image
-                : _image = Task.Run(LoadAsync);
+                : _image = Task.Run(LoadAsync, stopping);
         }
 
         async Task<SandboxImage> LoadAsync() =>
-            await (await engine(CancellationToken.None)).GetImageAsync(
-                Key,
-                WarmUp,
-                CancellationToken.None
-            );
+            await (await engine(stopping)).GetImageAsync(Key, WarmUp, stopping);
     }
 }

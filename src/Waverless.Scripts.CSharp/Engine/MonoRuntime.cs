@@ -39,7 +39,8 @@ internal sealed class MonoRuntime
     /// <param name="assemblies">All assemblies that can be loaded by name.</param>
     /// <param name="environment">Environment variables.</param>
     /// <param name="icu">Data of cultures. Null for the invariant mode.</param>
-    public void Boot(
+    /// <returns>The location of each assembly in the memory, by file name.</returns>
+    public Dictionary<string, Slice> Boot(
         IEnumerable<EngineFile> assemblies,
         IReadOnlyDictionary<string, string> environment,
         byte[]? icu = null
@@ -70,9 +71,11 @@ internal sealed class MonoRuntime
             Call("mono_jiterp_parse_option", Put($"--no-jiterpreter-{feature}-enabled"));
         }
 
+        var files = new Dictionary<string, Slice>();
         foreach (var (name, content) in assemblies)
         {
-            Call("mono_wasm_add_assembly", Put(name), Put(content), content.Length);
+            var file = files[name] = Copy(content);
+            Call("mono_wasm_add_assembly", Put(name), file.Address, file.Length);
         }
 
         Call(
@@ -82,6 +85,7 @@ internal sealed class MonoRuntime
             PutAll(Switches.Keys),
             PutAll(Switches.Values)
         );
+        return files;
     }
 
     /// <summary>Grows the memory so that the heap has room, which saves each call the system calls.</summary>

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Waverless.Scripts.CSharp.Compiling;
 using Waverless.Scripts.CSharp.Engine;
 using Waverless.Scripts.Grants;
@@ -19,7 +21,8 @@ internal sealed class CSharpLanguage(SandboxHost host, IServiceProvider services
     public async Task StartAsync(CancellationToken ct)
     {
         var engine = await MonoModule.LoadAsync(host, ct);
-        _compiler = new(host, _ => Task.FromResult(engine));
+        _compiler = new(host, _ => Task.FromResult(engine), ct);
+        _ = _compiler.WarmUpAsync();
         _images = await ScriptImages.LoadAsync(engine, ct);
     }
 
@@ -31,6 +34,7 @@ internal sealed class CSharpLanguage(SandboxHost host, IServiceProvider services
         var script = await _compiler!.CompileAsync(
             preparation,
             GetDeclarations(preparation.App).Text,
+            services.GetRequiredService<IOptions<ScriptOptions>>().Value.CompilationTimeout,
             ct
         );
         return new PreparedCSharp(

@@ -39,6 +39,7 @@ internal sealed class ScriptTestHost(IHost host, ConcurrentQueue<string> lines) 
         // A busy machine must not fail a test.
         builder.Configuration["Waverless:Scripts:Timeout"] = "00:01:00";
         builder.Configuration["Waverless:Scripts:PreparationTimeout"] = "00:03:00";
+        builder.Configuration["Waverless:Scripts:CompilationTimeout"] = "00:10:00";
         foreach (var (key, value) in settings ?? [])
         {
             builder.Configuration[key] = value;

@@ -12,27 +12,36 @@ public sealed class CompilerFixture : IAsyncLifetime
 
     internal SandboxHost Sandboxes => Host.Services.GetRequiredService<SandboxHost>();
 
-    private CSharpCompiler Compiler => field ??= new(Sandboxes, ct => MonoModule.LoadAsync(Sandboxes, ct));
+    private CSharpCompiler Compiler =>
+        field ??= new(Sandboxes, ct => MonoModule.LoadAsync(Sandboxes, ct));
 
-    public async ValueTask InitializeAsync() => Host = await ScriptTestHost.StartAsync(scripts => scripts.AddCSharp());
+    public async ValueTask InitializeAsync() =>
+        Host = await ScriptTestHost.StartAsync(scripts => scripts.AddCSharp());
 
     public ValueTask DisposeAsync() => Host.DisposeAsync();
 
-    internal static ScriptPreparation Prepare(Script script, double seconds = 300) =>
+    internal static ScriptPreparation Prepare(Script script) =>
         new()
         {
             App = "app",
             Files = script.Files,
             Hash = "",
             MemoryBytesMax = 0,
-            Timeout = TimeSpan.FromSeconds(seconds),
+            Timeout = TimeSpan.Zero,
         };
 
     internal static Script Method(string body) =>
-        Script.CSharp($"public static class Rules {{ public static object? Run(int a) {{\n{body}\n}} }}");
+        Script.CSharp(
+            $"public static class Rules {{ public static object? Run(int a) {{\n{body}\n}} }}"
+        );
 
     internal Task<CompiledScript> CompileAsync(Script script, double seconds = 300) =>
-        Compiler.CompileAsync(Prepare(script, seconds), "", TestContext.Current.CancellationToken);
+        Compiler.CompileAsync(
+            Prepare(script),
+            "",
+            TimeSpan.FromSeconds(seconds),
+            TestContext.Current.CancellationToken
+        );
 
     internal Task<ScriptRejectedException> RejectAsync(Script script, double seconds = 300) =>
         Assert.ThrowsAsync<ScriptRejectedException>(() => CompileAsync(script, seconds));

@@ -73,7 +73,7 @@ public sealed class ContextApp : IAsyncLifetime
             {
                 var request = context.Request!;
                 context.Response.SetStatus(201);
-                context.Response.AddHeader("x-answer", request.Headers["X-Question"]);
+                context.Response.AddHeader("x-answer", request.Headers["Accept-Language"]);
                 return $"{request.Method} {request.Path} {request.Query}";
             }
 
@@ -109,16 +109,34 @@ public sealed class ContextApp : IAsyncLifetime
     {
         Server.Start();
         Host = await ScriptTestHost.StartAsync(
-            scripts => scripts.AddCSharp()
-                .Grant("prices", (string sku) => sku == "a" ? new Quote(new(0.1234567890123456789012m)) : throw new GrantException("No such product.") { Code = "unknown_sku" })
-                .Grant("count", (string[] items) => items.Length),
-            settings: new() { ["Waverless:Secrets:uses:token"] = "12345678" });
+            scripts =>
+                scripts
+                    .AddCSharp()
+                    .Grant(
+                        "prices",
+                        (string sku) =>
+                            sku == "a"
+                                ? new Quote(new(0.1234567890123456789012m))
+                                : throw new GrantException("No such product.")
+                                {
+                                    Code = "unknown_sku",
+                                }
+                    )
+                    .Grant("count", (string[] items) => items.Length),
+            settings: new() { ["Waverless:Secrets:uses:token"] = "12345678" }
+        );
         await Host.DeployAsync(
             "uses",
-            Script.CSharp(Source)
-                .Configure("facts", function => function.Config("color", "red").Set("secrets: [token]"))
+            Script
+                .CSharp(Source)
+                .Configure(
+                    "facts",
+                    function => function.Config("color", "red").Set("secrets: [token]")
+                )
+                .Configure(function => function.Sends("mark"))
                 .Configure("web", function => function.Http(HttpVerb.Post))
-                .Configure("fetch", function => function.HttpOut($"{Server.LocalEndpoint}")));
+                .Configure("fetch", function => function.HttpOut($"{Server.LocalEndpoint}"))
+        );
     }
 
     public ValueTask DisposeAsync()

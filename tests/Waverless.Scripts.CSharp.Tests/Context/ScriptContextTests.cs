@@ -14,21 +14,34 @@ public sealed class ScriptContextTests(ContextApp app) : IClassFixture<ContextAp
         Assert.Equal(
             """[[{"key":"k/2","value":2}],"""
                 + """{"entries":[{"key":"k/1","value":9223372036854775807}],"cursor":null},null,"/wA="]""",
-            await app.Host.CallAsync("uses/keys"));
+            await app.Host.CallAsync("uses/keys")
+        );
 
     [Fact]
     public async Task Grants_can_be_called_with_generated_types_or_by_name() =>
-        Assert.Equal("""[0.1234567890123456789012,2,["count","prices"]]""", await app.Host.CallAsync("uses/grant"));
+        Assert.Equal(
+            """[0.1234567890123456789012,2,["count","prices"]]""",
+            await app.Host.CallAsync("uses/grant")
+        );
 
     [Fact]
     public async Task A_script_can_catch_refusals_by_their_codes() =>
-        Assert.Equal("""["unknown_sku","permission_denied","invalid_argument","EncoderFallbackException"]""", await app.Host.CallAsync("uses/refusals"));
+        Assert.Equal(
+            """["unknown_sku","permission_denied","invalid_argument","EncoderFallbackException"]""",
+            await app.Host.CallAsync("uses/refusals")
+        );
 
     [Fact]
     public async Task The_context_has_the_invocation_the_configuration_and_the_log()
     {
-        Assert.Equal("""["uses","facts",1,null,null,"red",null,8]""", await app.Host.CallAsync("uses/facts"));
-        Assert.Contains(app.Host.Lines, line => line.Contains("Facts were read.", StringComparison.Ordinal));
+        Assert.Equal(
+            """["uses","facts",1,null,null,"red",null,8]""",
+            await app.Host.CallAsync("uses/facts")
+        );
+        Assert.Contains(
+            app.Host.Lines,
+            line => line.Contains("Facts were read.", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -41,7 +54,10 @@ public sealed class ScriptContextTests(ContextApp app) : IClassFixture<ContextAp
         await ReadAsync("job");
 
         Task<string> ReadAsync(string key) =>
-            Eventually.ReadAsync(() => app.Host.CallAsync("uses/read", $"\"{key}\""), json => json is ['"', ..]);
+            Eventually.ReadAsync(
+                () => app.Host.CallAsync("uses/read", $"\"{key}\""),
+                json => json is ['"', ..]
+            );
     }
 
     [Fact]
@@ -52,12 +68,15 @@ public sealed class ScriptContextTests(ContextApp app) : IClassFixture<ContextAp
             Trigger = TriggerKind.Http,
             HttpMethod = "POST",
             HttpPath = "/uses/web",
-            HttpHead = new("a=1", [new("x-question", "1"), new("x-question", "2")]),
+            HttpHead = new("a=1", [new("accept-language", "1"), new("accept-language", "2")]),
         };
 
         var result = await app.Host.Functions.InvokeAsync(request, Ct);
 
-        Assert.Equal((201, "\"POST /uses/web a=1\""), (result.HttpStatus, result.Error ?? result.Text));
+        Assert.Equal(
+            (201, "\"POST /uses/web a=1\""),
+            (result.HttpStatus, result.Error ?? result.Text)
+        );
         Assert.Contains(new("x-answer", "1, 2"), result.HttpHeaders);
     }
 
@@ -72,9 +91,13 @@ public sealed class ScriptContextTests(ContextApp app) : IClassFixture<ContextAp
         Assert.Equal("""["permission_denied"]""", await FetchAsync(other));
 
         Assert.False(other.Pending());
-        Assert.Matches("""(?si)^POST /a\?b .*x-tenant: acme.*application/json.*{"count":2}""", await request);
+        Assert.Matches(
+            """(?si)^POST /a\?b .*x-tenant: acme.*application/json.*{"count":2}""",
+            await request
+        );
 
-        Task<string> FetchAsync(TcpListener server) => app.Host.CallAsync("uses/fetch", $"\"http://{server.LocalEndpoint}/a?b\"");
+        Task<string> FetchAsync(TcpListener server) =>
+            app.Host.CallAsync("uses/fetch", $"\"http://{server.LocalEndpoint}/a?b\"");
     }
 
     private async Task<string> ServeAsync()
@@ -86,7 +109,8 @@ public sealed class ScriptContextTests(ContextApp app) : IClassFixture<ContextAp
             request += Encoding.UTF8.GetString(buffer, 0, count);
         }
 
-        var response = "HTTP/1.1 202 Accepted\r\nContent-Type: application/json\r\nContent-Length: 1\r\n\r\n7";
+        var response =
+            "HTTP/1.1 202 Accepted\r\nContent-Type: application/json\r\nContent-Length: 1\r\n\r\n7";
         await socket.SendAsync(Encoding.UTF8.GetBytes(response), Ct);
         return request;
     }
