@@ -93,7 +93,7 @@ public sealed class ContextTests(JavaScriptNode node)
         var script = Script.JavaScript(
             """
             export const run = (_, { request: { method, query, headers }, config }) =>
-              [method, query.get("a"), headers.get("x-tag"), config("rate"), typeof config("other")].join();
+              [method, query.get("a"), headers.get("accept"), config("rate"), typeof config("x")].join();
             """
         );
         var app = await node.DeployAsync(
@@ -103,7 +103,7 @@ public sealed class ContextTests(JavaScriptNode node)
         {
             Trigger = TriggerKind.Http,
             HttpMethod = "POST",
-            HttpHead = new("a=b+c", [new("X-Tag", "t")]),
+            HttpHead = new("a=b+c", [new("Accept", "t")]),
         };
 
         var result = await node.Host.Functions.InvokeAsync(
