@@ -69,6 +69,39 @@ public sealed class HostCallTests
     }
 
     [Fact]
+    public async Task Host_code_can_catch_a_division_by_zero_while_an_engine_exists()
+    {
+        await using var app = await WasmApp.LoadTextAsync(Sets, "set");
+        var zero = Array.Empty<int>().Sum();
+        var host = new TestHost { Before = _ => Divide(zero) };
+        Assert.True((await app.InvokeAsync("set", host: host)).IsCompleted);
+
+        // Each thread has its own stack for signals.
+        var caught = await Task.Factory.StartNew(
+            () => Divide(zero),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+
+        Assert.Equal(-1, caught);
+
+        static int Divide(int divisor)
+        {
+            try
+            {
+                return 100 / divisor;
+            }
+            catch (DivideByZeroException)
+            {
+                return UseStack();
+            }
+        }
+
+        static int UseStack() => (stackalloc byte[128 << 10]).IndexOf((byte)1);
+    }
+
+    [Fact]
     public async Task A_host_call_that_completes_later_is_waited_for()
     {
         await using var app = await WasmApp.LoadTextAsync(Sets, "set");

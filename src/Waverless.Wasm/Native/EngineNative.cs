@@ -11,8 +11,16 @@ internal static partial class EngineNative
     /// Creates an engine and takes ownership of the configuration. Aborts the process if this
     /// machine does not support the configuration.
     /// </summary>
+    internal static nint New(nint config)
+    {
+        // The first engine installs Wasmtime's signal handlers.
+        var engine = Create(config);
+        DivisionSignal.UseNormalStack();
+        return engine;
+    }
+
     [LibraryImport(Library, EntryPoint = "wasm_engine_new_with_config")]
-    internal static partial nint New(nint config);
+    private static partial nint Create(nint config);
 
     [LibraryImport(Library, EntryPoint = "wasm_engine_delete")]
     internal static partial void Delete(nint engine);
