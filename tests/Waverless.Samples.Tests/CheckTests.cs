@@ -140,6 +140,26 @@ public sealed class CheckTests
     }
 
     [FullRunFact]
+    public async Task CustomerScripts_prices_baskets_in_both_languages_beside_a_runaway_rule()
+    {
+        // The tests of scripts keep their compiled engines in the same folder.
+        var cache = Path.GetFullPath("../../../script-cache", AppContext.BaseDirectory);
+        await using var child = ChildProcess.Start(
+            "CustomerScripts",
+            "--check",
+            $"--Waverless:Scripts:CacheFolder={cache}"
+        );
+        var exitCode = await child.WaitForExitAsync(TimeSpan.FromMinutes(10));
+        Assert.SkipWhen(exitCode == 2, child.Output);
+
+        Assert.True(exitCode == 0, child.Output);
+        Assert.Contains("JavaScript, third order: 10% off for Ann", child.Output);
+        Assert.Contains("C#, second order: Five for four", child.Output);
+        Assert.Matches("runaway rule: .*TimedOut", child.Output);
+        Assert.Contains("All steps passed.", child.Output);
+    }
+
+    [FullRunFact]
     public async Task OrdersInSql_sends_one_mail_for_each_row()
     {
         await using var child = ChildProcess.Start("OrdersInSql", "--check");
