@@ -1,0 +1,151 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Nodes;
+using Waverless.Scripts.Running;
+
+namespace Waverless.Scripts.Usage;
+
+public sealed class ScriptUsageTests : IDisposable
+{
+    private readonly EchoLanguage _language = new();
+    private readonly string _folder = Directory.CreateTempSubdirectory("waverless-").FullName;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Usage_and_quotas_survive_redeployment_restart_and_removal()
+    {
+        await using (var first = await _language.StartHostAsync(folder: _folder))
+        {
+            await first.DeployEchoAsync("a", "one");
+            await first.CallAsync("a/echo", "123");
+            await Assert.ThrowsAsync<AppRejectedException>(() => first.DeployEchoAsync("a", "broken"));
+            await first.DeployEchoAsync("a", "two");
+            await first.InvokeAsync("a/fail", "12");
+        }
+
+        await using var host = await _language.StartHostAsync(scripts => scripts.AddQuota((_, used) => used.Calls < 2), _folder);
+        Assert.Equal(InvocationStatus.Throttled, (await host.InvokeAsync("a/echo")).Status);
+        await host.Apps.RemoveAsync("a", AppDataPolicy.Delete, Ct);
+
+        var expected = new ScriptUsage
+        {
+            Calls = 2,
+            Failures = 1,
+            InputBytes = 5,
+            OutputBytes = 3,
+            PreparationTime = 3 * EchoLanguage.PreparationTime,
+            ProcessorTime = (3 * EchoLanguage.PreparationTime) + (2 * EchoLanguage.CallTime),
+        };
+        Assert.Equal(new("a", expected), Assert.Single(await UsageOf(host).ListAsync(Ct)));
+        await UsageOf(host).DeleteAsync("a", Ct);
+        Assert.Empty(await UsageOf(host).ListAsync(Ct));
+    }
+
+    [Fact]
+    public async Task A_repeated_commit_counts_once_and_concurrent_writers_add_up()
+    {
+        await using var host = await _language.StartHostAsync();
+        var engine = host.Services.GetRequiredService<Node>().Engine;
+
+        await Parallel.ForAsync(0, 4, async (_, ct) =>
+        {
+            var store = new UsageStore(engine, TimeProvider.System);
+            for (var commit = 0; commit < 100; commit++)
+            {
+                await store.AddAsync(sequence: commit / 2, [("a", new() { Calls = 1 })], ct);
+            }
+        });
+
+        Assert.Equal(200, (await UsageOf(host).GetAsync("a", Ct)).Calls);
+    }
+
+    [Fact]
+    public async Task A_quota_refuses_the_calls_of_one_app_and_delays_its_events()
+    {
+        var (allowed, refusals) = (1, 0);
+        await using var host = await _language.StartHostAsync(scripts => scripts
+            .Configure(options => options.UsageInterval = TimeSpan.FromMilliseconds(10))
+            .AddQuota((_, used) =>
+            {
+                var allows = used.Calls < Volatile.Read(ref allowed);
+                Interlocked.Add(ref refusals, allows ? 0 : 1);
+                return allows;
+            }));
+        await host.DeployEchoAsync("a");
+        await host.DeployEchoAsync("b");
+        await host.CallAsync("a/echo");
+
+        Assert.Equal(InvocationStatus.Throttled, (await host.InvokeAsync("a/echo")).Status);
+        await host.CallAsync("b/echo");
+
+        // The function has one attempt, so a refusal that counted would end the event.
+        await host.Store("a").EnqueueTextAsync("a/echo", "123", ct: Ct);
+        await Eventually.HoldsAsync(() => Volatile.Read(ref refusals) >= 3);
+        Volatile.Write(ref allowed, 2);
+
+        var usage = await Eventually.ReadAsync(() => UsageOf(host).GetAsync("a", Ct), used => used.Calls == 2);
+        Assert.Equal(0, usage.Failures);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.ScriptQuotaFailed)]
+    public async Task A_quota_check_that_throws_refuses_the_call_without_its_message()
+    {
+        await using var host = await _language.StartHostAsync(scripts => scripts.AddQuota<TimeProvider>((_, _, _, _) => throw new IOException("password")));
+        await host.DeployEchoAsync("a");
+
+        var result = await host.InvokeAsync("a/echo");
+
+        Assert.Equal(InvocationStatus.Unavailable, result.Status);
+        Assert.DoesNotContain("password", result.Error, StringComparison.Ordinal);
+    }
+
+    [FullRunFact]
+    [ExpectsLog(Faults.Peers)]
+    public async Task A_cluster_checks_deployments_and_adds_up_the_usage_of_its_nodes()
+    {
+        var ports = FreePorts.Find(2);
+        await using var one = await StartAsync(1);
+        await using (var two = await StartAsync(2))
+        {
+            await Assert.ThrowsAsync<AppRejectedException>(() => two.DeployEchoAsync("a", "broken"));
+            await two.DeployAsync("a", """fns: {echo: {rpc: , affinity: {tags: [n1]}}, fail: {rpc: , affinity: {tags: [n2]}}}""", ("app.echo", ""));
+            await two.CallAsync("a/echo");
+            await one.InvokeAsync("a/fail");
+
+            Assert.Equal(1, (await UsageOf(one).GetAsync("a", Ct)).Calls);
+            Assert.Equal(2, (await UsageOf(two).ListAsync(Ct))["a"].Calls);
+            await one.InvokeAsync("a/fail");
+        }
+
+        Assert.Equal(3, (await UsageOf(one).GetAsync("a", Ct)).Calls);
+
+        Task<ScriptTestHost> StartAsync(int id)
+        {
+            Dictionary<string, string?> settings = new()
+            {
+                ["Waverless:NodeId"] = $"{id}",
+                ["Waverless:Transport"] = "Tcp",
+                ["Waverless:PeerTimeout"] = "00:01:00",
+                ["Waverless:CertificateFolder"] = _folder,
+                ["Waverless:Scripts:UsageInterval"] = "01:00:00",
+                ["Waverless:Nodes:1:Spec:1"] = "master",
+            };
+            for (var node = 1; node <= 2; node++)
+            {
+                settings[$"Waverless:Nodes:{node}:Addr"] = $"127.0.0.1:{ports[node - 1]}";
+                settings[$"Waverless:Nodes:{node}:Spec:0"] = "worker";
+                settings[$"Waverless:Nodes:{node}:Tags:0"] = $"n{node}";
+            }
+
+            return _language.StartHostAsync(folder: Path.Combine(_folder, $"{id}"), settings: settings);
+        }
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    private static IScriptUsage UsageOf(ScriptTestHost host) => host.Services.GetRequiredService<IScriptUsage>();
+}
