@@ -34,19 +34,12 @@ internal sealed class ScriptTestHost(IHost host, ConcurrentQueue<string> lines) 
     )
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
-        builder.Configuration["Waverless:Scripts:CacheFolder"] = CacheFolder;
-
-        // A busy machine must not fail a test.
-        builder.Configuration["Waverless:Scripts:Timeout"] = "00:01:00";
-        builder.Configuration["Waverless:Scripts:PreparationTimeout"] = "00:03:00";
-        builder.Configuration["Waverless:Scripts:CompilationTimeout"] = "00:10:00";
+        var lines = Configure(builder);
         foreach (var (key, value) in settings ?? [])
         {
             builder.Configuration[key] = value;
         }
 
-        var lines = new ConcurrentQueue<string>();
-        builder.Services.AddSingleton<ILoggerProvider>(_ => new LineLog(lines));
         builder
             .Services.AddWaverless(node => node.UseMemory().AddScripts(scripts))
             .AddWaverless(waverless);
@@ -61,6 +54,20 @@ internal sealed class ScriptTestHost(IHost host, ConcurrentQueue<string> lines) 
             await ((IAsyncDisposable)host).DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>Applies the settings of tests, and returns the queue that receives the log.</summary>
+    public static ConcurrentQueue<string> Configure(IHostApplicationBuilder builder)
+    {
+        builder.Configuration["Waverless:Scripts:CacheFolder"] = CacheFolder;
+
+        // A busy machine must not fail a test.
+        builder.Configuration["Waverless:Scripts:Timeout"] = "00:01:00";
+        builder.Configuration["Waverless:Scripts:PreparationTimeout"] = "00:03:00";
+        builder.Configuration["Waverless:Scripts:CompilationTimeout"] = "00:10:00";
+        var lines = new ConcurrentQueue<string>();
+        builder.Services.AddSingleton<ILoggerProvider>(_ => new LineLog(lines));
+        return lines;
     }
 
     public IKvStore Store(string app) => Services.GetRequiredKeyedService<IKvStore>(app);

@@ -8,7 +8,8 @@ namespace Waverless.Scripts.Running;
 /// <summary>A language with fixed costs, whose start and preparations a test can delay or fail.</summary>
 internal sealed class EchoLanguage : IScriptLanguage
 {
-    public const string Manifest = "fns: {echo: {rpc: , messages: , retry: {attempts: 1}}, fail: {rpc: }}";
+    public const string Manifest =
+        "fns: {echo: {rpc: , messages: , retry: {attempts: 1}}, fail: {rpc: }}";
     public const long ScriptBytes = 1_000;
 
     public static readonly TimeSpan PreparationTime = TimeSpan.FromMilliseconds(100);
@@ -33,21 +34,34 @@ internal sealed class EchoLanguage : IScriptLanguage
 
     public int Alive => Volatile.Read(ref _alive);
 
-    public Task<ScriptTestHost> StartHostAsync(Action<ScriptsBuilder>? scripts = null, string? folder = null, Dictionary<string, string?>? settings = null) =>
+    public Task<ScriptTestHost> StartHostAsync(
+        Action<ScriptsBuilder>? scripts = null,
+        string? folder = null,
+        Dictionary<string, string?>? settings = null
+    ) =>
         ScriptTestHost.StartAsync(
             builder => builder.Services.AddSingleton<IScriptLanguage>(this),
-            node => node.AddScripts(builder => scripts?.Invoke(builder)).Configure(options => options.DataFolder = folder),
+            node =>
+                node.AddScripts(builder => scripts?.Invoke(builder))
+                    .Configure(options => options.DataFolder = folder),
             settings
         );
 
     public Task StartAsync(CancellationToken ct) => Start.WaitAsync(ct);
 
-    public async Task<IPreparedScript> PrepareAsync(ScriptPreparation preparation, CancellationToken ct)
+    public async Task<IPreparedScript> PrepareAsync(
+        ScriptPreparation preparation,
+        CancellationToken ct
+    )
     {
         Interlocked.Increment(ref _preparations);
         preparation.AddProcessorTime(PreparationTime);
         var source = Encoding.UTF8.GetString(preparation.Files["app.echo"].Span);
-        await (source.StartsWith("slow", StringComparison.Ordinal) ? Slow.WaitAsync(ct) : Task.CompletedTask);
+        await (
+            source.StartsWith("slow", StringComparison.Ordinal)
+                ? Slow.WaitAsync(ct)
+                : Task.CompletedTask
+        );
         for (var line = 0; source == "noisy" && line <= ScriptCache.LinesMax; line++)
         {
             preparation.Log(Microsoft.Extensions.Logging.LogLevel.Information, "noise");
@@ -55,7 +69,9 @@ internal sealed class EchoLanguage : IScriptLanguage
 
         if (source == Broken)
         {
-            throw new ScriptRejectedException(new ScriptDiagnostic("app.echo", 2, 7, "Unexpected token."));
+            throw new ScriptRejectedException(
+                new ScriptDiagnostic("app.echo", 2, 7, "Unexpected token.")
+            );
         }
 
         Interlocked.Increment(ref _alive);
@@ -80,9 +96,14 @@ internal sealed class EchoLanguage : IScriptLanguage
         public TimeSpan ProcessorTime => CallTime;
 
         public ValueTask<ScriptStep> StartAsync() =>
-            new(call.Export == 0 ? ScriptStep.Failed(InvocationStatus.BadPayload, new('x', 100_000)) : ScriptStep.Returned(call.Input.ToArray()));
+            new(
+                call.Export == 0
+                    ? ScriptStep.Failed(InvocationStatus.BadPayload, new('x', 100_000))
+                    : ScriptStep.Returned(call.Input.ToArray())
+            );
 
-        public ValueTask<ScriptStep> ResumeAsync(int id, ScriptReply reply) => throw new NotSupportedException();
+        public ValueTask<ScriptStep> ResumeAsync(int id, ScriptReply reply) =>
+            throw new NotSupportedException();
 
         public void Dispose() { }
     }
@@ -90,6 +111,9 @@ internal sealed class EchoLanguage : IScriptLanguage
 
 internal static class EchoHostExtensions
 {
-    public static Task<string> DeployEchoAsync(this ScriptTestHost host, string app, string source = "") =>
-        host.DeployAsync(app, EchoLanguage.Manifest, ("app.echo", source));
+    public static Task<string> DeployEchoAsync(
+        this ScriptTestHost host,
+        string app,
+        string source = ""
+    ) => host.DeployAsync(app, EchoLanguage.Manifest, ("app.echo", source));
 }

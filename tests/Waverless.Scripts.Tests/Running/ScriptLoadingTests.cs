@@ -1,9 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Time.Testing;
 using Waverless.Apps;
 using Waverless.Invocations;
-using Waverless.Scripts.Languages;
-using Waverless.Testing;
 
 namespace Waverless.Scripts.Running;
 
@@ -18,31 +17,54 @@ public sealed class ScriptLoadingTests : IDisposable
     public async Task A_host_without_a_language_or_with_invalid_settings_does_not_start()
     {
         await FailsAsync("AddJavaScript()", ScriptTestHost.StartAsync(_ => { }));
-        await FailsAsync("Scripts:FilesMax is 0", _language.StartHostAsync(settings: new() { ["Waverless:Scripts:FilesMax"] = "0" }));
-        await FailsAsync("FileMax", _language.StartHostAsync(settings: new() { ["Waverless:Scripts:FileMax"] = "1" }));
+        await FailsAsync(
+            "Scripts:FilesMax is 0",
+            _language.StartHostAsync(settings: new() { ["Waverless:Scripts:FilesMax"] = "0" })
+        );
+        await FailsAsync(
+            "FileMax",
+            _language.StartHostAsync(settings: new() { ["Waverless:Scripts:FileMax"] = "1" })
+        );
     }
 
     [Fact]
     public async Task Rejected_deployments_and_rollbacks_leave_the_running_version()
     {
-        await using var host = await _language.StartHostAsync(scripts => scripts.Configure(options => (options.SourceBytesMax, options.FilesMax) = (10, 2)));
+        await using var host = await _language.StartHostAsync(scripts =>
+            scripts.Configure(options => (options.SourceBytesMax, options.FilesMax) = (10, 2))
+        );
         await host.DeployEchoAsync("a", "one");
         var second = await host.DeployEchoAsync("a", "0123456789");
         await Eventually.HoldsAsync(() => _language.Alive == 1);
 
         await FailsAsync("app.echo:2:7: Unexpected", host.DeployEchoAsync("a", "broken"));
         await FailsAsync("SourceBytesMax", host.DeployEchoAsync("a", "0123456789a"));
-        await FailsAsync("FilesMax", host.DeployAsync("a", EchoLanguage.Manifest, ("app.echo", ""), ("b", ""), ("c", "")));
-        await FailsAsync("Did you mean 'echo'?", host.DeployAsync("a", "fns: {ecko: {rpc: }}", ("app.echo", "")));
-        foreach (var setting in (string[])["instance: reuse", "env: {a: b}", "wasi: {temp: 1MiB}", "snapshot: true"])
+        await FailsAsync(
+            "FilesMax",
+            host.DeployAsync("a", EchoLanguage.Manifest, ("app.echo", ""), ("b", ""), ("c", ""))
+        );
+        await FailsAsync(
+            "Did you mean 'echo'?",
+            host.DeployAsync("a", "fns: {ecko: {rpc: }}", ("app.echo", ""))
+        );
+        foreach (
+            var setting in (string[])
+                ["instance: reuse", "env: {a: b}", "wasi: {temp: 1MiB}", "snapshot: true"]
+        )
         {
-            await FailsAsync($"has '{setting.Split(':')[0]}", host.DeployAsync("a", $"{setting}\n{EchoLanguage.Manifest}", ("app.echo", "")));
+            await FailsAsync(
+                $"has '{setting.Split(':')[0]}",
+                host.DeployAsync("a", $"{setting}\n{EchoLanguage.Manifest}", ("app.echo", ""))
+            );
         }
 
         _language.Broken = "one";
         await FailsAsync("app.echo:2:7", host.Apps.RollBackAsync("a", ct: Ct));
 
-        Assert.Equal(second, (await host.Apps.FindAsync("a", Ct))!.Version);
+        Assert.Equal(
+            second,
+            (await host.Apps.FindAsync("a", Ct))!.Versions.Single(version => version.IsActive).Hash
+        );
         Assert.Equal("1", await host.CallAsync("a/echo", "1"));
     }
 
@@ -52,7 +74,13 @@ public sealed class ScriptLoadingTests : IDisposable
         await File.WriteAllTextAsync(Path.Combine(_folder, "app.yaml"), EchoLanguage.Manifest, Ct);
         await File.WriteAllTextAsync(Path.Combine(_folder, "app.echo"), "broken", Ct);
 
-        await FailsAsync("app.echo:2:7", ScriptTestHost.StartAsync(scripts => scripts.AddLanguage<EchoLanguage>(), node => node.AddApps(_folder)));
+        await FailsAsync(
+            "app.echo:2:7",
+            ScriptTestHost.StartAsync(
+                scripts => scripts.AddLanguage<EchoLanguage>(),
+                node => node.AddApps(_folder)
+            )
+        );
     }
 
     [Fact]
@@ -60,7 +88,10 @@ public sealed class ScriptLoadingTests : IDisposable
     {
         await using var host = await _language.StartHostAsync();
         var runtime = host.Services.GetRequiredService<ScriptRuntime>();
-        Dictionary<string, ReadOnlyMemory<byte>> files = new() { ["app.echo"] = "noisy"u8.ToArray() };
+        Dictionary<string, ReadOnlyMemory<byte>> files = new()
+        {
+            ["app.echo"] = "noisy"u8.ToArray(),
+        };
 
         await runtime.InspectAsync("a", files, FunctionLimits.MemoryDefault, Ct);
         await host.DeployEchoAsync("a", "noisy");
@@ -68,7 +99,10 @@ public sealed class ScriptLoadingTests : IDisposable
         await host.CallAsync("a/echo");
 
         Assert.Equal(1, _language.Preparations);
-        Assert.Equal(ScriptCache.LinesMax, host.Lines.Count(line => line.EndsWith("noise", StringComparison.Ordinal)));
+        Assert.Equal(
+            ScriptCache.LinesMax,
+            host.Lines.Count(line => line.EndsWith("noise", StringComparison.Ordinal))
+        );
         files["app.mjs"] = default;
         Assert.Null(runtime.LanguageOf(files));
     }
@@ -97,7 +131,9 @@ public sealed class ScriptLoadingTests : IDisposable
         Assert.Contains("app b failed: app.echo:2:7", ready.Description, StringComparison.Ordinal);
 
         await host.DeployEchoAsync("b", "fixed");
-        await Eventually.HoldsAsync(async () => (await health.CheckHealthAsync(Ct)).Status == HealthStatus.Healthy);
+        await Eventually.HoldsAsync(async () =>
+            (await health.CheckHealthAsync(Ct)).Status == HealthStatus.Healthy
+        );
     }
 
     [Fact]
@@ -117,7 +153,11 @@ public sealed class ScriptLoadingTests : IDisposable
     [Fact]
     public async Task The_least_recently_called_scripts_leave_memory_above_the_budget()
     {
-        await using var host = await _language.StartHostAsync(scripts => scripts.Configure(options => options.PreparedBytesMax = EchoLanguage.ScriptBytes * 5 / 2));
+        await using var host = await _language.StartHostAsync(scripts =>
+            scripts.Configure(options =>
+                options.PreparedBytesMax = EchoLanguage.ScriptBytes * 5 / 2
+            )
+        );
         await host.DeployEchoAsync("a");
         await host.DeployEchoAsync("b");
         await host.CallAsync("a/echo");
@@ -132,10 +172,19 @@ public sealed class ScriptLoadingTests : IDisposable
     [Fact]
     public async Task Calls_succeed_while_scripts_are_evicted()
     {
-        await using (var host = await _language.StartHostAsync(scripts => scripts.Configure(options => options.PreparedBytesMax = 0)))
+        await using (
+            var host = await _language.StartHostAsync(scripts =>
+                scripts.Configure(options => options.PreparedBytesMax = 0)
+            )
+        )
         {
             await Task.WhenAll("abc".Select(app => host.DeployEchoAsync($"{app}")));
-            await Parallel.ForAsync(0, 1_000, async (n, _) => Assert.Equal($"{n}", await host.CallAsync($"{"abc"[n % 3]}/echo", $"{n}")));
+            await Parallel.ForAsync(
+                0,
+                1_000,
+                async (n, _) =>
+                    Assert.Equal($"{n}", await host.CallAsync($"{"abc"[n % 3]}/echo", $"{n}"))
+            );
         }
 
         Assert.Equal(0, _language.Alive);
@@ -144,19 +193,25 @@ public sealed class ScriptLoadingTests : IDisposable
     [Theory]
     [InlineData(1, InvocationStatus.Completed)]
     [InlineData(5, InvocationStatus.Unavailable)]
-    public async Task An_idle_script_is_prepared_again_outside_the_timeout_of_its_call(int minutes, InvocationStatus expected)
+    public async Task An_idle_script_is_prepared_again_outside_the_timeout_of_its_call(
+        int minutes,
+        InvocationStatus expected
+    )
     {
-        await using var host = await WaverlessTestHost.StartAsync(node => node.AddScripts(scripts => scripts.Services.AddSingleton<IScriptLanguage>(_language)), Ct);
-        await host.Apps.DeployAsync("a", AppSource.FromFiles([new("app.yaml", "fns: {echo: {rpc: }}"u8.ToArray()), new("app.echo", "slow"u8.ToArray())]), Ct);
-        await host.AdvanceAsync(TimeSpan.FromMinutes(4), Ct);
+        var time = new FakeTimeProvider();
+        await using var host = await _language.StartHostAsync(scripts =>
+            scripts.Services.AddSingleton<TimeProvider>(time)
+        );
+        await host.DeployEchoAsync("a", "slow");
+        time.Advance(TimeSpan.FromMinutes(4));
         Assert.Equal(1, _language.Alive);
-        await host.AdvanceAsync(TimeSpan.FromMinutes(1), Ct);
+        time.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal(0, _language.Alive);
 
         var compiled = new TaskCompletionSource();
         _language.Slow = compiled.Task;
-        var call = host.Services.GetRequiredService<IFunctionInvoker>().InvokeAsync(new("a/echo"), Ct);
-        await host.AdvanceAsync(TimeSpan.FromMinutes(minutes), Ct);
+        var call = host.InvokeAsync("a/echo");
+        time.Advance(TimeSpan.FromMinutes(minutes));
         compiled.SetResult();
 
         Assert.Equal(expected, (await call).Status);
@@ -167,11 +222,19 @@ public sealed class ScriptLoadingTests : IDisposable
     {
         var compiled = new TaskCompletionSource();
         _language.Slow = compiled.Task;
-        await using var host = await _language.StartHostAsync(scripts => scripts.Configure(options => options.PreparationsMax = 2));
+        await using var host = await _language.StartHostAsync(scripts =>
+            scripts.Configure(options => options.PreparationsMax = 2)
+        );
         var runtime = host.Services.GetRequiredService<ScriptRuntime>();
-        Dictionary<string, ReadOnlyMemory<byte>> files = new() { ["app.echo"] = "slow"u8.ToArray() };
+        Dictionary<string, ReadOnlyMemory<byte>> files = new()
+        {
+            ["app.echo"] = "slow"u8.ToArray(),
+        };
 
-        var queued = Enumerable.Range(1, ScriptCache.QueuedPerAppMax).Select(memory => runtime.InspectAsync("a", files, memory, Ct)).ToList();
+        var queued = Enumerable
+            .Range(1, ScriptCache.QueuedPerAppMax)
+            .Select(memory => runtime.InspectAsync("a", files, memory, Ct))
+            .ToList();
         await FailsAsync("other versions", host.DeployEchoAsync("a"));
         await host.DeployEchoAsync("b");
         queued.AddRange("cde".Select(app => runtime.InspectAsync($"{app}", files, 1, Ct)));
@@ -186,16 +249,25 @@ public sealed class ScriptLoadingTests : IDisposable
     [Fact]
     public async Task Results_and_error_messages_are_bounded()
     {
-        await using var host = await _language.StartHostAsync(scripts => scripts.Configure(options => options.ResultBytesMax = 3));
+        await using var host = await _language.StartHostAsync(scripts =>
+            scripts.Configure(options => options.ResultBytesMax = 3)
+        );
         await host.DeployEchoAsync("a");
 
         Assert.Equal("123", await host.CallAsync("a/echo", "123"));
         Assert.Equal(InvocationStatus.TooLarge, (await host.InvokeAsync("a/echo", "1234")).Status);
-        Assert.Equal(ScriptOutcome.MessageCharsMax, (await host.InvokeAsync("a/fail")).Error!.Count(letter => letter == 'x'));
+        Assert.Equal(
+            ScriptOutcome.MessageCharsMax,
+            (await host.InvokeAsync("a/fail")).Error!.Count(letter => letter == 'x')
+        );
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private static async Task FailsAsync(string expected, Task work) =>
-        Assert.Contains(expected, (await Assert.ThrowsAnyAsync<Exception>(() => work)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            expected,
+            (await Assert.ThrowsAnyAsync<Exception>(() => work)).Message,
+            StringComparison.Ordinal
+        );
 }

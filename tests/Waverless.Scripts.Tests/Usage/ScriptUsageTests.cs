@@ -21,12 +21,17 @@ public sealed class ScriptUsageTests : IDisposable
         {
             await first.DeployEchoAsync("a", "one");
             await first.CallAsync("a/echo", "123");
-            await Assert.ThrowsAsync<AppRejectedException>(() => first.DeployEchoAsync("a", "broken"));
+            await Assert.ThrowsAsync<AppRejectedException>(() =>
+                first.DeployEchoAsync("a", "broken")
+            );
             await first.DeployEchoAsync("a", "two");
             await first.InvokeAsync("a/fail", "12");
         }
 
-        await using var host = await _language.StartHostAsync(scripts => scripts.AddQuota((_, used) => used.Calls < 2), _folder);
+        await using var host = await _language.StartHostAsync(
+            scripts => scripts.AddQuota((_, used) => used.Calls < 2),
+            _folder
+        );
         Assert.Equal(InvocationStatus.Throttled, (await host.InvokeAsync("a/echo")).Status);
         await host.Apps.RemoveAsync("a", AppDataPolicy.Delete, Ct);
 
@@ -50,14 +55,18 @@ public sealed class ScriptUsageTests : IDisposable
         await using var host = await _language.StartHostAsync();
         var engine = host.Services.GetRequiredService<Node>().Engine;
 
-        await Parallel.ForAsync(0, 4, async (_, ct) =>
-        {
-            var store = new UsageStore(engine, TimeProvider.System);
-            for (var commit = 0; commit < 100; commit++)
+        await Parallel.ForAsync(
+            0,
+            4,
+            async (_, ct) =>
             {
-                await store.AddAsync(sequence: commit / 2, [("a", new() { Calls = 1 })], ct);
+                var store = new UsageStore(engine, TimeProvider.System);
+                for (var commit = 0; commit < 100; commit++)
+                {
+                    await store.AddAsync(sequence: commit / 2, [("a", new() { Calls = 1 })], ct);
+                }
             }
-        });
+        );
 
         Assert.Equal(200, (await UsageOf(host).GetAsync("a", Ct)).Calls);
     }
@@ -66,14 +75,18 @@ public sealed class ScriptUsageTests : IDisposable
     public async Task A_quota_refuses_the_calls_of_one_app_and_delays_its_events()
     {
         var (allowed, refusals) = (1, 0);
-        await using var host = await _language.StartHostAsync(scripts => scripts
-            .Configure(options => options.UsageInterval = TimeSpan.FromMilliseconds(10))
-            .AddQuota((_, used) =>
-            {
-                var allows = used.Calls < Volatile.Read(ref allowed);
-                Interlocked.Add(ref refusals, allows ? 0 : 1);
-                return allows;
-            }));
+        await using var host = await _language.StartHostAsync(scripts =>
+            scripts
+                .Configure(options => options.UsageInterval = TimeSpan.FromMilliseconds(10))
+                .AddQuota(
+                    (_, used) =>
+                    {
+                        var allows = used.Calls < Volatile.Read(ref allowed);
+                        Interlocked.Add(ref refusals, allows ? 0 : 1);
+                        return allows;
+                    }
+                )
+        );
         await host.DeployEchoAsync("a");
         await host.DeployEchoAsync("b");
         await host.CallAsync("a/echo");
@@ -86,7 +99,10 @@ public sealed class ScriptUsageTests : IDisposable
         await Eventually.HoldsAsync(() => Volatile.Read(ref refusals) >= 3);
         Volatile.Write(ref allowed, 2);
 
-        var usage = await Eventually.ReadAsync(() => UsageOf(host).GetAsync("a", Ct), used => used.Calls == 2);
+        var usage = await Eventually.ReadAsync(
+            () => UsageOf(host).GetAsync("a", Ct),
+            used => used.Calls == 2
+        );
         Assert.Equal(0, usage.Failures);
     }
 
@@ -94,7 +110,9 @@ public sealed class ScriptUsageTests : IDisposable
     [ExpectsLog(LogId.ScriptQuotaFailed)]
     public async Task A_quota_check_that_throws_refuses_the_call_without_its_message()
     {
-        await using var host = await _language.StartHostAsync(scripts => scripts.AddQuota<TimeProvider>((_, _, _, _) => throw new IOException("password")));
+        await using var host = await _language.StartHostAsync(scripts =>
+            scripts.AddQuota<TimeProvider>((_, _, _, _) => throw new IOException("password"))
+        );
         await host.DeployEchoAsync("a");
 
         var result = await host.InvokeAsync("a/echo");
@@ -111,8 +129,14 @@ public sealed class ScriptUsageTests : IDisposable
         await using var one = await StartAsync(1);
         await using (var two = await StartAsync(2))
         {
-            await Assert.ThrowsAsync<AppRejectedException>(() => two.DeployEchoAsync("a", "broken"));
-            await two.DeployAsync("a", """fns: {echo: {rpc: , affinity: {tags: [n1]}}, fail: {rpc: , affinity: {tags: [n2]}}}""", ("app.echo", ""));
+            await Assert.ThrowsAsync<AppRejectedException>(() =>
+                two.DeployEchoAsync("a", "broken")
+            );
+            await two.DeployAsync(
+                "a",
+                """fns: {echo: {rpc: , affinity: {tags: [n1]}}, fail: {rpc: , affinity: {tags: [n2]}}}""",
+                ("app.echo", "")
+            );
             await two.CallAsync("a/echo");
             await one.InvokeAsync("a/fail");
 
@@ -141,11 +165,15 @@ public sealed class ScriptUsageTests : IDisposable
                 settings[$"Waverless:Nodes:{node}:Tags:0"] = $"n{node}";
             }
 
-            return _language.StartHostAsync(folder: Path.Combine(_folder, $"{id}"), settings: settings);
+            return _language.StartHostAsync(
+                folder: Path.Combine(_folder, $"{id}"),
+                settings: settings
+            );
         }
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    private static IScriptUsage UsageOf(ScriptTestHost host) => host.Services.GetRequiredService<IScriptUsage>();
+    private static IScriptUsage UsageOf(ScriptTestHost host) =>
+        host.Services.GetRequiredService<IScriptUsage>();
 }
