@@ -35,6 +35,7 @@ internal sealed class LoadedScript(ScriptRuntime runtime, LanguageEngine engine,
         EnforcesDeadlines = true,
         ReadsRequests = true,
         ReadsUser = true,
+        ReturnsJson = true,
         SupportedSettings = RuntimeSettings.All,
     };
 

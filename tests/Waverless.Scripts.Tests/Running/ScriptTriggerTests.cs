@@ -101,6 +101,10 @@ public sealed class ScriptTriggerTests(ScriptWebHost web) : IClassFixture<Script
         var job = await jobs.EnqueueAsync("shop/echo", "[1]"u8.ToArray(), ct: Ct);
         var workflow = await workflows.StartAsync("flows/relay", "17"u8.ToArray(), ct: Ct);
 
+        Assert.Equal(
+            "01FF",
+            Convert.ToHexString(await new ShopClient(new(_host.Functions)).BytesAsync(Ct))
+        );
         Assert.Equal(19.99m, await _host.Functions.CallAsync<decimal>("shop/echo", 19.99m, Ct));
         Assert.Equal("17", await new ShopClient(new(_host.Functions)).EchoAsync("17", Ct));
         Assert.Equal("\"a\"", await new ShopClient(new(_host.Functions)).EchoAsync("\"a\"", Ct));
@@ -249,6 +253,9 @@ internal static class ShopSignatures
 {
     [Function]
     public static string Echo(string text) => throw new NotSupportedException(text);
+
+    [Function]
+    public static byte[] Bytes() => throw new NotSupportedException();
 }
 
 [FunctionClient(typeof(ShopSignatures))]

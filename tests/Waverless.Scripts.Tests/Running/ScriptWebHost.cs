@@ -17,6 +17,7 @@ public sealed class ScriptWebHost : IAsyncLifetime
           echo: {rpc: , messages: , http.get: {call: indirect}, http.post: {call: indirect}}
           page: {http.get: {call: indirect}, content_type: text/csv}
           fail: {rpc: , messages: , http.post: {call: indirect}, secrets: [token], config: {tier: gold}}
+          bytes: {rpc: }
           stuck: {rpc: }
           sleep: {rpc: }
           careless: {rpc: , kvs: {"careless/{*}": [get, set]}}
@@ -36,6 +37,7 @@ public sealed class ScriptWebHost : IAsyncLifetime
         export function fail(_, { secret, config }) { explode(`${config("tier")} ${secret("token")}`); }
         export const echo = (input) => input instanceof Uint8Array ? { bytes: [...input] } : input;
         export const page = () => '"a",b';
+        export const bytes = () => Uint8Array.of(1, 255);
         export const stuck = () => new Promise(() => {});
         export const sleep = () => new Promise((resolve) => setTimeout(resolve, 20_000));
         export function careless(keys, { store }) {

@@ -88,6 +88,9 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// <summary>Whether the runtime applies <c>http_out</c>, <c>secrets</c> and <c>wasi</c>.</summary>
     internal bool IsSandboxed { get; init; }
 
+    /// <summary>Whether functions return strings and bytes as JSON values, as scripts do.</summary>
+    internal bool ReturnsJson { get; init; }
+
     /// <summary>Returns whether this thread has enough stack for a function. Null if unknown.</summary>
     internal Func<bool>? HasStackRoom { get; init; }
 

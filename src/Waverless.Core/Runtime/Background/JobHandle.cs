@@ -33,7 +33,7 @@ public sealed class JobHandle<T>
         _caller.EnsureHostCode("wait for a job");
         var job = await _caller.Resolve<IJobs>().WaitAsync(Id, ct);
         return job is { State: JobState.Succeeded }
-            ? CallResponse.ReadAny(
+            ? _caller.ReadAny(
                 FunctionAddress.Parse(_function),
                 job.Result ?? InvocationResult.Completed(),
                 _type

@@ -1,8 +1,10 @@
 using System.ComponentModel;
 using System.Security.Claims;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -111,7 +113,13 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         string function,
         FunctionInput input,
         CancellationToken ct
-    ) => Call(function, input, (callee, result) => EnsureSuccess(callee, result).Text, ct);
+    ) =>
+        Call(
+            function,
+            input,
+            (callee, result) => ReadAny<string>(callee, EnsureSuccess(callee, result), null),
+            ct
+        );
 
     /// <summary>Calls a function that returns bytes. Used by generated code.</summary>
     /// <param name="function">Address of the function, as <c>app/function</c>.</param>
@@ -123,7 +131,12 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         FunctionInput input,
         CancellationToken ct
     ) =>
-        Call(function, input, (callee, result) => EnsureSuccess(callee, result).Body.ToArray(), ct);
+        Call(
+            function,
+            input,
+            (callee, result) => ReadAny<byte[]>(callee, EnsureSuccess(callee, result), null),
+            ct
+        );
 
     /// <summary>Calls a function that returns JSON. Used by generated code.</summary>
     /// <typeparam name="T">Type of the value that the function returns.</typeparam>
@@ -191,6 +204,14 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         }
     }
 
+    /// <summary>Like <see cref="CallResponse.ReadAny"/>, but decodes a script's text and bytes.</summary>
+    internal T ReadAny<T>(FunctionAddress callee, InvocationResult result, JsonTypeInfo<T>? type) =>
+        type is not null || result is T || !IsJsonString(callee, result)
+            ? CallResponse.ReadAny(callee, result, type)
+        : typeof(T) == typeof(string)
+            ? (T)(object)(JsonElement.Parse(result.Body.Span).GetString() ?? "")
+        : (T)(object)ReadBase64(callee, result);
+
     private FunctionCall<T> Call<T>(
         string function,
         FunctionInput input,
@@ -201,6 +222,23 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         var callee = FunctionAddress.Parse(function);
         return new(RunAsync(callee, input, ct), result => read(callee, result));
     }
+
+    private static byte[] ReadBase64(FunctionAddress callee, InvocationResult result) =>
+        JsonElement.Parse(result.Body.Span) is not { ValueKind: JsonValueKind.String } text ? []
+        : text.TryGetBytesFromBase64(out var bytes) ? bytes
+        : throw new InvocationRefusedException(
+            InvocationStatus.Failed,
+            $"'{callee}' returned text; expected bytes."
+        );
+
+    /// <summary>Returns whether a runtime has encoded a string or null as JSON.</summary>
+    private bool IsJsonString(FunctionAddress callee, InvocationResult result) =>
+        result is { IsCompleted: true, HttpStatus: < 400, ContentType: WebJson.MediaType }
+        && WebJson.IsJsonString(result.Body.Span)
+        && (
+            invoker as INodeInvoker ?? Services?.GetService<IFunctionInvoker>() as INodeInvoker
+        )?.Catalog.Apps.GetValueOrDefault(callee.App)
+            is { Traits.ReturnsJson: true };
 
     private InvocationResult EnsureSuccess(FunctionAddress callee, InvocationResult result)
     {
@@ -229,4 +267,10 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
                 ct
             );
     }
+}
+
+/// <summary>The invoker of a node.</summary>
+internal interface INodeInvoker : IFunctionInvoker
+{
+    CatalogSnapshot Catalog { get; }
 }

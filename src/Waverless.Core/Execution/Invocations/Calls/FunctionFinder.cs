@@ -7,6 +7,8 @@ internal sealed class FunctionFinder(AppCatalog catalog)
 {
     private volatile bool _isStopping;
 
+    public CatalogSnapshot Catalog => catalog.Current;
+
     /// <summary>Rejects new calls, except those from functions that are still running.</summary>
     public void Stop() => _isStopping = true;
 

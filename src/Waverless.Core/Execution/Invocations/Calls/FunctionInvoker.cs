@@ -15,13 +15,15 @@ internal sealed class FunctionInvoker(
     CallAdmission admission,
     NodeReadiness ready,
     ICallRouter? router
-) : IFunctionInvoker
+) : INodeInvoker
 {
     /// <summary>Maximum number of times that a call is redirected because its partition moved.</summary>
     private const int RedirectsMax = 3;
 
     /// <summary>Counts the calls by host code. Null if they are not counted.</summary>
     public NodeActivity? Activity { get; init; }
+
+    public CatalogSnapshot Catalog => finder.Catalog;
 
     public ValueTask<InvocationResult> InvokeAsync(
         InvocationRequest request,
