@@ -37,6 +37,12 @@ internal static class MonoModule
     private static ReadOnlySpan<byte> JumpTest =>
         [0x20, 2, 0x20, 6, 0x46, 0x0d, 0, 0x20, 3, 0x28, 2, 36, 0x20, 6];
 
+    /// <summary>
+    /// The test of the flag 128 before the instruction that defines a new string's instance.
+    /// </summary>
+    private static ReadOnlySpan<byte> SsaTest =>
+        [0x41, 0x80, 1, 0x71, 0x45, 0x04, 0x40, 0x20, 0, 0x41, 0xa7, 5];
+
     public static Task<SandboxEngine> LoadAsync(SandboxHost host, CancellationToken ct) =>
         host.LoadEngineAsync("mono", Patch(), MonoImports.Create(), ct);
 
@@ -44,17 +50,12 @@ internal static class MonoModule
     {
         var bytes = EngineFiles.Read("native/dotnet.native.wasm");
         var module = WasmModule.Read(bytes);
-        var test = bytes.AsSpan().IndexOf(JumpTest);
         if (
-            test < 0
-            || test != bytes.AsSpan().LastIndexOf(JumpTest)
-            || module.Tables[0].Limits.Minimum != MonoPatch.TableLength
+            module.Tables[0].Limits.Minimum != MonoPatch.TableLength
             || !module.Globals[0].Value.Span.StartsWith(new WasmWriter().Const(StackTop).Span)
         )
         {
-            throw new InvalidOperationException(
-                "The embedded Mono runtime is not the expected version."
-            );
+            throw WrongVersion();
         }
 
         var (editor, symbols) = (new ModuleEditor(module), ReadSymbols());
@@ -83,8 +84,13 @@ internal static class MonoModule
 
         // The optimizer forwards jumps to 'while (true) { }' until memory runs out. The changed test skips
         // a block that is the target of its own jump.
+        var test = Find(bytes, JumpTest);
         (bytes[test], bytes[test + 1]) = ((byte)Opcode.GlobalGet, Marker);
         var jumpTarget = Follow(new(), local: 11, 36);
+
+        // In a method that is too large for SSA form, 'new string(...)' loses its last argument, because an
+        // instruction is omitted and its predecessor is changed in its place. A mask of 0 always emits it.
+        bytes[Find(bytes, SsaTest) + 2] = 0;
 
         // The C stack lies above Mono's static data, which an overflow would overwrite without a trap.
         var checkedSet = new WasmWriter()
@@ -107,6 +113,14 @@ internal static class MonoModule
         );
         return editor.Finish();
     }
+
+    private static int Find(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> pattern) =>
+        bytes.IndexOf(pattern) is >= 0 and var at && at == bytes.LastIndexOf(pattern)
+            ? at
+            : throw WrongVersion();
+
+    private static InvalidOperationException WrongVersion() =>
+        new("The embedded Mono runtime is not the expected version.");
 
     private static Dictionary<string, int> ReadSymbols()
     {

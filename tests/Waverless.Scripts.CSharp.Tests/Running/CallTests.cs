@@ -41,6 +41,7 @@ public sealed class CallTests(RulesFixture rules)
     [InlineData("echo", """{"Name":"a","day":2,"field":3}""", """{"name":"a","day":2,"field":3}""")]
     [InlineData("tuple", null, """{"item1":1,"item2":"a"}""")]
     [InlineData("square", "100000000001", "10000000000200000000001")]
+    [InlineData("fail", "\"string\"", "\"aaaaaa\"")]
     [InlineData("csv", null, "a,b")]
     [InlineData("poll", null, "7")]
     [InlineData("format", "\"de-DE\"", "\"1.234,50\"")]

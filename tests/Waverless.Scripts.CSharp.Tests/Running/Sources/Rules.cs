@@ -192,6 +192,9 @@ public static class Faults
                 return "😀"[..1];
             case "divide":
                 return 1 / how.IndexOf('d');
+            case "string":
+                // This method is so large that Mono optimizes it without SSA form.
+                return new string('a', how.Length);
             case "nan":
                 return double.NaN;
             case "exit":
