@@ -24,6 +24,11 @@ if (args is ["waiting", var waiting, var store])
     return await WaitingNode.RunAsync(waiting, store);
 }
 
+if (args is ["scripts", var scripts])
+{
+    return await IdleScriptsRow.RunChildAsync(scripts);
+}
+
 var options = Options.Parse(args);
 if (options is null)
 {
@@ -92,6 +97,11 @@ IRow[] rows =
     new ComponentEchoRow(),
     GoSnapshotRow.Hello,
     GoSnapshotRow.Quote,
+    new JavaScriptRow(),
+    new ScriptHttpRow(),
+    new CSharpRow(),
+    new ScriptDeploymentRow(),
+    new IdleScriptsRow(),
     new WordCountRow(),
     new ColdStartRow(),
     new ReadyRow(),

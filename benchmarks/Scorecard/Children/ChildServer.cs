@@ -54,6 +54,10 @@ internal static class ChildServer
         {
             ComponentServer.Add(builder.Services, data);
         }
+        else if (kind == Rows.ScriptHttpRow.Server)
+        {
+            Rows.ScriptHttpRow.AddServer(builder.Services, data);
+        }
         else if (DirectServer.IsNode(kind))
         {
             DirectServer.Add(builder.Services, data, kind);

@@ -22,13 +22,22 @@ internal sealed class TimedCall(
     public int Operations { get; init; } = 1;
 
     /// <summary>Compares the time of an operation. Throws if a response is wrong.</summary>
-    public async Task<Line> CompareAsync(string row, TimedCall baseline, Bar bar, string against)
+    public Task<Line> CompareAsync(string row, TimedCall baseline, Bar bar, string against) =>
+        CompareAsync(row, baseline.RunAsync, bar, against);
+
+    /// <summary>Compares the time of an operation with a baseline that returns its microseconds.</summary>
+    public async Task<Line> CompareAsync(
+        string row,
+        Func<Task<double>> baseline,
+        Bar bar,
+        string against
+    )
     {
-        await WarmUp.RunAsync(RunAsync, baseline.RunAsync);
+        await WarmUp.RunAsync(RunAsync, baseline);
         return Line.From(
             row,
             "us",
-            await Comparison.RunAsync(Rounds, RunAsync, baseline.RunAsync),
+            await Comparison.RunAsync(Rounds, RunAsync, baseline),
             bar,
             against
         );
