@@ -71,6 +71,13 @@ internal static class Functions
             .AllInterfaces.SelectMany(one => one.GetMembers())
             .Select(type.FindImplementationForInterfaceMember)
             .ToList();
+
+        // In a compiled library, the members of extension blocks look like ordinary static methods.
+        var extensions = type.GetTypeMembers()
+            .Where(one => one.IsExtension)
+            .SelectMany(one => one.GetMembers().OfType<IMethodSymbol>())
+            .Select(one => one.AssociatedExtensionImplementation)
+            .ToList();
         return members
             .OfType<IMethodSymbol>()
             .Where(method =>
@@ -83,6 +90,7 @@ internal static class Functions
                         IsAbstract: false
                     }
                 && !contracts.Contains(method)
+                && !extensions.Contains(method)
                 && !method.ReturnType.Is("System.Text.RegularExpressions.Regex")
                 && (!isData || method.Parameters.Any(IsContext))
             );

@@ -104,6 +104,11 @@ public sealed class SourceTests(CompilerFixture compiler)
             ["count_html_tags", "nested"],
             compiled.Functions.Select(function => function.Name)
         );
+        var library = await compiler.CompileAsync(Script.Library(compiled.Assemblies[0].Image));
+        Assert.Equal(
+            compiled.Functions.Select(one => one.Token),
+            library.Functions.Select(one => one.Token)
+        );
         Assert.Collection(
             compiled.Warnings,
             warning => Assert.StartsWith("app.cs:12:47: CS8603", warning.ToString()),
