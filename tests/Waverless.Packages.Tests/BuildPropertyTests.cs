@@ -79,10 +79,10 @@ public sealed class BuildPropertyTests(Feed feed)
             feed.Commands.ExpectFailureAsync(folder, "dotnet", "msbuild", $"-p:{properties}");
     }
 
-    /// <summary>Returns whether the assembly Waverless.Core in a folder contains machine code.</summary>
-    internal static bool IsPrecompiled(string folder)
+    /// <summary>Returns whether an assembly in a folder contains machine code.</summary>
+    internal static bool IsPrecompiled(string folder, string name = "Waverless.Core")
     {
-        using var image = new PEReader(File.OpenRead(Path.Combine(folder, "Waverless.Core.dll")));
+        using var image = new PEReader(File.OpenRead(Path.Combine(folder, $"{name}.dll")));
         return image.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size > 0;
     }
 
