@@ -47,7 +47,10 @@ internal sealed class NodeFolders : IDisposable
                 ? null
                 : Path.Combine(dataFolder ?? _root, "compiled");
         Files = new AppFiles(() => Path.Combine(Root, "files"));
-        Packages = new PackageFolder(UploadsOf(_root), logger, problems, time);
+        Packages = new PackageFolder(UploadsOf(_root), logger, problems, time)
+        {
+            IsTemporary = _isTemporary,
+        };
         Removals = _isTemporary ? new(null) : RemovalsOf(_root);
     }
 

@@ -207,7 +207,7 @@ public sealed class Script : AppSource
     /// <summary>Creates a script from trusted files, which can include the manifest.</summary>
     internal static Script Of(string app, IReadOnlyDictionary<string, ReadOnlyMemory<byte>> files)
     {
-        PackageContent.ThrowIfAmbiguous(app, files.Keys);
+        PackageContent.ThrowIfAmbiguous(app, files.ContainsKey);
         var parts = new ScriptParts(EntryOf(app, files.ContainsKey));
         parts = parts with { Files = parts.Files.AddRange(files) };
         if (files.Keys.FirstOrDefault(PackageContent.IsManifest) is not { } name)

@@ -106,7 +106,9 @@ public sealed class UploadTests : IDisposable
         await installer.InstallAsync(HeldRuntime.Package(), CancellationToken.None);
         held.SetResult();
         await slow;
-        Assert.Equal(1, runtime.Loaded);
+
+        // A deployment does not wait until the unused copy is unloaded.
+        await Eventually.HoldsAsync(() => runtime.Loaded == 1);
     }
 
     [Fact]

@@ -19,7 +19,7 @@ internal sealed class RoutedEngine(
     ClusterSecret secret,
     Func<string, string?> versionOf,
     CommandIds? ids = null
-) : IStorageEngine, ITokenSecret, ISharedTokenSecret, IDeferredWork, IEarlyEvents
+) : IStorageEngine, ITokenSecret, ISharedTokenSecret, IDeferredWork, IEarlyEvents, IPartitionIndex
 {
     /// <summary>
     /// Maximum number of times that a commit is repeated because the local engine rejected it.
@@ -55,6 +55,9 @@ internal sealed class RoutedEngine(
     /// </summary>
     public IReadOnlyCollection<PartitionId> Partitions =>
         [.. inner.Partitions.Where(owners.IsServed)];
+
+    public List<PartitionId> FindPartitions(string app) =>
+        inner.PartitionsOf(app).FindAll(owners.IsServed);
 
     public async ValueTask OpenAsync(
         ICommitListener listener,

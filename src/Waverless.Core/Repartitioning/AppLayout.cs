@@ -341,20 +341,14 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
     {
         for (var number = 0; number < PartitionId.CountMax; number++)
         {
-            parts.Queues.Find(store.IdOf(number))?.Debouncers?.Wake();
-            foreach (var lane in parts.Queues.Find(store.IdOf(number))?.Lanes ?? [])
+            var inbox = parts.Queues.Find(store.IdOf(number));
+            inbox?.Debouncers?.Wake();
+            foreach (var lane in inbox?.Lanes ?? [])
             {
                 lane.Wake();
             }
         }
 
-        foreach (
-            var partition in store
-                .Engine.Partitions.Where(partition => partition.App == store.App)
-                .OrderBy(partition => partition.Number)
-        )
-        {
-            parts.Resume(partition);
-        }
+        store.Engine.PartitionsOf(store.App).ForEach(parts.Resume);
     }
 }

@@ -32,7 +32,13 @@ internal sealed class AppInstaller(
     /// <exception cref="Kv.StorageException">The cluster's metadata is unavailable.</exception>
     public async Task InstallAsync(AppPackage package, CancellationToken ct)
     {
-        folders.ThrowIfTaken(package.Manifest.Name);
+        // An uploaded app has passed this check, which can list the folders of all apps.
+        var app = package.Manifest.Name;
+        if (IsBuiltIn(app) || !node.Catalog.Current.Apps.ContainsKey(app))
+        {
+            folders.ThrowIfTaken(app);
+        }
+
         if (node.Cluster?.Deployer is not { } cluster)
         {
             await LoadAndInstallAsync(package, ct);
@@ -108,7 +114,11 @@ internal sealed class AppInstaller(
     {
         try
         {
-            await node.Deployer.ValidateAsync(folders.Files.Provide(package), mustStart: true, ct);
+            await node.Deployer.ValidateAsync(
+                folders.Files.Provide(package, node.Deployer.Loader),
+                mustStart: true,
+                ct
+            );
             await InstallLocalAsync(package, ct);
         }
         catch
@@ -220,7 +230,7 @@ internal sealed class AppInstaller(
 
     private Task<DeployedApp> DeployAsync(AppPackage package, CancellationToken ct) =>
         node.Deployer.DeployAsync(
-            folders.Files.Provide(package),
+            folders.Files.Provide(package, node.Deployer.Loader),
             ct,
             () => folders.Files.Write(package)
         );

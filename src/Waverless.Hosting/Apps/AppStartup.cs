@@ -145,7 +145,7 @@ internal sealed class AppStartup(
     {
         try
         {
-            var version = folders.Files.Provide(package);
+            var version = folders.Files.Provide(package, deployer.Loader);
             await deployer.DeployAsync(version, ct, () => folders.Files.Write(package));
             return null;
         }

@@ -30,7 +30,11 @@ internal sealed class NodePackageDepot(
     public AppPackage Unpack(byte[] packed, string app) => PackageZip.Unpack(packed, app);
 
     public Task PrepareAsync(AppPackage package, bool mustStart, CancellationToken ct) =>
-        node.Deployer.ValidateAsync(folders.Files.Provide(package), mustStart, ct);
+        node.Deployer.ValidateAsync(
+            folders.Files.Provide(package, node.Deployer.Loader),
+            mustStart,
+            ct
+        );
 
     public void DiscardPrepared(string app) => node.Deployer.DiscardValidated(app);
 

@@ -1,4 +1,6 @@
 using Waverless.Apps;
+using Waverless.Apps.Packaging;
+using Waverless.Hosting.Extending;
 using Waverless.Runtime;
 
 namespace Waverless.Hosting.Packages;
@@ -30,6 +32,14 @@ internal sealed class AppFiles(Func<string> folder)
                 Directory.CreateDirectory(FolderOf(package.Manifest.Name)).FullName
             );
 
+    /// <summary>Like <see cref="Provide(AppPackage)"/>, but a script gets no folder.</summary>
+    /// <remarks>The package of a custom runtime can contain the same files as a script.</remarks>
+    public AppVersion Provide(AppPackage package, AppLoader loader) =>
+        ScriptFiles.EntryOf(package.Files.ContainsKey) is not null
+        && loader.RuntimeFor(package) is IBuiltInRuntime
+            ? new AppVersion(package, null)
+            : Provide(package);
+
     /// <summary>
     /// Writes the files of a package. Each file is replaced atomically, and links are not followed.
     /// </summary>
@@ -39,15 +49,15 @@ internal sealed class AppFiles(Func<string> folder)
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     public void Write(AppPackage package)
     {
-        var files = package
-            .Files.Where(file => file.Key.StartsWith(AppPackage.FilesFolder, Ordinal))
-            .Select(file => (Path: file.Key[AppPackage.FilesFolder.Length..], Content: file.Value))
-            .ToList();
-        if (files.Count == 0)
+        if (!package.Files.Keys.Any(path => path.StartsWith(AppPackage.FilesFolder, Ordinal)))
         {
             return;
         }
 
+        var files = package
+            .Files.Where(file => file.Key.StartsWith(AppPackage.FilesFolder, Ordinal))
+            .Select(file => (Path: file.Key[AppPackage.FilesFolder.Length..], Content: file.Value))
+            .ToList();
         var root = FolderOf(package.Manifest.Name);
         var obstacles = files
             .Select(file => ValidatePath(root, file.Path))

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -16,6 +17,8 @@ namespace Waverless.Hosting.Packages;
 internal sealed record CurrentVersion(string? Hash, string? ReplacedHash)
 {
     private const int HashLength = 64;
+
+    private static readonly SearchValues<char> HashDigits = SearchValues.Create("0123456789abcdef");
 
     /// <summary>
     /// The stored versions of the app, most recently deployed first. Null if the file was written by
@@ -53,7 +56,7 @@ internal sealed record CurrentVersion(string? Hash, string? ReplacedHash)
     /// part of a path.
     /// </summary>
     private static bool IsHash(string? text) =>
-        text is { Length: HashLength } && text.All(char.IsAsciiHexDigitLower);
+        text is { Length: HashLength } && !text.AsSpan().ContainsAnyExcept(HashDigits);
 }
 
 /// <summary>An uploaded version of an app.</summary>

@@ -23,6 +23,9 @@ internal sealed class PackageFolder(
     private const string SupersededFile = "superseded.json";
     private const string TemporarySuffix = ".new";
 
+    /// <summary>Whether no later process reads the folder, so that files need no flush.</summary>
+    public bool IsTemporary { get; init; }
+
     /// <summary>Stores a version without making it current.</summary>
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     public async Task StoreAsync(AppPackage package, CancellationToken ct)
@@ -188,8 +191,9 @@ internal sealed class PackageFolder(
         try
         {
             var package = PackageZip.Unpack(File.ReadAllBytes(zip), app);
-            reason = $"the content of '{zip}' has changed since it was stored";
-            return package.ContentHash == hash ? package : null;
+            var isIntact = package.ContentHash == hash;
+            reason = isIntact ? "" : $"the content of '{zip}' has changed since it was stored";
+            return isIntact ? package : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -236,13 +240,13 @@ internal sealed class PackageFolder(
         }
     }
 
-    private static async Task WriteAsync(string path, byte[] content, CancellationToken ct)
+    private async Task WriteAsync(string path, byte[] content, CancellationToken ct)
     {
         var temporary = path + TemporarySuffix;
         await using (var file = File.Create(temporary))
         {
             await file.WriteAsync(content, ct);
-            file.Flush(flushToDisk: true);
+            file.Flush(flushToDisk: !IsTemporary);
         }
 
         File.Move(temporary, path, overwrite: true);

@@ -16,9 +16,13 @@ internal sealed class PartitionLayoutFile(string folder, ILogger logger) : IPart
 {
     public const string Name = "partitions.json";
 
+    /// <summary>Of this many apps, at most one new app with one partition is missing from the file.</summary>
+    private const int AppsPerUnwritten = 128;
+
     private readonly Lock _lock = new();
     private readonly string _file = Path.Combine(folder, Name);
     private Dictionary<string, StoredLayout>? _apps;
+    private int _unwritten;
 
     /// <inheritdoc/>
     public PartitionLayout? Find(string app)
@@ -34,8 +38,14 @@ internal sealed class PartitionLayoutFile(string folder, ILogger logger) : IPart
     {
         lock (_lock)
         {
+            // A write for each of thousands of new apps would take quadratic time. After a restart, the
+            // node reads a missing layout from the app's first partition, as a new node does.
+            var canWait = layout.IsSingle && !Apps.ContainsKey(app);
             Apps[app] = StoredLayout.Of(layout);
-            Write();
+            if (!canWait || ++_unwritten > Apps.Count / AppsPerUnwritten)
+            {
+                Write();
+            }
         }
     }
 
@@ -53,6 +63,7 @@ internal sealed class PartitionLayoutFile(string folder, ILogger logger) : IPart
 
     private void Write()
     {
+        _unwritten = 0;
         try
         {
             Directory.CreateDirectory(folder);

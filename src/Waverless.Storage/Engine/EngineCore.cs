@@ -69,6 +69,9 @@ internal sealed class EngineCore
     /// <summary>Partitions that contain data or once contained data.</summary>
     public IReadOnlyCollection<PartitionId> Partitions => _directory.Ids;
 
+    /// <inheritdoc cref="IPartitionIndex.FindPartitions"/>
+    public List<PartitionId> PartitionsOf(string app) => _directory.IdsOf(app);
+
     /// <summary>See <see cref="IDeferredWork.Watches"/>.</summary>
     public int Watches => Volatile.Read(ref _watches);
 

@@ -19,6 +19,7 @@ internal interface ICoreEngine
         IChangeHistory,
         IStoreIdentity,
         IStoreTimes,
+        IPartitionIndex,
         IEarlyEvents,
         ILoggedEngine,
         IRepartitionable
@@ -36,6 +37,8 @@ internal interface ICoreEngine
     int IDeferredWork.Watches => Core.Watches;
 
     DeferredCounts IDeferredWork.DeferredIn(PartitionId partition) => Core.DeferredIn(partition);
+
+    List<PartitionId> IPartitionIndex.FindPartitions(string app) => Core.PartitionsOf(app);
 
     long IStoreTimes.NewestMs(PartitionId partition) => Core.NewestMs(partition);
 

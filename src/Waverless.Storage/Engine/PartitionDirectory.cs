@@ -28,6 +28,9 @@ internal sealed class PartitionDirectory(EngineContext context)
     private uint _lastNumber = NodeNumber;
     private bool _closed;
 
+    // The highest PartitionId.Number that any app has had.
+    private volatile int _highestId;
+
     /// <summary>Ids of the partitions that contain data or once contained data.</summary>
     public IReadOnlyCollection<PartitionId> Ids => [.. _partitions.Select(entry => entry.Value.Id)];
 
@@ -74,6 +77,21 @@ internal sealed class PartitionDirectory(EngineContext context)
         }
 
         return names;
+    }
+
+    /// <inheritdoc cref="IPartitionIndex.FindPartitions"/>
+    public List<PartitionId> IdsOf(string app)
+    {
+        var ids = new List<PartitionId>();
+        for (var number = 0; number <= _highestId; number++)
+        {
+            if (Find(new PartitionId(app, number)) is { } partition)
+            {
+                ids.Add(partition.Id);
+            }
+        }
+
+        return ids;
     }
 
     /// <summary>Returns a partition. Null if it does not exist.</summary>
@@ -333,6 +351,7 @@ internal sealed class PartitionDirectory(EngineContext context)
             _ = partition.Sequencer.FenceAsync();
         }
 
+        _highestId = Math.Max(_highestId, id.Number);
         _partitions[id] = partition;
         return partition;
     }

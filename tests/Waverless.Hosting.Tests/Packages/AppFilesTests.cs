@@ -1,5 +1,7 @@
 using Waverless.Apps;
+using Waverless.Hosting.Extending;
 using Waverless.Hosting.Support;
+using Waverless.Runtime;
 
 namespace Waverless.Hosting.Packages;
 
@@ -73,6 +75,19 @@ public sealed class AppFilesTests : IDisposable
         Assert.False(Directory.Exists(_folder["files"]));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_app_with_the_files_of_a_script_has_a_folder_only_in_a_custom_runtime(
+        bool isCustom
+    )
+    {
+        var loader = new AppLoader(new(), [isCustom ? new CustomRuntime() : new ScriptRuntime()]);
+        var package = TestPackages.Of("a", "fns: {f: {rpc: }}", [("app.js", "code")]);
+        Assert.Equal(isCustom, _files.Provide(package, loader).FilesFolder is not null);
+        Assert.Equal(isCustom, Directory.Exists(_folder["files/a"]));
+    }
+
     private void Provide() =>
         Assert.Equal(_folder["files/a"], _files.Provide(Package()).FilesFolder);
 
@@ -82,4 +97,16 @@ public sealed class AppFilesTests : IDisposable
             "fns:\n  f:\n    http.post: {call: indirect}\n",
             [("app.wasm", "code"), .. files]
         );
+
+    private class CustomRuntime : IFunctionRuntime
+    {
+        public string Name => "js";
+
+        public IReadOnlyCollection<string> ArtifactFiles => ["app.js"];
+
+        public ValueTask<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct) =>
+            throw new NotSupportedException();
+    }
+
+    private sealed class ScriptRuntime : CustomRuntime, IBuiltInRuntime;
 }

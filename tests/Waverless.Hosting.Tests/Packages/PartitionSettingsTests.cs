@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
 using Waverless.Hosting.Support;
 using Waverless.Kv;
@@ -61,6 +62,26 @@ public sealed class PartitionSettingsTests : IDisposable
         File.WriteAllText(_folder["data/packages/partitions.json"], "{");
         await using var same = await StartOwnAsync();
         Assert.Equal(16, PartitionsOf(same));
+    }
+
+    [Fact]
+    public void The_partitions_file_groups_new_plain_apps_but_stores_a_changed_layout_at_once()
+    {
+        var stored = Enumerable.Range(0, 300).Select(app => $"\"t{app}\": {{\"Partitions\": 1}}");
+        File.WriteAllText(_folder[PartitionLayoutFile.Name], $"{{{string.Join(',', stored)}}}");
+        var file = Open();
+        file.Save("a", PartitionLayout.Single);
+        file.Save("b", PartitionLayout.Single);
+        Assert.NotNull(file.Find("a"));
+        Assert.Null(Open().Find("a"));
+        file.Save("c", PartitionLayout.Single);
+        Assert.NotNull(Open().Find("a"));
+        file.Save("d", new(4, []));
+        Assert.Equal(4, Open().Find("d")!.Count);
+        file.Save("d", PartitionLayout.Single);
+        Assert.Equal(1, Open().Find("d")!.Count);
+
+        PartitionLayoutFile Open() => new(_folder.Path, NullLogger.Instance);
     }
 
     private static async Task FillAsync(TestNode node)

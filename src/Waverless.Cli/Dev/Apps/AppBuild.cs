@@ -16,8 +16,9 @@ internal sealed record AppBuild(string[] CommandLine, string Output)
     /// <summary>Whether the output folder contains no build result.</summary>
     public bool IsMissing =>
         !Directory.Exists(Output)
-        || PackageContent.ArtifactOf(Directory.EnumerateFiles(Output).Select(NameOf))
-            == ArtifactKind.None;
+        || PackageContent.ArtifactOf(
+            Directory.EnumerateFiles(Output).Select(NameOf).ToHashSet().Contains
+        ) == ArtifactKind.None;
 
     /// <summary>
     /// Returns the build for an app with a build script or a .NET project. Null if the app needs no

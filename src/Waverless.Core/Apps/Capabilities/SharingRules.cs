@@ -52,6 +52,11 @@ internal static class SharingRules
     /// </exception>
     public static void CheckCommits(AppManifest app, AppTraits traits)
     {
+        if (!app.Functions.Any(UsesOtherApps))
+        {
+            return;
+        }
+
         var reasons =
             from function in app.Functions
             where DirectRules.CommitOf(function, traits) == CommitMode.Atomic

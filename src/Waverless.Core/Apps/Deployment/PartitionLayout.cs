@@ -56,7 +56,9 @@ internal sealed class PartitionLayout
     /// the version does not use stay, so that a rollback finds those keys.
     /// </summary>
     public PartitionLayout NeededBy(AppManifest version) =>
-        new(version.Partitions, RulesFor(version), version.IsKeyed);
+        version is { Partitions: 1, IsKeyed: false }
+            ? Single
+            : new(version.Partitions, RulesFor(version), version.IsKeyed);
 
     /// <summary>Returns whether this layout keeps the keys together that a version uses together.</summary>
     public bool CanRun(AppManifest version) =>

@@ -77,7 +77,7 @@ public sealed record AppPackage(
     internal ImmutableArray<string> Warnings => [.. NameWarnings, .. SettingWarnings];
 
     /// <summary>The kind of the app's code.</summary>
-    public ArtifactKind Artifact => PackageContent.ArtifactOf(Files.Keys);
+    public ArtifactKind Artifact => PackageContent.ArtifactOf(Files.ContainsKey);
 
     /// <summary>
     /// Path of the app's code in <see cref="Files"/>. Null if the package contains no code for a
@@ -109,7 +109,7 @@ public sealed record AppPackage(
         ArgumentNullException.ThrowIfNull(manifest);
         var content = (files ?? []).ToFrozenDictionary(StringComparer.Ordinal);
         var sorted = links.ToImmutableSortedDictionary(StringComparer.Ordinal);
-        PackageContent.ThrowIfAmbiguous(manifest.Name, content.Keys);
+        PackageContent.ThrowIfAmbiguous(manifest.Name, content.ContainsKey);
         return new AppPackage(manifest, content, PackageHash.Compute(manifest, content, sorted))
         {
             Links = sorted,

@@ -56,9 +56,14 @@ internal static class EntryPath
             return "contains a backslash; expected forward slashes";
         }
 
-        if (path.Any(char.IsControl))
+        if (path.ContainsAnyInRange('\0', '\x1F') || path.ContainsAnyInRange('\x7F', '\x9F'))
         {
             return "contains a control character";
+        }
+
+        if (!path.Contains('/'))
+        {
+            return ValidateSegment(path);
         }
 
         var segments = path.Split('/');

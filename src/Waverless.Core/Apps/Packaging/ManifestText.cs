@@ -16,11 +16,15 @@ namespace Waverless.Apps.Packaging;
 /// </remarks>
 internal static class ManifestText
 {
+    // Apps with the same stored manifest share their functions, so a starting node formats them once.
+    private static Formatted? s_last;
+
     public static string Describe(AppManifest manifest)
     {
-        var text = new StringBuilder();
+        var common = Format(manifest);
+        var text = new StringBuilder(common.Functions.Length + (2 * common.Limits.Length));
         Line(text, $"app {manifest.Name} default {manifest.DefaultFunction}");
-        Line(text, $"partitions {manifest.Partitions} limits {manifest.Limits}");
+        Line(text, $"partitions {manifest.Partitions} limits {common.Limits}");
         if (manifest.Snapshot is { } snapshot)
         {
             Line(text, $"snapshot {snapshot.WarmUp}");
@@ -39,17 +43,34 @@ internal static class ManifestText
             Line(text, $"breaker {breaker?.Failures} {breaker?.Pause} {breaker?.IsPerKey}");
         }
 
-        foreach (var function in manifest.Functions)
-        {
-            Describe(text, function);
-        }
-
+        text.Append(common.Functions);
         if (manifest.IsManaged)
         {
             DescribeManaged(text, manifest);
         }
 
         return text.ToString();
+    }
+
+    private static Formatted Format(AppManifest manifest)
+    {
+        if (
+            s_last is { } last
+            && last.Source.Functions == manifest.Functions
+            && ReferenceEquals(last.Source.Limits, manifest.Limits)
+        )
+        {
+            return last;
+        }
+
+        var text = new StringBuilder();
+        foreach (var function in manifest.Functions)
+        {
+            Describe(text, function);
+        }
+
+        var formatted = new Formatted(manifest, $"{manifest.Limits}", text.ToString());
+        return manifest.IsManaged ? formatted : s_last = formatted;
     }
 
     /// <summary>Adds the settings of an app that has no manifest file, if they are set.</summary>
@@ -204,4 +225,6 @@ internal static class ManifestText
         [System.Runtime.CompilerServices.InterpolatedStringHandlerArgument(nameof(text))]
             ref StringBuilder.AppendInterpolatedStringHandler line
     ) => text.Append(CultureInfo.InvariantCulture, ref line).Append('\n');
+
+    private sealed record Formatted(AppManifest Source, string Limits, string Functions);
 }

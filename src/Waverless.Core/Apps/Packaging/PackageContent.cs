@@ -51,28 +51,35 @@ internal sealed class PackageContent(string app, PackageLimits limits)
 
     public static bool IsManifest(string path) => Manifests.Contains(path);
 
-    public static ArtifactKind ArtifactOf(IEnumerable<string> paths)
+    public static ArtifactKind ArtifactOf(Func<string, bool> exists)
     {
-        var present = paths.ToHashSet(StringComparer.Ordinal);
-        return Artifacts.FirstOrDefault(artifact => present.Contains(artifact.Path)).Kind;
+        foreach (var (kind, path) in Artifacts)
+        {
+            if (exists(path))
+            {
+                return kind;
+            }
+        }
+
+        return default;
     }
 
     /// <summary>File names that are recognized as the app's code.</summary>
-    public static IEnumerable<string> ArtifactPaths => Artifacts.Select(artifact => artifact.Path);
+    public static string[] ArtifactPaths { get; } =
+        Array.ConvertAll(Artifacts, artifact => artifact.Path);
 
     public static string? PathOf(ArtifactKind kind) =>
-        Artifacts.FirstOrDefault(artifact => artifact.Kind == kind).Path;
+        kind == default ? null : Array.Find(Artifacts, artifact => artifact.Kind == kind).Path;
 
-    public static void ThrowIfAmbiguous(string app, IEnumerable<string> paths)
+    public static void ThrowIfAmbiguous(string app, Predicate<string> exists)
     {
-        var present = paths.ToHashSet(StringComparer.Ordinal);
-        ThrowIfSeveral(app, ArtifactPaths.Where(present.Contains));
-        ThrowIfSeveral(app, Manifests.Where(present.Contains));
+        ThrowIfSeveral(app, ArtifactPaths, exists);
+        ThrowIfSeveral(app, Manifests, exists);
     }
 
-    public static void ThrowIfSeveral(string app, IEnumerable<string> alternatives)
+    public static void ThrowIfSeveral(string app, string[] alternatives, Predicate<string> exists)
     {
-        if (alternatives.ToList() is { Count: > 1 } found)
+        if (Array.FindAll(alternatives, exists) is { Length: > 1 } found)
         {
             var names = string.Join(" and ", found);
             var reason = $"The package contains {names}; expected only one of them.";
@@ -95,7 +102,8 @@ internal sealed class PackageContent(string app, PackageLimits limits)
             throw CreateError(PackageProblem.PathInvalid, path, $"The path {cause}.");
         }
 
-        _folders.UnionWith(Ancestors(trimmed));
+        var ancestors = trimmed.Contains('/') ? Ancestors(trimmed) : [];
+        _folders.UnionWith(ancestors);
         if (isFolder)
         {
             _folders.Add(trimmed);
@@ -106,7 +114,7 @@ internal sealed class PackageContent(string app, PackageLimits limits)
         var taken = isFolder
             ? _paths.Contains(trimmed)
             : !_paths.Add(trimmed) || _folders.Contains(trimmed);
-        if (taken || _paths.Overlaps(Ancestors(trimmed)))
+        if (taken || _paths.Overlaps(ancestors))
         {
             const string Reason =
                 "Another entry has the same path, or a path that differs only in case.";
@@ -165,7 +173,7 @@ internal sealed class PackageContent(string app, PackageLimits limits)
 
     public AppPackage ToPackage()
     {
-        ThrowIfAmbiguous(App, _files.Keys);
+        ThrowIfAmbiguous(App, _files.ContainsKey);
         var name = Manifests.FirstOrDefault(_files.ContainsKey);
         if (name is null)
         {

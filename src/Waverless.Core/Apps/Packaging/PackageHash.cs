@@ -14,6 +14,7 @@ namespace Waverless.Apps.Packaging;
 internal static class PackageHash
 {
     private const string Version = "waverless-package-1";
+    private const int BufferBytes = 2048;
 
     public static string Compute(
         AppManifest manifest,
@@ -22,30 +23,58 @@ internal static class PackageHash
     )
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        Append(hash, Encoding.UTF8.GetBytes(Version));
-        Append(hash, Encoding.UTF8.GetBytes(manifest.Name));
-        Append(hash, Encoding.UTF8.GetBytes(ManifestText.Describe(manifest)));
+        var parts = new PartWriter(hash, stackalloc byte[BufferBytes]);
+        parts.Append(Encoding.UTF8.GetBytes(Version));
+        parts.Append(Encoding.UTF8.GetBytes(manifest.Name));
+        parts.Append(Encoding.UTF8.GetBytes(ManifestText.Describe(manifest)));
         foreach (var path in files.Keys.Order(StringComparer.Ordinal))
         {
-            Append(hash, Encoding.UTF8.GetBytes(path));
-            Append(hash, files[path].Span);
+            parts.Append(Encoding.UTF8.GetBytes(path));
+            parts.Append(files[path].Span);
         }
 
         foreach (var (path, target) in links)
         {
-            Append(hash, "link"u8);
-            Append(hash, Encoding.UTF8.GetBytes(path));
-            Append(hash, Encoding.UTF8.GetBytes(target));
+            parts.Append("link"u8);
+            parts.Append(Encoding.UTF8.GetBytes(path));
+            parts.Append(Encoding.UTF8.GetBytes(target));
         }
 
+        parts.Flush();
         return Convert.ToHexStringLower(hash.GetHashAndReset());
     }
 
-    private static void Append(IncrementalHash hash, ReadOnlySpan<byte> part)
+    /// <summary>Combines small parts, because each call of the native hash has a fixed cost.</summary>
+    private ref struct PartWriter(IncrementalHash hash, Span<byte> buffer)
     {
-        Span<byte> length = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(length, part.Length);
-        hash.AppendData(length);
-        hash.AppendData(part);
+        private readonly Span<byte> _buffer = buffer;
+        private int _used;
+
+        public void Append(scoped ReadOnlySpan<byte> part)
+        {
+            Span<byte> length = stackalloc byte[sizeof(long)];
+            BinaryPrimitives.WriteInt64LittleEndian(length, part.Length);
+            Write(length);
+            Write(part);
+        }
+
+        public void Flush()
+        {
+            hash.AppendData(_buffer[.._used]);
+            _used = 0;
+        }
+
+        private void Write(scoped ReadOnlySpan<byte> bytes)
+        {
+            if (bytes.TryCopyTo(_buffer[_used..]))
+            {
+                _used += bytes.Length;
+            }
+            else
+            {
+                Flush();
+                hash.AppendData(bytes);
+            }
+        }
     }
 }

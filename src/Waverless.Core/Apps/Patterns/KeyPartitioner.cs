@@ -108,14 +108,20 @@ internal sealed class KeyPartitioner
 
     /// <summary>Returns the partition rules of an app, without duplicates.</summary>
     public static ImmutableArray<PartitionRule> RulesOf(AppManifest manifest) =>
-        [
-            .. GrantsOf(manifest)
-                .Select(grant => new PartitionRule(
-                    grant.Pattern,
-                    grant.PartitionPlaceholder!.Value
-                ))
-                .Union(manifest.Rules),
-        ];
+        !manifest.Rules.Any()
+        && manifest.Functions.All(function =>
+            function.Kvs.All(grant => grant.PartitionPlaceholder is null)
+        )
+            ? []
+            :
+            [
+                .. GrantsOf(manifest)
+                    .Select(grant => new PartitionRule(
+                        grant.Pattern,
+                        grant.PartitionPlaceholder!.Value
+                    ))
+                    .Union(manifest.Rules),
+            ];
 
     /// <summary>
     /// Returns the key declarations of an app that select a placeholder for partitioning.

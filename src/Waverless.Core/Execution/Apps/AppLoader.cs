@@ -23,8 +23,12 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
     /// </summary>
     public ILogger Logger { get; init; } = NullLogger.Instance;
 
-    private IEnumerable<string> ArtifactFiles =>
-        PackageContent.ArtifactPaths.Union(runtimes.SelectMany(runtime => runtime.ArtifactFiles));
+    private string[] ArtifactFiles =>
+        field ??= [
+            .. PackageContent.ArtifactPaths.Union(
+                runtimes.SelectMany(runtime => runtime.ArtifactFiles)
+            ),
+        ];
 
     /// <summary>Returns the runtime that can run a package, or null if there is none.</summary>
     public IFunctionRuntime? RuntimeFor(AppPackage package) =>
@@ -65,7 +69,8 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
     {
         PackageContent.ThrowIfSeveral(
             version.App,
-            ArtifactFiles.Where(version.Package.Files.ContainsKey)
+            ArtifactFiles,
+            version.Package.Files.ContainsKey
         );
         var runtime = RuntimeFor(version.Package) ?? throw RuntimeMissing(version);
         foreach (var warning in version.Package.NameWarnings)

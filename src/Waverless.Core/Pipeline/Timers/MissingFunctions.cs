@@ -64,12 +64,11 @@ internal sealed class MissingFunctions(DeadlineParts parts)
     {
         // Earlier findings end when their partitions move or their timers are deleted.
         apps.UnionWith(_found.Select(function => function.App));
-        var (found, isAll) = (new HashSet<FunctionAddress>(), apps.Contains(null));
-        foreach (
-            var partition in parts.Engine.Partitions.Where(id =>
-                (isAll || apps.Contains(id.App)) && parts.IsLocal(id)
-            )
-        )
+        var found = new HashSet<FunctionAddress>();
+        var partitions = apps.Contains(null)
+            ? parts.Engine.Partitions
+            : apps.SelectMany(app => parts.Engine.PartitionsOf(app!));
+        foreach (var partition in partitions.Where(parts.IsLocal))
         {
             try
             {

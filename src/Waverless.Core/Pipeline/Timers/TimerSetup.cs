@@ -25,10 +25,15 @@ internal sealed class TimerSetup(DeadlineParts parts)
     public async Task StartAsync()
     {
         _started = true;
-        var stored = parts.Engine.Partitions.ToLookup(partition => partition.App);
+        var stored = parts.Local.Partitions.ToLookup(partition => partition.App);
         foreach (var app in parts.Catalog.Current.Apps.Keys.Order(StringComparer.Ordinal))
         {
-            if (!await TrySetUpAsync(app, stored[app]))
+            // A partition that arrives later starts the setup of its app.
+            var isNeeded =
+                stored.Contains(app)
+                || MayDeclareTimers(app)
+                || parts.Remote?.DeclaresTimersOf(app) == true;
+            if (isNeeded && !await TrySetUpAsync(app, stored[app].Where(parts.IsServed)))
             {
                 parts.Tasks.Start(() => RetryAsync(app));
             }
@@ -63,13 +68,15 @@ internal sealed class TimerSetup(DeadlineParts parts)
     /// timers and has no partitions on this node.
     /// </summary>
     private bool HasTimers(string app) =>
+        MayDeclareTimers(app) || parts.Engine.PartitionsOf(app).Count > 0;
+
+    private bool MayDeclareTimers(string app) =>
         !parts.Catalog.Current.Apps.TryGetValue(app, out var deployed)
-        || deployed.Manifest.Functions.Any(function => function.Timer is not null)
-        || StoredPartitions(app).Any();
+        || deployed.Manifest.Functions.Any(function => function.Timer is not null);
 
     private async Task RetryAsync(string app)
     {
-        while (!parts.Tasks.IsStopping && !await TrySetUpAsync(app, StoredPartitions(app)))
+        while (!parts.Tasks.IsStopping && !await TrySetUpAsync(app, stored: null))
         {
             await parts.Tasks.DelayAsync(RetryDelay);
         }
@@ -77,7 +84,9 @@ internal sealed class TimerSetup(DeadlineParts parts)
         parts.Tasks.Health.Clear(WorkKind.TimerSetup, app);
     }
 
-    private async ValueTask<bool> TrySetUpAsync(string app, IEnumerable<PartitionId> stored)
+    /// <param name="app">Name of the app.</param>
+    /// <param name="stored">The app's partitions that this node serves. Null to find them.</param>
+    private async ValueTask<bool> TrySetUpAsync(string app, IEnumerable<PartitionId>? stored)
     {
         await _gate.EnterAsync(CancellationToken.None);
         try
@@ -91,6 +100,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
             }
 
             var done = deployed is null || await DeclareAsync(deployed.Manifest);
+            stored ??= parts.Engine.PartitionsOf(app);
             foreach (var partition in stored.OrderBy(partition => partition.Number))
             {
                 done &= await ResumeAsync(partition);
@@ -114,9 +124,6 @@ internal sealed class TimerSetup(DeadlineParts parts)
             _gate.Exit();
         }
     }
-
-    private IEnumerable<PartitionId> StoredPartitions(string app) =>
-        parts.Engine.Partitions.Where(partition => partition.App == app);
 
     private async ValueTask<bool> DeclareAsync(AppManifest manifest)
     {

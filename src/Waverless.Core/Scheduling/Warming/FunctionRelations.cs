@@ -151,7 +151,12 @@ internal sealed class FunctionRelations(AppCatalog catalog)
         foreach (var grant in function.Manifest.Kvs)
         {
             var owner = grant.Pattern.App ?? function.Address.App;
-            foreach (var other in current.Apps.Values.SelectMany(app => app.Functions.Values))
+            string[] watchers = [owner, .. current.UsersOf(owner)];
+            foreach (
+                var other in watchers
+                    .Where(current.Apps.ContainsKey)
+                    .SelectMany(app => current.Apps[app].Functions.Values)
+            )
             {
                 foreach (var trigger in other.Manifest.Triggers)
                 {
