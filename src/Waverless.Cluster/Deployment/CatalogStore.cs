@@ -78,12 +78,17 @@ internal sealed class CatalogStore(IKvStore store)
             );
     }
 
-    /// <summary>Writes an acknowledgement for a deployment.</summary>
+    /// <summary>Writes acknowledgements with the same text in one commit.</summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
-    public async Task AckAsync(string key, string text, CancellationToken ct)
+    public async Task AckAsync(IEnumerable<string> keys, string text, CancellationToken ct)
     {
         var value = Encoding.UTF8.GetBytes(text);
-        var batch = new KvBatch().Set(key, value, DeployLimits.AckLifetime);
+        var batch = new KvBatch();
+        foreach (var key in keys)
+        {
+            batch.Set(key, value, DeployLimits.AckLifetime);
+        }
+
         var result = await store.CommitAsync(batch, ct);
         if (!result.IsCommitted)
         {
@@ -168,11 +173,19 @@ internal sealed class CatalogStore(IKvStore store)
 
     /// <summary>Returns the bytes of a package, or null if the package has been deleted.</summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
-    public async Task<byte[]?> FetchAsync(string hash, CancellationToken ct)
+    public Task<byte[]?> FetchAsync(string hash, CancellationToken ct) =>
+        FetchAsync(hash, int.MaxValue, ct);
+
+    /// <summary>Returns the bytes of a package, or null if it is deleted or too large.</summary>
+    /// <exception cref="StorageException">The metadata cannot be reached.</exception>
+    public async Task<byte[]?> FetchAsync(string hash, int bytesMax, CancellationToken ct)
     {
         var into = new ArrayBufferWriter<byte>();
         await store.GetAsync(CatalogKeys.PackageOf(hash), into, ct);
-        if (!int.TryParse(into.WrittenSpan, CultureInfo.InvariantCulture, out var length))
+        if (
+            !int.TryParse(into.WrittenSpan, CultureInfo.InvariantCulture, out var length)
+            || length > bytesMax
+        )
         {
             return null;
         }

@@ -27,11 +27,10 @@ internal sealed class ClusterCatalog(
     private const string Subject = "catalog";
 
     private readonly NodeId _self = new(self.Node);
+    private readonly DeploymentSteps _steps = new(catalog, depot, new(self.Node), logger);
 
     // For each app, the version that this node has already prepared.
     private readonly ConcurrentDictionary<string, string> _ready = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<(string App, DeployPhase Phase), ulong> _acknowledged =
-    [];
     private readonly ConcurrentDictionary<string, ulong> _latest = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, string> _active = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, long> _deployed = new(StringComparer.Ordinal);
@@ -53,7 +52,7 @@ internal sealed class ClusterCatalog(
     public bool IsPreparing => Volatile.Read(ref _preparing) > 0;
 
     /// <summary>The acknowledgements that all nodes have sent for deployment steps.</summary>
-    public DeploymentAcks Acks { get; } = new();
+    public DeploymentAcks Acks => _steps.Acks;
 
     public CatalogStore Store => catalog;
 
@@ -155,9 +154,16 @@ internal sealed class ClusterCatalog(
 
         Removals.EndLost(records);
         var isBehind = false;
-        foreach (var record in records)
+        foreach (var chunk in records.Chunk(CatalogPage.AppsMax))
         {
-            isBehind |= !await ReconcileAsync(record, slow, ct);
+            var page = new CatalogPage();
+            await page.PrefetchAsync(chunk, catalog, depot, ct);
+            foreach (var record in chunk)
+            {
+                isBehind |= !await ReconcileAsync(record, slow, page, ct);
+            }
+
+            await _steps.AcknowledgeAsync(page, ct);
         }
 
         _isCurrent = true;
@@ -238,7 +244,7 @@ internal sealed class ClusterCatalog(
             var app = key[CatalogKeys.AppPrefix.Length..];
             if (await catalog.FindAsync(app, ct) is { } found)
             {
-                return await ReconcileAsync(found.Record, slow, ct);
+                return await ReconcileAsync(found.Record, slow, page: null, ct);
             }
         }
 
@@ -252,6 +258,7 @@ internal sealed class ClusterCatalog(
     private async Task<bool> ReconcileAsync(
         AppRecord record,
         SlowPreparations slow,
+        CatalogPage? page,
         CancellationToken ct
     )
     {
@@ -277,13 +284,14 @@ internal sealed class ClusterCatalog(
         {
             _active.TryRemove(app, out _);
             _deployed.TryRemove(app, out _);
-            isOn = await RunStepAsync(
+            isOn = await _steps.RunAsync(
                 record,
                 record.Active,
                 record.ActiveDeployment,
                 DeployPhase.On,
                 depot.ActiveHash(app) == (depot.BuiltInOf(app)?.ContentHash ?? ""),
                 depot.RevertAsync,
+                page,
                 ct
             );
         }
@@ -295,13 +303,14 @@ internal sealed class ClusterCatalog(
                 _deployed[app] = version.DeployedMs;
             }
 
-            isOn = await RunStepAsync(
+            isOn = await _steps.RunAsync(
                 record,
                 record.Active,
                 record.ActiveDeployment,
                 DeployPhase.On,
                 depot.ActiveHash(app) == record.Active,
                 depot.InstallAsync,
+                page,
                 ct
             );
         }
@@ -311,7 +320,7 @@ internal sealed class ClusterCatalog(
         {
             // Only a node of an earlier release begins a deployment during a removal.
             var key = CatalogKeys.AckOf(app, record.Deployment, DeployPhase.Ready, _self);
-            await catalog.AckAsync(key, AppOperationException.Pending(app).Message, ct);
+            await catalog.AckAsync([key], AppOperationException.Pending(app).Message, ct);
         }
         else if (record.Preparing.Length > 0)
         {
@@ -332,7 +341,7 @@ internal sealed class ClusterCatalog(
     {
         var app = record.App;
         var isRollback = record.Versions.Any(version => version.Hash == record.Preparing);
-        var isReady = await RunStepAsync(
+        var isReady = await _steps.RunAsync(
             record,
             record.Preparing,
             record.Deployment,
@@ -344,6 +353,7 @@ internal sealed class ClusterCatalog(
                 ),
             (package, cancel) =>
                 PrepareAsync(package with { IsRestored = isRollback }, trial, cancel),
+            page: null,
             ct
         );
         if (isReady)
@@ -358,8 +368,7 @@ internal sealed class ClusterCatalog(
     {
         var app = removed.App;
         _deployed.TryRemove(app, out _);
-        _acknowledged.TryRemove((app, DeployPhase.Ready), out _);
-        _acknowledged.TryRemove((app, DeployPhase.On), out _);
+        _steps.Forget(app);
         if (depot.IsBuiltIn(app))
         {
             _active.TryRemove(app, out _);
@@ -387,90 +396,6 @@ internal sealed class ClusterCatalog(
         finally
         {
             Interlocked.Decrement(ref _preparing);
-        }
-    }
-
-    /// <summary>
-    /// Runs a deployment step, unless the step is already complete, and sends this node's
-    /// acknowledgement. Returns whether the step succeeded.
-    /// </summary>
-    private async Task<bool> RunStepAsync(
-        AppRecord record,
-        string hash,
-        ulong deployment,
-        DeployPhase phase,
-        bool isDone,
-        Func<AppPackage, CancellationToken, Task> work,
-        CancellationToken ct
-    )
-    {
-        var app = record.App;
-        var reason = isDone ? "" : await TryAsync(app, hash, work, ct);
-        if (reason.Length > 0)
-        {
-            // A failure to prepare a version is not logged as a warning: the active version is
-            // unchanged, and the caller of the deployment receives the error.
-            var level = phase == DeployPhase.Ready ? LogLevel.Information : LogLevel.Warning;
-            Log.DeploymentFailed(logger, level, app, hash, phase, reason);
-        }
-        else if (_acknowledged.GetValueOrDefault((app, phase)) == deployment)
-        {
-            return true;
-        }
-
-        var key = CatalogKeys.AckOf(app, deployment, phase, _self);
-        await catalog.AckAsync(key, reason, ct);
-        Acks.Add(key, reason);
-        if (reason.Length == 0)
-        {
-            _acknowledged[(app, phase)] = deployment;
-        }
-
-        return reason.Length == 0;
-    }
-
-    private async Task<string> TryAsync(
-        string app,
-        string hash,
-        Func<AppPackage, CancellationToken, Task> work,
-        CancellationToken ct
-    )
-    {
-        try
-        {
-            if (hash == CatalogKeys.HostVersion)
-            {
-                if (depot.BuiltInOf(app) is not { } own)
-                {
-                    return "its host does not provide the app";
-                }
-
-                await work(own, ct);
-                return "";
-            }
-
-            if (await catalog.FetchAsync(hash, ct) is not { } packed)
-            {
-                return "its package was deleted";
-            }
-
-            var package = depot.Unpack(packed, app);
-            if (package.ContentHash != hash)
-            {
-                return $"its package has the hash {package.ContentHash}";
-            }
-
-            await work(package, ct);
-            return "";
-        }
-        catch (Exception failure)
-            when (failure is not (StorageException or OutOfMemoryException)
-                && !(failure is OperationCanceledException && ct.IsCancellationRequested)
-            )
-        {
-            // Return the error as a message, because an exception would stop the node from watching
-            // the catalog.
-            return failure.Message;
         }
     }
 }

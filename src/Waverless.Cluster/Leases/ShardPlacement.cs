@@ -21,6 +21,11 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
     private HashSet<(string App, string Version)> _peerVersions = [];
     private volatile NodeAdmission _admission = NodeAdmission.Unknown;
     private byte[] _details = [];
+
+    // Derived from a version of the catalog, because each heartbeat needs them.
+    private ulong _catalogVersion;
+    private DeployedApp[] _sorted = [];
+    private DeployedApp[] _withTimers = [];
     private ShardPlan? _plan;
 
     public NodeAdmission Admission => _admission;
@@ -57,8 +62,9 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
     /// <summary>Returns the details to store with this node's registration.</summary>
     public ReadOnlyMemory<byte> Describe()
     {
+        ReadCatalog();
         var details = HostApps.Encode(
-            parts.Catalog.Current.Apps.Values,
+            _sorted,
             parts.Apps.IsUploaded,
             FirstNodeOf,
             probes.Unreachable,
@@ -135,6 +141,22 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
     private static IEnumerable<(NodeId, HostApps?, bool)> PlanInputs(Roster roster) =>
         roster.Nodes.Select(node => (node.Id, node.Host, roster.Candidates.Contains(node)));
 
+    private void ReadCatalog()
+    {
+        if (parts.Catalog.Current is var current && current.Version != _catalogVersion)
+        {
+            _catalogVersion = current.Version;
+            _sorted =
+            [
+                .. current.Apps.Values.OrderBy(app => app.Manifest.Name, StringComparer.Ordinal),
+            ];
+            _withTimers = Array.FindAll(
+                _sorted,
+                app => app.Manifest.Functions.Any(function => function.Timer is not null)
+            );
+        }
+    }
+
     private uint FirstNodeOf(DeployedApp app) =>
         parts.Apps.Roster?.FirstNodeOf(app.Manifest.Name, app.Version.Hash)
         ?? parts.Owners.Self.Value;
@@ -168,13 +190,11 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
             StringComparer.Ordinal
         );
         _peerVersions = versions;
-        foreach (var (name, app) in parts.Catalog.Current.Apps)
+        ReadCatalog();
+        foreach (var name in _withTimers.Select(app => app.Manifest.Name))
         {
             var owner = view.Shards[PartitionOwners.ShardOf(new PartitionId(name, 0))];
-            if (
-                app.Manifest.Functions.Any(function => function.Timer is not null)
-                && _timerOwners.GetValueOrDefault(name) != owner
-            )
+            if (_timerOwners.GetValueOrDefault(name) != owner)
             {
                 _timerOwners[name] = owner;
                 changed.Add(name);

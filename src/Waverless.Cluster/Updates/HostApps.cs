@@ -79,7 +79,7 @@ internal sealed class HostApps
     }
 
     /// <summary>Returns the details that this node publishes.</summary>
-    /// <param name="apps">The deployed apps.</param>
+    /// <param name="apps">The deployed apps, ordered by name.</param>
     /// <param name="isUploaded">Returns whether the cluster deploys an app to all nodes.</param>
     /// <param name="firstNodeOf">Returns <see cref="HostedApp.FirstNode"/> for an app.</param>
     /// <param name="unreachable">Running nodes to which this node has no connection.</param>
@@ -101,19 +101,18 @@ internal sealed class HostApps
             Pins = balancer?.Pins,
             Apps =
             {
-                apps.OrderBy(app => app.Manifest.Name, StringComparer.Ordinal)
-                    .Select(app =>
-                    {
-                        var details = isUploaded(app.Manifest.Name)
-                            ? new HostedAppDetails { Name = app.Manifest.Name, Uploaded = true }
-                            : Describe(app, firstNodeOf(app));
+                apps.Select(app =>
+                {
+                    var details = isUploaded(app.Manifest.Name)
+                        ? new HostedAppDetails { Name = app.Manifest.Name, Uploaded = true }
+                        : Describe(app, firstNodeOf(app));
 
-                        // Only a node with the app can empty the partitions of a former layout.
-                        details.Partitions = (uint)
-                            Math.Max(app.Manifest.Partitions, app.LayoutGate.Involved);
-                        details.Excluded = self is not null && Excludes(app, self);
-                        return details;
-                    }),
+                    // Only a node with the app can empty the partitions of a former layout.
+                    details.Partitions = (uint)
+                        Math.Max(app.Manifest.Partitions, app.LayoutGate.Involved);
+                    details.Excluded = self is not null && Excludes(app, self);
+                    return details;
+                }),
             },
             Unreachable = { unreachable.Select(node => node.Value).Order() },
         }.ToByteArray();

@@ -11,6 +11,7 @@ internal sealed class SimEngine(Sim sim, MemoryDisk disk)
     : IStorageEngine,
         IRepartitionable,
         IDeferredWork,
+        IPartitionIndex,
         IStoreTimes
 {
     private readonly MemoryStorageEngine _inner = new(null, disk);
@@ -24,7 +25,22 @@ internal sealed class SimEngine(Sim sim, MemoryDisk disk)
 
     public uint Incarnation => _inner.Incarnation;
 
-    public IReadOnlyCollection<PartitionId> Partitions => _inner.Partitions;
+    public IReadOnlyCollection<PartitionId> Partitions
+    {
+        get
+        {
+            Listings++;
+            return _inner.Partitions;
+        }
+    }
+
+    /// <summary>Number of times that all partitions were listed.</summary>
+    public int Listings { get; private set; }
+
+    /// <summary>Number of scanned pages, including empty ones.</summary>
+    public int Scans { get; private set; }
+
+    public List<PartitionId> FindPartitions(string app) => _inner.PartitionsOf(app);
 
     public int Watches => ((IDeferredWork)_inner).Watches;
 
@@ -128,6 +144,7 @@ internal sealed class SimEngine(Sim sim, MemoryDisk disk)
     {
         await AliveAsync();
         var page = await _inner.ScanAsync(p, range, how, ct);
+        Scans++;
         Reads += page.Entries.Count;
         return page;
     }

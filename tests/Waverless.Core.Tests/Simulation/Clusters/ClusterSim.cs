@@ -73,6 +73,9 @@ internal sealed class ClusterSim : IFaultTarget
     /// <summary>Whether apps can be deployed while the cluster is running.</summary>
     public bool Depots { get; set; }
 
+    /// <summary>Size of a package. The default is larger than one chunk.</summary>
+    public int PackedBytes { get; init; } = 600_000;
+
     /// <summary>Whether partitions are moved to the nodes in the placement map.</summary>
     public bool Moves { get; set; }
 

@@ -11,9 +11,6 @@ internal sealed class SimDepot(ClusterSim sim, ClusterSimNode node) : IPackageDe
 {
     private const char Padding = ' ';
 
-    /// <summary>Size of a package, which is larger than one chunk.</summary>
-    private const int PackedBytes = 600_000;
-
     public string ActiveHash(string app) =>
         node.Node.Catalog.Current.Apps.TryGetValue(app, out var deployed)
             ? deployed.Version.Hash
@@ -29,7 +26,7 @@ internal sealed class SimDepot(ClusterSim sim, ClusterSimNode node) : IPackageDe
         ];
 
     public byte[] Pack(AppPackage package) =>
-        Encoding.UTF8.GetBytes(package.ContentHash.PadRight(PackedBytes, Padding));
+        Encoding.UTF8.GetBytes(package.ContentHash.PadRight(sim.PackedBytes, Padding));
 
     public AppPackage Unpack(byte[] packed, string app)
     {
