@@ -140,11 +140,13 @@ internal static class ScriptsCommand
                     ("calls", used.Calls),
                     ("failures", used.Failures),
                     ("processor ms", used.ProcessorMs),
+                    ("preparation ms", used.PreparationMs),
                     ("input bytes", used.InputBytes),
                     ("output bytes", used.OutputBytes),
                     ("store bytes", used.StoreBytes),
                     ("HTTP bytes", used.HttpBytes),
-                    ("log bytes", used.LogBytes)
+                    ("log bytes", used.LogBytes),
+                    ("call bytes", used.CallBytes)
                 );
             }
         );

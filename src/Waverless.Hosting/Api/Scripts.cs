@@ -3,7 +3,9 @@ using System.Text.Json.Serialization;
 
 namespace Waverless.Hosting.Api;
 
-/// <summary>A file of a script, with its content in <c>text</c> if it is UTF-8, or else in <c>base64</c>.</summary>
+/// <summary>
+/// A file of a script, with its content in <c>text</c> if it is UTF-8, or else in <c>base64</c>.
+/// </summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ScriptFileInfo(string Path, string? Text, byte[]? Base64)
 {
@@ -67,14 +69,17 @@ internal sealed record ScriptTrialInfo(
 internal sealed record ScriptLineInfo(double AfterMs, string Level, string Text);
 
 /// <summary>The resources that a script has used on all nodes.</summary>
+/// <param name="PreparationMs">The part of the processor time for compiling and initializing.</param>
 internal sealed record ScriptUsageInfo(
     string App,
     long Calls,
     long Failures,
     double ProcessorMs,
+    double PreparationMs,
     long InputBytes,
     long OutputBytes,
     long StoreBytes,
     long HttpBytes,
-    long LogBytes
+    long LogBytes,
+    long CallBytes
 );

@@ -115,11 +115,13 @@ internal sealed class ScriptManagement(
             used.Calls,
             used.Failures,
             used.ProcessorTime.TotalMilliseconds,
+            used.PreparationTime.TotalMilliseconds,
             used.InputBytes,
             used.OutputBytes,
             used.StoreBytes,
             used.HttpBytes,
-            used.LogBytes
+            used.LogBytes,
+            used.CallBytes
         );
     }
 

@@ -309,11 +309,14 @@ export interface ScriptUsage {
   calls: number;
   failures: number;
   processorMs: number;
+  /** The part of the processor time for compiling and initializing. */
+  preparationMs: number;
   inputBytes: number;
   outputBytes: number;
   storeBytes: number;
   httpBytes: number;
   logBytes: number;
+  callBytes: number;
 }
 
 export interface RemovedAppList { apps: RemovedApp[] }

@@ -18,7 +18,7 @@ const starters: Record<string, { name: string; path: string; text: string }> = {
   csharp: {
     name: 'C#',
     path: 'app.cs',
-    text: 'public record Person(string? Name);\n\npublic static class Rules\n{\n    public static string Hello(Person input) => $"Hello, {input.Name ?? "world"}";\n}\n',
+    text: 'public record Person(string? Name = null);\n\npublic static class Rules\n{\n    public static string Hello(Person input) => $"Hello, {input.Name ?? "world"}";\n}\n',
   },
 };
 

@@ -52,6 +52,7 @@ export function Usage({ app }: { app: string }) {
             ['Output', bytes(data.outputBytes)],
             ['Store', bytes(data.storeBytes)],
             ['HTTP', bytes(data.httpBytes)],
+            ['Grants and calls', bytes(data.callBytes)],
             ['Logs', bytes(data.logBytes)],
           ]}
         />
