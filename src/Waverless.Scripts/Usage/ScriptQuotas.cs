@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Scripts.Running;
 
