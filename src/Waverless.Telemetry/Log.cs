@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Waverless.Telemetry;
 
-/// <summary>Log messages of telemetry, event ids 7000 to 7099.</summary>
+/// <summary>Log messages of telemetry, event ids 7000 to 7009.</summary>
 [ExcludeFromCodeCoverage]
 internal static partial class Log
 {

@@ -6,13 +6,23 @@ namespace Waverless.Scripts;
 /// <summary>Adds JavaScript to the nodes of tests. A build can lack the engine.</summary>
 internal static class JavaScriptEngine
 {
-    public static Action<IWaverlessBuilder> AddOrSkip()
+    private const string Missing =
+        "The build has not restored QuickJS. Install npm and build again with a network.";
+
+    /// <summary>Skips the test if the build has no engine. In a full run, the test fails instead.</summary>
+    public static void Require()
     {
         var resources = typeof(WaverlessJavaScriptExtensions).Assembly.GetManifestResourceNames();
-        Assert.SkipUnless(
-            resources.Contains("quickjs.wasm"),
-            "The build has not restored QuickJS."
-        );
+        if (!resources.Contains("quickjs.wasm"))
+        {
+            Assert.SkipUnless(FullRun.IsSelected, Missing);
+            Assert.Fail(Missing);
+        }
+    }
+
+    public static Action<IWaverlessBuilder> AddOrSkip()
+    {
+        Require();
         return node => node.AddScripts(scripts => scripts.AddJavaScript().Configure(Configure));
     }
 

@@ -30,7 +30,14 @@ public sealed class DependencyTests
             "Waverless.Wasm",
         ],
         ["Waverless.Scripts"] = ["Waverless.Hosting"],
-        ["Waverless.Scripts.CSharp"] = ["Waverless.Scripts", "Waverless.Scripts.Guest"],
+        ["Waverless.Scripts.Compiler"] = [],
+        // The assembly embeds the compiler and the guest library, which run only in sandboxes.
+        ["Waverless.Scripts.CSharp"] =
+        [
+            "Waverless.Scripts",
+            "Waverless.Scripts.Compiler",
+            "Waverless.Scripts.Guest",
+        ],
         ["Waverless.Scripts.Guest"] = [],
         ["Waverless.Scripts.JavaScript"] = ["Waverless.Scripts"],
         ["Waverless.Telemetry"] = ["Waverless.Hosting"],

@@ -29,6 +29,10 @@ public sealed partial class LimitsTests
             "Hosting",
             "Telemetry",
             "AspNetCore",
+            "Scripts",
+            "Scripts.CSharp",
+            "Scripts.Guest",
+            "Scripts.JavaScript",
         }.Select(name => Assembly.Load("Waverless." + name)),
     ];
 
@@ -64,6 +68,7 @@ public sealed partial class LimitsTests
                 type.Name
                     is "WaverlessOptions"
                         or "ProcessOptions"
+                        or "ScriptOptions"
                         or "KvLimits"
                         or "StorageLimits"
                         or "TransportLimits"

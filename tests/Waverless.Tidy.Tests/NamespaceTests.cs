@@ -57,7 +57,12 @@ public sealed partial class NamespaceTests
     private static string Expected(string file)
     {
         var parts = file.Split('/')[1..^1];
-        var root = parts[0] == "Waverless.Core" ? "Waverless" : parts[0];
+        var root = parts[0] switch
+        {
+            "Waverless.Core" => "Waverless",
+            "Waverless.Scripts.Guest" => "Waverless.Scripts",
+            var project => project,
+        };
         var isLayer =
             parts is ["Waverless.Core", "Vocabulary" or "Store" or "Pipeline" or "Execution", ..];
         return string.Join('.', parts[(isLayer ? 2 : 1)..].Prepend(root));

@@ -5,6 +5,7 @@ using Waverless.Apps;
 using Waverless.AspNetCore;
 using Waverless.Hosting;
 using Waverless.Processes;
+using Waverless.Scripts;
 using Waverless.Telemetry;
 
 namespace Waverless.Tidy;
@@ -34,6 +35,19 @@ public sealed partial class SettingsTests
                 + $"It has unknown rows for: {string.Join("; ", documented.Except(code))}."
         );
     }
+
+    /// <summary>This table describes its defaults in words, because some depend on the machine.</summary>
+    [Fact]
+    public void Documented_script_settings_match_the_code() =>
+        Assert.Equal(
+            typeof(ScriptOptions).GetProperties().Select(property => property.Name).Order(),
+            from section in Repository.Text("docs/reference/settings.md").Split("\n## ")
+            where section.StartsWith("Scripts\n", StringComparison.Ordinal)
+            from row in section.Split("\n| `").Skip(1)
+            from key in row.Split("` |")[0].Split("`, `")
+            orderby key
+            select key
+        );
 
     [Fact]
     public void Released_settings_still_exist() =>

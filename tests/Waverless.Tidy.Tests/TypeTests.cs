@@ -16,6 +16,10 @@ public sealed class TypeTests
         "Waverless.Telemetry",
         "Waverless.Testing",
         "Waverless.AspNetCore",
+        "Waverless.Scripts",
+        "Waverless.Scripts.CSharp",
+        "Waverless.Scripts.Guest",
+        "Waverless.Scripts.JavaScript",
     ];
 
     /// <summary>Unsealed classes from which users can derive.</summary>

@@ -18,6 +18,9 @@ public sealed partial class SnippetTests
                 {
                     "Waverless.EndToEnd.Tests/Guides",
                     "Waverless.EndToEnd.Tests/Delegates",
+                    "Waverless.Scripts.CSharp.Tests/Guides",
+                    "Waverless.Scripts.JavaScript.Tests/Guides",
+                    "Waverless.Scripts.Tests/Guides",
                     "Waverless.Storage.Postgres.Tests/Guides",
                     "Waverless.Testing.Tests/Guides",
                 }

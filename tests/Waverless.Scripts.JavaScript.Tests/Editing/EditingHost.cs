@@ -14,7 +14,7 @@ public sealed class EditingHost : IAsyncLifetime
     {
         get
         {
-            Assert.SkipUnless(EmbeddedFiles.HasEngine, EmbeddedFiles.EngineMissing);
+            JavaScriptEngine.Require();
             return _host!;
         }
     }

@@ -11,6 +11,7 @@ public sealed class GrantTransactionTests
     [ExpectsLog(LogId.FunctionThrew, LogId.GrantFailed)]
     public async Task The_rows_of_a_grant_commit_together_with_the_keys_of_its_script()
     {
+        JavaScriptEngine.Require();
         Assert.SkipWhen(
             PostgresServer.MissingReason is not null,
             PostgresServer.MissingReason ?? ""

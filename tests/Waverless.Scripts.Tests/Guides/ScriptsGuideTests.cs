@@ -7,7 +7,6 @@ using Waverless.Scripts.JavaScript;
 namespace Waverless.Scripts.Guides;
 
 /// <summary>The examples of docs/guides/scripts.md.</summary>
-#pragma warning disable xUnit1051 // The examples omit cancellation tokens.
 public sealed class ScriptsGuideTests
 {
     [Fact]
@@ -61,6 +60,24 @@ public sealed class ScriptsGuideTests
             4.5m,
             await host.Functions.CallAsync<decimal>("acme/discount", new Order("tea", 12))
         );
+    }
+
+    [Fact]
+    public async Task The_manifest_applies_to_every_export()
+    {
+        await using var host = await StartAsync(_ => { });
+        var guide = await File.ReadAllTextAsync(
+            Path.Combine(AppContext.BaseDirectory, "scripts.md")
+        );
+        var manifest = guide.Split("```yaml script")[1].Split("```")[0];
+        var script = Script.JavaScript(
+            "export function cleanUp() {} export function discount() {}"
+        );
+
+        await host.DeployAsync("acme", script.WithManifest(manifest));
+
+        var stored = await host.Services.GetRequiredService<IScripts>().FindAsync("acme");
+        Assert.Equal(["clean_up", "discount"], stored!.Functions.Order());
     }
 
     private static Task<ScriptTestHost> StartAsync(Action<ScriptsBuilder> more)

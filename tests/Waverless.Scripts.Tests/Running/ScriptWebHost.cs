@@ -66,7 +66,7 @@ public sealed class ScriptWebHost : IAsyncLifetime
     {
         get
         {
-            JavaScript.JavaScriptEngine.Require();
+            JavaScriptEngine.Require();
             return _host!;
         }
     }
