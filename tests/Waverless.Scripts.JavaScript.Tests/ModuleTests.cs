@@ -77,6 +77,11 @@ public sealed class ModuleTests(JavaScriptNode node)
     [InlineData("import './lib/one';", "Did you mean './lib/one.js'?")]
     [InlineData("import './a.ts';", "TypeScript")]
     [InlineData("export function f(a: number) {}", "TypeScript")]
+    [InlineData(
+        "```js\nexport function f() {}\n```",
+        "app.js:1:1: The file starts with a Markdown"
+    )]
+    [InlineData("export function f() { await 1; }", "with 'async'")]
     [InlineData("const fs = require('fs');", "CommonJS")]
     [InlineData("import one from './common.js';", "CommonJS")]
     [InlineData("export const one = 1; export class A {}", "exports no function")]

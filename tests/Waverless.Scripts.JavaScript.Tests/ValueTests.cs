@@ -68,6 +68,9 @@ public sealed class ValueTests(JavaScriptNode node)
     [InlineData("return [2 ** 60, 2n ** 60n];", "[1.152921504606847e+18,1152921504606846976]")]
     [InlineData("return new (class { a = 1; })();", """{"a":1}""")]
     [InlineData("return parseFloat(new ExactNumber('0.50000000000000000001'));", "0.5")]
+    [InlineData("return structuredClone([new ExactNumber('0.10')]);", "[0.10]")]
+    [InlineData("return new ExactNumber('-1000.12499999999999999999').toFixed(2);", "\"-1000.12\"")]
+    [InlineData("return new ExactNumber('1.23456789E3').toLocaleString();", "\"1,234.568\"")]
     public async Task A_result_becomes_json(string body, string expected)
     {
         Assert.Equal(expected, await node.CallAsync(body));
@@ -89,6 +92,7 @@ public sealed class ValueTests(JavaScriptNode node)
     [InlineData("await context.store.set('a');", "is undefined")]
     [InlineData("await context.store.set('a', [new Uint8Array(1)]);", "setBytes")]
     [InlineData("await context.sum(NaN);", "is NaN")]
+    [InlineData("return /(a)/.test('a') && RegExp.$1;", "RegExp.$1 is not supported")]
     public async Task A_value_that_would_change_fails_the_call(string body, string expected)
     {
         var result = await node.InvokeAsync(body);

@@ -7,6 +7,7 @@ internal enum PreludeExport
 {
     AddGrants,
     CheckRejections,
+    ClearBackgroundTimers,
     FindFunctions,
     IsEvaluating,
     ParseExact,

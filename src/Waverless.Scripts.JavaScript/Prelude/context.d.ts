@@ -92,6 +92,11 @@ declare class HostError extends Error {
 declare class ExactNumber {
   constructor(text: string);
   readonly text: string;
+  toFixed(digits?: number): string;
+  toLocaleString(
+    locale?: string,
+    options?: { minimumFractionDigits?: number; maximumFractionDigits?: number },
+  ): string;
 }
 
 declare function setTimeout<A extends unknown[]>(

@@ -20,6 +20,7 @@ const HINTS = [
     /^ReferenceError: (Intl|Temporal|WebAssembly|window|document) is not defined/,
     "This API is not available in scripts.",
   ],
+  [/^SyntaxError: unexpected 'await' keyword/, "Declare the enclosing function with 'async'."],
 ];
 
 /** The host has refused an operation, or the operation has failed. */

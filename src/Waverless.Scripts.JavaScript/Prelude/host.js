@@ -85,6 +85,7 @@ export function resume(id, reply) {
   receiver?.(reply[0], reply[1], reply[2]);
 }
 
-export function isWaiting() {
-  return pending.size > 0;
+/** @param {number} [ignored] Number of pending operations that do not count. */
+export function isWaiting(ignored = 0) {
+  return pending.size > ignored;
 }

@@ -1,4 +1,5 @@
 // JSON that crosses the boundary of the sandbox. A value either keeps its meaning, or causes an error.
+import { formatNumber } from "./locales.js";
 import { natives } from "./natives.js";
 
 const { parse: parseText, stringify: toText, rawJSON } = /** @type {any} */ (JSON);
@@ -26,6 +27,16 @@ export class ExactNumber {
 
   toString() {
     return this.text;
+  }
+
+  toFixed(digits = 0) {
+    const options = { minimumFractionDigits: digits, maximumFractionDigits: digits };
+    return this.toLocaleString(undefined, options).replaceAll(",", "");
+  }
+
+  /** @param {Parameters<typeof formatNumber>} args */
+  toLocaleString(...args) {
+    return formatNumber.apply(this.text, args);
   }
 
   toJSON() {

@@ -110,17 +110,17 @@ function localeCompare(other, locales, options) {
 }
 
 /**
- * @this {number | bigint}
+ * @this {number | bigint | string}
  * @param {unknown} [locales]
  * @param {{ minimumFractionDigits?: number, maximumFractionDigits?: number }} [options]
  */
-function formatNumber(locales, options = {}) {
+export function formatNumber(locales, options = {}) {
   check("toLocaleString", locales, options, ["minimumFractionDigits", "maximumFractionDigits"]);
   const min = Math.floor(options.minimumFractionDigits ?? 0);
   const max = Math.floor(options.maximumFractionDigits ?? Math.max(min, 3));
   if (!(min >= 0 && min <= max && max <= 100)) throw new RangeError("The fraction digits are out of range.");
   const value = this.valueOf();
-  const parts = /^-?(\d+)\.?(\d*)(?:e(.+))?$/.exec(String(value));
+  const parts = /^-?(\d+)\.?(\d*)(?:[eE](.+))?$/.exec(String(value));
   if (!parts) return String(value).replace("Infinity", "∞");
 
   // Rounds the decimal digits, as Intl does. toFixed rounds the binary value.
@@ -131,7 +131,7 @@ function formatNumber(locales, options = {}) {
   const point = digits.length - max;
   const whole = digits.slice(0, point).replace(/\B(?=(\d{3})+$)/g, ",");
   const fraction = digits.slice(point).replace(/0+$/, "").padEnd(min, "0");
-  return (value < 0 || Object.is(value, -0) ? "-" : "") + whole + (fraction && `.${fraction}`);
+  return (parts[0][0] === "-" || Object.is(value, -0) ? "-" : "") + whole + (fraction && `.${fraction}`);
 }
 
 /**

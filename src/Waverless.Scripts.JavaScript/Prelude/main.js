@@ -1,17 +1,20 @@
 // The prelude runs once, and becomes part of the engine's image. The host calls the exports of this module.
+import "./dates.js";
 import "./locales.js";
+import "./regexp.js";
 import { context } from "./context.js";
 import { BadPayloadError, HostError, reportError } from "./errors.js";
 import { ask, isWaiting } from "./host.js";
 import { ExactNumber, stringify } from "./json.js";
 import { define, natives } from "./natives.js";
-import { clearBackgroundTimers, clearTimeout, performance, setInterval, setTimeout } from "./timers.js";
+import { clearTimeout, performance, setInterval, setTimeout } from "./timers.js";
 import * as web from "./web/globals.js";
 
 export { addGrants } from "./context.js";
 export { reportError, watchParser } from "./errors.js";
 export { resume } from "./host.js";
 export { parseExact } from "./json.js";
+export { clearBackgroundTimers } from "./timers.js";
 
 /**
  * The rejected promises without a handler, each after its reason. The host adds and removes the entries.
@@ -127,7 +130,6 @@ async function completeLater(promise) {
 
 /** @param {unknown} result */
 function complete(result) {
-  clearBackgroundTimers();
   if (typeof result === "object" && result instanceof Response) {
     respond(result).catch(reportError);
     return;

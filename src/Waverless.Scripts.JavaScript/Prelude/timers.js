@@ -1,4 +1,4 @@
-import { HostError, cancel, request } from "./host.js";
+import { HostError, cancel, isWaiting, request } from "./host.js";
 
 const DELAY_MAX = 2 ** 31 - 1;
 
@@ -49,7 +49,7 @@ export function clearTimeout(timer) {
 }
 
 /**
- * Sets a timer that is cleared when the function returns.
+ * Sets a timer that is cleared when the function has returned and its requests have ended.
  * @param {Function} callback
  * @param {number} delay
  */
@@ -60,7 +60,7 @@ export function setBackgroundTimeout(callback, delay) {
 }
 
 export function clearBackgroundTimers() {
-  if (lastId !== 0) background.forEach(clearTimeout);
+  if (background.size > 0 && !isWaiting(timers.size)) background.forEach(clearTimeout);
 }
 
 // The engine's own origin is the time at which the image was made.

@@ -73,6 +73,7 @@ internal readonly struct PreludeCall(Realm realm, int count, int handles)
         using var operation = Js.Borrow(this[1]);
         using var json = Js.Borrow(this[2]);
         using var body = Js.Borrow(this[3]);
+        realm.HasBegun = true;
         realm.Host.Begin(this[0].Low, operation.Span, json.Span, body.Span);
         return JsValue.Undefined;
     }

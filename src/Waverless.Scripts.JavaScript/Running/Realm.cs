@@ -34,6 +34,9 @@ internal sealed class Realm
     /// <summary>Whether the script has read the clock or random bytes.</summary>
     public bool HasReadEnvironment { get; set; }
 
+    /// <summary>Whether the script has begun an operation.</summary>
+    public bool HasBegun { get; set; }
+
     public ScriptStep Step { get; private set; }
 
     /// <summary>Records the result or a failure. The first failure is final.</summary>
@@ -99,6 +102,11 @@ internal sealed class Realm
         if (_hasRejections && Step.State != ScriptState.Failed)
         {
             Call(PreludeExport.CheckRejections, JsValue.Of(Step.State == ScriptState.Returned));
+        }
+
+        if (HasBegun && Step.State == ScriptState.Returned)
+        {
+            Call(PreludeExport.ClearBackgroundTimers);
         }
 
         return Step;

@@ -91,6 +91,19 @@ internal sealed class ScriptCompilation(
 
     private JsValue Compile(Realm realm, string path)
     {
+        // A code fence is valid syntax: a tagged template that fails with "not a function".
+        if (_files.TextOf(path).TrimStart(" \t\r\n"u8).StartsWith("```"u8))
+        {
+            throw new ScriptRejectedException(
+                SourcePositions.At(
+                    path,
+                    _files.TextOf(path),
+                    _files.TextOf(path).IndexOf((byte)'`'),
+                    "The file starts with a Markdown code fence. Remove the lines with ```."
+                )
+            );
+        }
+
         _loaded.Add(path);
         try
         {

@@ -19,12 +19,14 @@ public sealed class WebApiTests(WebApp web) : IClassFixture<WebApp>
     [InlineData("search_params")]
     [InlineData("encoding")]
     [InlineData("clones")]
+    [InlineData("dates")]
     [InlineData("signatures")]
     [InlineData("randomness")]
     [InlineData("messages")]
     [InlineData("signals")]
     [InlineData("requests")]
     [InlineData("refusals")]
+    [InlineData("unawaited")]
     [InlineData("exact_values")]
     public async Task The_assertions_of_a_script_hold_in_the_sandbox(string function)
     {

@@ -34,6 +34,7 @@ public sealed class WebApp(JavaScriptNode node) : IAsyncLifetime
             App = await node.DeployAsync(
                 script
                     .Configure("requests", function => function.HttpOut(_server.Authority))
+                    .Configure("unawaited", function => function.HttpOut(_server.Authority))
                     .Configure("refusals", function => function.HttpOut(_server.Authority))
                     .Configure(
                         "hash_limit",

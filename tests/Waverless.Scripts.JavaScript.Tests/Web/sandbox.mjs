@@ -21,6 +21,12 @@ export async function refusals(server) {
   await fails(() => structuredClone(new URL(server)), /^DataCloneError: .*URL/);
 }
 
+// The first timeout fires after the function has returned. The second causes no warning.
+export function unawaited(server) {
+  fails(() => fetch(`${server}/silent`, { signal: AbortSignal.timeout(20) }), /^TimeoutError/);
+  fetch(`${server}/echo`, { signal: AbortSignal.timeout(3_600_000) });
+}
+
 export async function exactValues() {
   const json = '{"id":9007199254740993}';
   equal(await Response.json(await new Response(json).json()).text(), json);

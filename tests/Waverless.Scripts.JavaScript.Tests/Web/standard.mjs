@@ -190,3 +190,27 @@ export async function requests(server) {
   await fails(() => fetch(`${server}/silent`, { signal: AbortSignal.timeout(20) }), /^TimeoutError/);
   await fails(() => fetch(`${server}/silent`, { signal: AbortSignal.abort() }), /^AbortError/);
 }
+
+export function dates() {
+  const instant = Date.UTC(2024, 2, 5, 15);
+  for (const text of [
+    "2024-03-05T10:00:00-05:00",
+    "2024-03-05 10:00:00-05:00",
+    "2024-03-05 10:00:00.000000-05",
+    "2024-03-05 10:00-0500",
+    "2024-03-05 17:00+02:00",
+    "2024-03-05t15:00z",
+    "3/5/2024, 3:00:00\u202fPM UTC",
+    "Mar 6 2024 GMT+0900",
+    "Tue Mar 05 10:00:00 -0500 2024",
+    "Tue Mar 05 2024 10:00:00 GMT-0500 (GMT-05:00)",
+  ]) {
+    equal(`${text} ${Date.parse(text)} ${+new Date(text)}`, `${text} ${instant} ${instant}`);
+  }
+  for (const text of ["0000-00-00 00:00:00", "2024-00-10", "2024-03-00", "03/45/2024", "March 32, 2024"]) {
+    equal(`${text} ${new Date(text)}`, `${text} Invalid Date`);
+  }
+  class Day extends Date {}
+  const day = new Day("2024-03-05");
+  equal(day instanceof Day && day instanceof Date && new Date().constructor === Date, true);
+}

@@ -1,3 +1,4 @@
+import { ExactNumber } from "../json.js";
 import { isObject, requireArguments, shown, tagOf, toOptions } from "./webidl.js";
 
 const ERRORS = [EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError];
@@ -31,6 +32,7 @@ function define(target, key, value, enumerable) {
 function create(value, copyOf) {
   if (Array.isArray(value)) return Array(value.length);
   if (Object.getPrototypeOf(value) === Object.prototype) return {};
+  if (value instanceof ExactNumber) return new ExactNumber(value.text);
   if (value instanceof Date) return new Date(value);
   if (value instanceof Map) return new Map();
   if (value instanceof Set) return new Set();
