@@ -88,7 +88,7 @@ public sealed class WaverlessOptions
     /// Maximum size of an app's keys, values and blobs in bytes, unless the app's manifest sets
     /// another limit.
     /// </summary>
-    /// <value>Default: null, no limit. At least 0.</value>
+    /// <value>Default: null, no limit, but 256 MiB for scripts. At least 0.</value>
     public long? AppBytesMax { get; set; }
 
     /// <summary>Maximum number of keys per app, unless the app's manifest sets another limit.</summary>

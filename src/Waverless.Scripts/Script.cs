@@ -61,7 +61,8 @@ public sealed class Script : AppSource
     public static new Script FromFolder(string path)
     {
         ArgumentException.ThrowIfNullOrEmpty(path);
-        return Of(path, ScriptFiles.ReadFolder(path, path, PackageLimits.Default));
+        var script = Of(path, ScriptFiles.ReadFolder(path, path, PackageLimits.Default));
+        return script.Manifest is { } manifest ? script.WithManifest(manifest) : script;
     }
 
     /// <summary>Creates a script from files with <c>app.js</c>, <c>app.cs</c> or <c>script.dll</c>.</summary>
@@ -149,7 +150,7 @@ public sealed class Script : AppSource
     public Script WithManifest(string yaml)
     {
         ArgumentNullException.ThrowIfNull(yaml);
-        return new(Parts with { Manifest = yaml });
+        return new(Parts with { Manifest = yaml, HasNewManifest = true });
     }
 
     /// <summary>Changes the settings of all functions, including those that later versions export.</summary>
@@ -158,13 +159,13 @@ public sealed class Script : AppSource
         Configure(ManifestTemplate.EveryExport, configure);
 
     /// <summary>Changes the settings of one function. They override the settings of all functions.</summary>
-    /// <param name="function">Name of the function.</param>
+    /// <param name="function">Name of the function or its export, which the source must have.</param>
     /// <param name="configure">Sets triggers, permissions and limits.</param>
     public Script Configure(string function, Action<ScriptFunctionBuilder> configure)
     {
         ArgumentException.ThrowIfNullOrEmpty(function);
         ArgumentNullException.ThrowIfNull(configure);
-        var builder = new ScriptFunctionBuilder(function);
+        var builder = new ScriptFunctionBuilder(FunctionSpelling.Of(function));
         configure(builder);
         return new(Parts with { Edits = Parts.Edits.AddRange(builder.Edits) });
     }
@@ -255,6 +256,9 @@ internal sealed record ScriptParts(string Entry)
     public string? Manifest { get; init; }
 
     public ImmutableArray<ManifestEdit> Edits { get; init; } = [];
+
+    /// <summary>Whether code has set the manifest, which thus does not come from a stored version.</summary>
+    public bool HasNewManifest { get; init; }
 
     public bool KeepsSettings { get; init; }
 

@@ -57,6 +57,10 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
                 return CommitResult.Rejected(
                     CommitRejection.UnknownFunction,
                     $"The timer '{name}' starts '{app}/{timer.Function}', which is not deployed."
+                        + FunctionSpelling.Hint(
+                            catalog.Apps.GetValueOrDefault(app)?.Manifest,
+                            timer.Function
+                        )
                 );
             }
 

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Waverless.Apps;
 using Waverless.Scripts.Languages;
 using Waverless.Scripts.Sandboxes;
 using static Waverless.Scripts.CSharp.Compiling.CompilerLimits;
@@ -99,7 +100,7 @@ internal sealed class CSharpCompiler(
         var names = new HashSet<string>();
         return methods.ConvertAll(method =>
         {
-            var name = ScriptFunctionName.Of(method.Name);
+            var name = FunctionSpelling.Of(method.Name);
             return names.Add(name)
                 ? method with
                 {

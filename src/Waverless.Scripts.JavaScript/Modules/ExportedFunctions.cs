@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Waverless.Apps;
 using Waverless.Scripts.Languages;
 
 namespace Waverless.Scripts.JavaScript.Modules;
@@ -28,12 +29,12 @@ internal sealed record ExportedFunctions(byte[] Json, string[] Names)
         }
 
         return
-            exports.GroupBy(ScriptFunctionName.Of).FirstOrDefault(group => group.Count() > 1)
+            exports.GroupBy(FunctionSpelling.Of).FirstOrDefault(group => group.Count() > 1)
                 is { } same
             ? throw Refusal(
                 $"The exports '{string.Join("' and '", same)}' are both named '{same.Key}'. Rename one."
             )
-            : new(json.ToArray(), [.. exports.Select(ScriptFunctionName.Of)]);
+            : new(json.ToArray(), [.. exports.Select(FunctionSpelling.Of)]);
     }
 
     private static string[] ReadExports(ReadOnlySpan<byte> json)

@@ -33,7 +33,7 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
             app.Partitions = active.Partitions;
         }
 
-        if (!app.TryFind(name, out var function))
+        if (!app.TryFind(FunctionSpelling.Of(name), out var function))
         {
             return new()
             {
@@ -70,6 +70,7 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
         var outcome = await host.FinishAsync(
             await loaded.InvokeAsync(call, host, cancellation.Token)
         );
+        host.Close();
         ct.ThrowIfCancellationRequested();
         return Describe(run, outcome.Result);
     }

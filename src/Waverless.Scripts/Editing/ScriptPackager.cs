@@ -76,7 +76,7 @@ internal sealed class ScriptPackager(
         if (template.IsOpen)
         {
             CheckExports(app, parts.Entry, summary.Exports);
-            warnings.AddRange(await CheckNamedAsync(app, template, summary.Exports, ct));
+            warnings.AddRange(await CheckNamedAsync(app, parts, template, summary.Exports, ct));
             Add(content, ManifestTemplate.StoredFile, template.Text);
         }
 
@@ -113,17 +113,15 @@ internal sealed class ScriptPackager(
             return null;
         }
 
-        var script = Script.Of(package.Manifest.Name, package.Files);
-        if (script.Files.TryGetValue(ManifestTemplate.StoredFile, out var template))
+        var files = package.Files.ToDictionary();
+        if (files.Remove(ManifestTemplate.StoredFile, out var template))
         {
-            script = script
-                .WithoutFile(ManifestTemplate.StoredFile)
-                .WithManifest(Encoding.UTF8.GetString(template.Span));
+            files[files.Keys.First(PackageContent.IsManifest)] = template;
         }
 
         return new(
             package.ContentHash,
-            script,
+            Script.Of(package.Manifest.Name, files),
             [.. package.Manifest.Functions.Select(one => one.Name)]
         );
     }
@@ -241,11 +239,12 @@ internal sealed class ScriptPackager(
     }
 
     /// <summary>
-    /// Returns warnings about settings whose export an edit has removed. Throws for new settings without an
-    /// export, because their name is probably misspelled.
+    /// Returns warnings about stored settings whose export an edit has removed. Throws if this deployment's
+    /// own settings lack an export, because the host relies on the function.
     /// </summary>
     private async Task<IEnumerable<ScriptProblem>> CheckNamedAsync(
         string app,
+        ScriptParts script,
         ManifestTemplate template,
         IReadOnlyList<string> exports,
         CancellationToken ct
@@ -262,15 +261,18 @@ internal sealed class ScriptPackager(
             (await FindAsync(app, null, ct))?.Script.Manifest,
             options.Value
         );
+        var kept = before
+            .Named.Select(one => one.Value)
+            .Except(script.Edits.Select(edit => edit.Function));
         var errors = new ErrorList(ManifestTemplate.ManifestFile);
-        foreach (
-            var name in missing.ExceptBy(before.Named.Select(one => one.Value), one => one.Value)
-        )
+        foreach (var name in missing.ExceptBy(script.HasNewManifest ? [] : kept, one => one.Value))
         {
             errors.Add(
                 name,
                 $"The script does not export {name.Kind}",
-                $"one of: {YamlScalar.Shorten(string.Join(", ", exports))}"
+                FunctionSpelling.Of(name.Value) is var meant && exports.Contains(meant)
+                    ? $"'{meant}'"
+                    : $"one of: {YamlScalar.Shorten(string.Join(", ", exports))}"
             );
         }
 

@@ -28,6 +28,8 @@ internal sealed class OperationContext(
     /// <summary>Null if no event has started the function.</summary>
     public FunctionEvent? Event => current ?? (call.Events is [var first, ..] ? first : null);
 
+    public long KeptBytes { get; private set; }
+
     public LoopGuard Loops => field ??= new(this);
 
     /// <summary>Cancelled by the caller, and if the invocation ends while operations run.</summary>
@@ -67,7 +69,11 @@ internal sealed class OperationContext(
     }
 
     /// <summary>Counts bytes that the node already holds until the invocation ends.</summary>
-    public void Keep(long bytes) => Interlocked.Add(ref _bufferedBytes, bytes);
+    public void Keep(long bytes)
+    {
+        KeptBytes += bytes;
+        Interlocked.Add(ref _bufferedBytes, bytes);
+    }
 
     public void Release(long bytes) => Interlocked.Add(ref _bufferedBytes, -bytes);
 

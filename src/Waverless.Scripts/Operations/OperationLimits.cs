@@ -15,6 +15,9 @@ internal static class OperationLimits
     /// <summary>Options of one operation, including a URL and headers.</summary>
     internal const int OptionBytesMax = 256 << 10;
 
+    /// <summary>Lines that a call logs. The node limits only their characters.</summary>
+    internal const int LogLinesMax = 2_000;
+
     /// <summary>Grants of one app that still run after their invocation has ended.</summary>
     internal const int AbandonedMax = 256;
 

@@ -264,8 +264,11 @@ internal sealed class OperationQueue(
         {
             operation.Reply = errors.ToReply(failure, isAwaited: !operation.IsCancelled);
         }
+        finally
+        {
+            count(operation);
+        }
 
-        count(operation);
         if (operation.IsCancelled)
         {
             context.Release(operation.ReservedBytes);

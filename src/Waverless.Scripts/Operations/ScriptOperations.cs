@@ -30,6 +30,7 @@ internal sealed class ScriptOperations(
     private FetchOperations? _requests;
     private GrantCalls? _grants;
     private ScriptResponse? _response;
+    private long _lines;
 
     /// <summary>Whether a reply will follow.</summary>
     public bool HasPending => _queue?.HasPending == true;
@@ -37,8 +38,12 @@ internal sealed class ScriptOperations(
     /// <summary>Like <see cref="HasPending"/>, but ignores sleeps that are not due.</summary>
     public bool HasPendingWork => _queue?.HasPendingWork == true;
 
-    /// <summary>Number of operations that have run, without sleeps.</summary>
-    public long Count { get; private set; }
+    /// <summary>Bytes that the node holds until the commit, also for earlier events of a batch.</summary>
+    public long KeptBytes
+    {
+        get => _context.KeptBytes;
+        init => _context.Keep(value);
+    }
 
     /// <summary>Bytes of the values that were read and written.</summary>
     public long StoreBytes { get; private set; }
@@ -95,10 +100,20 @@ internal sealed class ScriptOperations(
     public void Log(LogLevel level, ReadOnlySpan<byte> text)
     {
         LogBytes += text.Length;
-        _context.Host.Log(
-            level is >= LogLevel.Trace and < LogLevel.None ? level : LogLevel.Information,
-            GuestArguments.Excerpt(text)
-        );
+        if (++_lines <= OperationLimits.LogLinesMax)
+        {
+            _context.Host.Log(
+                level is >= LogLevel.Trace and < LogLevel.None ? level : LogLevel.Information,
+                GuestArguments.Excerpt(text)
+            );
+        }
+        else if (_lines == OperationLimits.LogLinesMax + 1)
+        {
+            _context.Host.Log(
+                LogLevel.Warning,
+                $"The script has logged {OperationLimits.LogLinesMax} lines. Further lines are dropped."
+            );
+        }
     }
 
     /// <summary>Runs operations until a reply is ready. Must be called outside the sandbox.</summary>
@@ -169,7 +184,6 @@ internal sealed class ScriptOperations(
 
     private void Record(Operation operation)
     {
-        Count++;
         var bytes = operation.Body.Length + operation.Reply.Body.Length;
         if (operation.Kind == OperationKind.Fetch)
         {

@@ -3,6 +3,7 @@ using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Runtime;
 using Waverless.Scripts.Languages;
 using Waverless.Timers;
 using Waverless.Wasm.Platform;
@@ -115,6 +116,8 @@ internal static class WorkOperations
         if (await context.WriteAsync(batch))
         {
             // The transaction holds the payloads, and limits only their number.
+            context.Keep(operation.ReservedBytes);
+            context.Release(operation.ReservedBytes);
             operation.ReservedBytes = 0;
         }
 
@@ -210,22 +213,37 @@ internal static class WorkOperations
 
     private static FunctionAddress TargetOf(OperationContext context, OperationOptions options)
     {
-        var name = options.Text("function");
+        var (app, name) = (context.Call.Address.App, options.Text("function"));
         if (
-            NameRules.RefuseFunction(name) is null
-            && context.Call.App?.Functions.ContainsKey(name) == false
+            !FunctionAddress.TryParse(name, out var address)
+            && !FunctionAddress.TryParse($"{app}/{name}", out address)
         )
         {
-            // A script can use the spelling of its own source, such as 'applyDiscount'.
-            name = ScriptFunctionName.Of(name);
-        }
-
-        return
-            FunctionAddress.TryParse(name, out var address)
-            || FunctionAddress.TryParse($"{context.Call.Address.App}/{name}", out address)
-            ? address
-            : throw PlatformException.InvalidArgument(
+            throw PlatformException.InvalidArgument(
                 $"'{name}' is not a function; expected 'app/function', or a name in the same app."
             );
+        }
+
+        var owner =
+            address.App == app
+                ? context.Call.App
+                : (context.Host as INodeHost)?.Catalog.Apps.GetValueOrDefault(address.App);
+        if (
+            owner?.Functions.ContainsKey(address.Function) != false
+            || FunctionSpelling.Find(owner.Manifest, address.Function) is not { } function
+        )
+        {
+            return address;
+        }
+
+        // A script can use the spelling of the source, such as 'applyDiscount'. A refusal must not reveal
+        // which functions another app has.
+        var meant = new FunctionAddress(address.App, function);
+        return
+            meant.App == app
+            || context.Call.Function.Sends.Contains(meant)
+            || context.App.Permissions.MayCall(app, meant)
+            ? meant
+            : address;
     }
 }

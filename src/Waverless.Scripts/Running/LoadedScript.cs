@@ -12,6 +12,9 @@ namespace Waverless.Scripts.Running;
 internal sealed class LoadedScript(ScriptRuntime runtime, LanguageEngine engine, AppPackage package)
     : ILoadedApp
 {
+    /// <summary>Storage quota of an app for which neither the manifest nor the host sets one.</summary>
+    public const long StoredBytesDefault = 256 << 20;
+
     /// <summary>Time after a failed preparation during which calls fail without another attempt.</summary>
     public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
@@ -36,6 +39,7 @@ internal sealed class LoadedScript(ScriptRuntime runtime, LanguageEngine engine,
         ReadsRequests = true,
         ReadsUser = true,
         ReturnsJson = true,
+        DefaultQuota = new() { Bytes = StoredBytesDefault },
         SupportedSettings = RuntimeSettings.All,
     };
 

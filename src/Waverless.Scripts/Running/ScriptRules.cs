@@ -53,6 +53,8 @@ internal static class ScriptRules
 
     private static string Advise(string name, List<string> exports) =>
         exports.Count == 0 ? "The script exports no function."
+        : exports.Contains(FunctionSpelling.Of(name))
+            ? $"Did you mean '{FunctionSpelling.Of(name)}'?"
         : Suggestion.For(name, exports.Where(export => export.Length <= NameRules.LengthMax))
             is { } meant
             ? $"Did you mean '{meant}'?"

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Waverless.Events;
 using Waverless.Invocations;
@@ -20,6 +21,10 @@ internal sealed class ScriptRun(
     /// <summary>Steps after which other work gets the thread, because replies can come at once.</summary>
     private const int StepsPerTurn = 32;
 
+    // A conflict can end a batch at any event, so only the events themselves show what is already counted.
+    private static readonly ConditionalWeakTable<FunctionEvent, StrongBox<bool>> HasFailed = [];
+
+    private long _keptBytes;
     private int _steps;
     private bool _isRaw;
 
@@ -59,7 +64,10 @@ internal sealed class ScriptRun(
     /// <param name="item">The current event of a batch. Otherwise null.</param>
     public async ValueTask<InvocationResult> RunAsync(FunctionEvent? item)
     {
-        var operations = new ScriptOperations(app.Environment, call, host, ct, item);
+        var operations = new ScriptOperations(app.Environment, call, host, ct, item)
+        {
+            KeptBytes = _keptBytes,
+        };
         IScriptInstance? instance = null;
         ScriptInput input = default;
         InvocationResult result;
@@ -96,12 +104,12 @@ internal sealed class ScriptRun(
             !result.IsCompleted ? Report(result)
             : _isRaw ? result
             : ScriptOutcome.WithContentType(result, call);
+        _keptBytes = operations.KeptBytes;
+        var (isNewCall, isNewFailure) = CountOnce(item, result.Status);
         var used = new ScriptUsage
         {
-            Calls = host is InvocationHost { IsRerun: true } ? 0 : 1,
-            Failures = result.Status is InvocationStatus.Completed or InvocationStatus.Conflict
-                ? 0
-                : 1,
+            Calls = isNewCall ? 1 : 0,
+            Failures = isNewFailure ? 1 : 0,
             ProcessorTime = processorTime,
             InputBytes = input.Bytes.Length,
             OutputBytes = result.Body.Length,
@@ -113,6 +121,27 @@ internal sealed class ScriptRun(
         Runtime.Usage.Add(call.Address.App, used);
         Runtime.Metrics.Ran(app.Language, processorTime);
         return result;
+    }
+
+    private (bool IsNewCall, bool IsNewFailure) CountOnce(
+        FunctionEvent? item,
+        InvocationStatus status
+    )
+    {
+        var fails = status is not (InvocationStatus.Completed or InvocationStatus.Conflict);
+        var isRerun = host is InvocationHost { IsRerun: true };
+        if (item is null)
+        {
+            return (!isRerun, fails);
+        }
+
+        if (isRerun && HasFailed.TryGetValue(item, out var earlier))
+        {
+            return (false, fails && !Interlocked.Exchange(ref earlier.Value, true));
+        }
+
+        HasFailed.AddOrUpdate(item, new(fails));
+        return (true, fails);
     }
 
     private async ValueTask<InvocationResult> RunStepsAsync(

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using Waverless.Apps;
+using Waverless.Invocations;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Log;
@@ -24,6 +25,8 @@ internal sealed class FunctionConnections(PostgresConnections node, ILogger logg
 
     private readonly SemaphoreSlim _free = new(SizeOf(node));
     private readonly ConcurrentDictionary<FunctionAddress, CheckPolicy> _policies = new();
+    private readonly ConcurrentDictionary<(string App, bool IsNested), SemaphoreSlim> _shares =
+        new();
     private long _nextReport;
 
     /// <summary>The node's own connections to the same database.</summary>
@@ -36,6 +39,17 @@ internal sealed class FunctionConnections(PostgresConnections node, ILogger logg
 
     public CheckPolicy PolicyOf(FunctionAddress function) =>
         _policies.GetOrAdd(function, static _ => new());
+
+    /// <summary>Returns the slots for the connections of a script's app. Null for other apps.</summary>
+    /// <remarks>Called functions have their own slots, because their callers can hold all others.</remarks>
+    public SemaphoreSlim? ShareOf(Invocation call) =>
+        call.App is { Loaded.Traits.IsSandboxed: true }
+            ? _shares.GetOrAdd(
+                (call.Address.App, call.CallDepth > 0),
+                static (_, size) => new(Math.Max(1, size / 4)),
+                SizeOf(node)
+            )
+            : null;
 
     /// <summary>Opens a connection. If all connections are in use, waits until one is free.</summary>
     /// <exception cref="NpgsqlException">The database cannot be reached.</exception>

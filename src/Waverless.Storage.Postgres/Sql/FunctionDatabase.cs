@@ -19,6 +19,7 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
     private FunctionConnections? _connections;
     private NpgsqlConnection? _connection;
     private FunctionTransaction? _transaction;
+    private SemaphoreSlim? _share;
 
     public ISharedTransaction? Transaction => _transaction;
 
@@ -50,6 +51,12 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
         threads?.BeginConnectionWait();
         try
         {
+            if (_share is null && connections.ShareOf(_context!.Call) is { } share)
+            {
+                await share.WaitAsync(ct);
+                _share = share;
+            }
+
             _connection = await connections.OpenAsync(ct);
         }
         finally
@@ -81,6 +88,12 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
             threads?.BeginConnectionWait();
             try
             {
+                if (_share is null && connections.ShareOf(context.Call) is { } share)
+                {
+                    share.Wait(context.CancellationToken);
+                    _share = share;
+                }
+
                 _connection = connections.Open(context.CancellationToken);
             }
             finally
@@ -113,24 +126,34 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
 
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _connection, null) is { } connection)
+        try
         {
-            _transaction?.Dispose();
-            await (_transaction?.WhenIdle ?? Task.CompletedTask).ConfigureAwait(
-                ConfigureAwaitOptions.SuppressThrowing
-            );
-            await _connections!.CloseAsync(connection);
+            if (Interlocked.Exchange(ref _connection, null) is { } connection)
+            {
+                _transaction?.Dispose();
+                await (_transaction?.WhenIdle ?? Task.CompletedTask).ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing
+                );
+                await _connections!.CloseAsync(connection);
+            }
+        }
+        finally
+        {
+            ReleaseShare();
         }
     }
 
     public void Dispose()
     {
+        ReleaseShare();
         if (Interlocked.Exchange(ref _connection, null) is { } connection)
         {
             _transaction?.Dispose();
             _connections!.Close(connection);
         }
     }
+
+    private void ReleaseShare() => Interlocked.Exchange(ref _share, null)?.Release();
 
     private FunctionConnections GetConnections() =>
         cluster.Functions

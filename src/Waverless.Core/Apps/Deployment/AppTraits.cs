@@ -91,6 +91,9 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// <summary>Whether functions return strings and bytes as JSON values, as scripts do.</summary>
     internal bool ReturnsJson { get; init; }
 
+    /// <summary>Storage quota if neither the manifest nor the host sets one. Null if unlimited.</summary>
+    internal AppQuota? DefaultQuota { get; init; }
+
     /// <summary>Returns whether this thread has enough stack for a function. Null if unknown.</summary>
     internal Func<bool>? HasStackRoom { get; init; }
 

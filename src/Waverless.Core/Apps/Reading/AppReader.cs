@@ -180,7 +180,9 @@ internal sealed class AppReader
 
     private void ReportMissingFunction(YamlScalar name, AppManifest manifest)
     {
-        var guess = Suggestion.For(name.Value, manifest.Functions.Select(f => f.Name));
+        var guess =
+            FunctionSpelling.Find(manifest, name.Value)
+            ?? Suggestion.For(name.Value, manifest.Functions.Select(f => f.Name));
         var expected =
             "a function of this app" + (guess is null ? "" : $"; did you mean '{guess}'?");
         _context.Errors.Add(name, $"The app has no function {name.Kind}", expected);

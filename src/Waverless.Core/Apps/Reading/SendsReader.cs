@@ -40,7 +40,9 @@ internal static class SendsReader
                 context.Errors.Add(
                     word,
                     $"The app has no function {word.Kind}",
-                    "a function of this app, or 'other-app/function'"
+                    FunctionSpelling.Find(manifest, name) is { } meant
+                        ? $"'{meant}'"
+                        : "a function of this app, or 'other-app/function'"
                 );
             }
             else if (!receiver.Messages)

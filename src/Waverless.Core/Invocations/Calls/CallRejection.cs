@@ -14,6 +14,7 @@ internal static class CallRejection
                     + " available: "
                     + string.Join(", ", app.Manifest.Functions.Take(16).Select(f => f.Name))
                     + "."
+                    + FunctionSpelling.Hint(app.Manifest, address.Function)
                 : KvRejection.UnknownApp(address.App)
         );
 

@@ -48,6 +48,8 @@ internal sealed class SystemCommits(
     // While the layout changes, one partition can hold all data of the app.
     private AppQuota? QuotaOf(DeployedApp app) =>
         app.LayoutGate.IsChanging
-            ? app.Manifest.Quota ?? quota
-            : app.QuotaPerPartition ?? quota?.PerPartition(app.Manifest.Partitions);
+            ? app.Manifest.Quota ?? DefaultOf(app)
+            : app.QuotaPerPartition ?? DefaultOf(app)?.PerPartition(app.Manifest.Partitions);
+
+    private AppQuota? DefaultOf(DeployedApp app) => quota ?? app.Traits.DefaultQuota;
 }

@@ -87,6 +87,10 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
             return new MessageRejection(
                 InvocationStatus.Failed,
                 $"The message cannot be sent, because function '{target}' is not deployed."
+                    + FunctionSpelling.Hint(
+                        catalog.Apps.GetValueOrDefault(target.App)?.Manifest,
+                        target.Function
+                    )
             );
         }
 

@@ -344,6 +344,12 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
             Buffered = run.UsedLog?.Buffered,
         };
         run.Runner.Listeners.Ended(end);
+        Close();
+    }
+
+    /// <summary>Releases what the run holds, without reporting its end.</summary>
+    public void Close()
+    {
         _blobs?.Close();
         run.Dispose();
     }
