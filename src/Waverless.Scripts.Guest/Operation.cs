@@ -73,6 +73,8 @@ internal sealed class Operation
 
     public JsonElement Ask() => Check(Host.Ask(_name, Finish())).Parse();
 
+    public ReadOnlyMemory<byte> AskForBody() => Check(Host.Ask(_name, Finish())).Body;
+
     public async Task<HostReply> SendAsync(byte[]? body = null, CancellationToken ct = default) =>
         Check(await Host.CallAsync(_name, Finish(), body, ct));
 

@@ -6,6 +6,7 @@ namespace Waverless.Scripts;
 public sealed class ScriptRequest
 {
     private readonly JsonElement _json;
+    private ReadOnlyMemory<byte>? _body;
 
     private ScriptRequest(JsonElement json) => _json = json;
 
@@ -17,6 +18,9 @@ public sealed class ScriptRequest
 
     /// <summary>The encoded query string, which <c>HttpUtility.ParseQueryString</c> can parse.</summary>
     public string Query => _json.Text("query")!;
+
+    /// <summary>The bytes of the body as they were received, for example to verify a signature.</summary>
+    public ReadOnlyMemory<byte> Body => _body ??= new Operation("request.body").AskForBody();
 
     /// <summary>The headers that the host passes on. Repeated values are joined with commas.</summary>
     public IReadOnlyDictionary<string, string> Headers =>

@@ -77,6 +77,8 @@ interface ScriptRequest {
   readonly path: string;
   readonly query: URLSearchParams;
   readonly headers: Headers;
+  /** The bytes of the body as they were received, for example to verify a signature. */
+  readonly body: Uint8Array;
 }
 
 /** Throw this error to reject the input. The call ends with the status `BadPayload`. */

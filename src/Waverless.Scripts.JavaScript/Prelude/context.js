@@ -93,8 +93,12 @@ export const context = {
   },
   get request() {
     const json = request ? undefined : ask("request").json;
-    if (json)
+    if (json) {
+      /** @type {Uint8Array | undefined} */
+      let body;
       request = { ...json, headers: new Headers(json.headers), query: new URLSearchParams(json.query) };
+      Object.defineProperty(request, "body", { get: () => (body ??= ask("request.body").body) });
+    }
     return request;
   },
   config: (name) => ask("config", { name }).json ?? undefined,

@@ -191,7 +191,7 @@ internal sealed class ScriptPackager(
                     app,
                     entry,
                     $"The name of the export '{EntryPath.Format(name)}' {reason}; "
-                        + $"expected {NameRules.Expected}."
+                        + $"expected {NameRules.Expected}, all in ASCII."
                 );
             }
         }

@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.Globalization;
 using Waverless.Invocations;
+using Waverless.Runtime.Managed;
 using Waverless.Scripts.Languages;
 using Waverless.Wasm.Platform;
 
@@ -36,8 +38,7 @@ internal static class ScriptFacts
         });
 
     public static ScriptReply Request(OperationContext context) =>
-        (context.Call.IsBatch ? IncomingRequest.Of(context.Event!) : context.Call.HttpRequest)
-            is { } request
+        RequestOf(context) is { } request
             ? Replies.Members(json =>
             {
                 json.WriteString("method", request.Method);
@@ -50,6 +51,20 @@ internal static class ScriptFacts
                 );
             })
             : Replies.Null;
+
+    public static ScriptReply RequestBody(OperationContext context)
+    {
+        // The payload of a GET request is its query string.
+        if (RequestOf(context) is not { } request || HttpHead.HasNoBody(request.Method))
+        {
+            return Replies.Null;
+        }
+
+        var bytes = (context.Event?.Record ?? context.Call.Event) is { } record
+            ? new(record.Body)
+            : RequestInput.PayloadOf(context.Call).Bytes;
+        return Replies.Null with { Body = bytes.IsSingleSegment ? bytes.First : bytes.ToArray() };
+    }
 
     public static ScriptReply Config(OperationContext context, ReadOnlySpan<byte> json) =>
         Replies.Text(
@@ -70,4 +85,7 @@ internal static class ScriptFacts
                 )
         );
     }
+
+    private static IncomingRequest? RequestOf(OperationContext context) =>
+        context.Call.IsBatch ? IncomingRequest.Of(context.Event!) : context.Call.HttpRequest;
 }

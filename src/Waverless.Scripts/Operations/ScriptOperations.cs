@@ -82,6 +82,7 @@ internal sealed class ScriptOperations(
             {
                 "invocation" => ScriptFacts.Invocation(_context),
                 "request" => ScriptFacts.Request(_context),
+                "request.body" => ScriptFacts.RequestBody(_context),
                 "grants" => _context.App.Grants.Reply,
                 "config" => ScriptFacts.Config(_context, json),
                 "secret" => ScriptFacts.Secret(_context, json),
@@ -100,18 +101,13 @@ internal sealed class ScriptOperations(
     public void Log(LogLevel level, ReadOnlySpan<byte> text)
     {
         LogBytes += text.Length;
-        if (++_lines <= OperationLimits.LogLinesMax)
+        if (++_lines <= OperationLimits.LogLinesMax + 1)
         {
             _context.Host.Log(
                 level is >= LogLevel.Trace and < LogLevel.None ? level : LogLevel.Information,
-                GuestArguments.Excerpt(text)
-            );
-        }
-        else if (_lines == OperationLimits.LogLinesMax + 1)
-        {
-            _context.Host.Log(
-                LogLevel.Warning,
-                $"The script has logged {OperationLimits.LogLinesMax} lines. Further lines are dropped."
+                _lines <= OperationLimits.LogLinesMax
+                    ? GuestArguments.Excerpt(text)
+                    : $"The script has logged {OperationLimits.LogLinesMax} lines. Further lines are dropped."
             );
         }
     }

@@ -69,12 +69,13 @@ public sealed class ContextApp : IAsyncLifetime
                 return context.Store.SetAsync(key, context.Invocation.Event?.Kind ?? "no event");
             }
 
-            public string Web()
+            public string Web(int number)
             {
                 var request = context.Request!;
                 context.Response.SetStatus(201);
                 context.Response.AddHeader("x-answer", request.Headers["Accept-Language"]);
-                return $"{request.Method} {request.Path} {request.Query}";
+                return $"{request.Method} {request.Path} {request.Query} {number} "
+                    + Convert.ToHexString(request.Body.Span);
             }
 
             public async Task<object?[]> Fetch(string url)

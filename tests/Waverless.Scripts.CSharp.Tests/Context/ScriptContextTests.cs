@@ -63,7 +63,10 @@ public sealed class ScriptContextTests(ContextApp app) : IClassFixture<ContextAp
     [Fact]
     public async Task An_HTTP_function_reads_its_request_and_sets_its_response()
     {
-        var request = new InvocationRequest("uses/web")
+        var request = new InvocationRequest(
+            "uses/web",
+            Payload.From("7 "u8.ToArray(), "application/json")
+        )
         {
             Trigger = TriggerKind.Http,
             HttpMethod = "POST",
@@ -74,7 +77,7 @@ public sealed class ScriptContextTests(ContextApp app) : IClassFixture<ContextAp
         var result = await app.Host.Functions.InvokeAsync(request, Ct);
 
         Assert.Equal(
-            (201, "\"POST /uses/web a=1\""),
+            (201, "\"POST /uses/web a=1 7 3720\""),
             (result.HttpStatus, result.Error ?? result.Text)
         );
         Assert.Contains(new("x-answer", "1, 2"), result.HttpHeaders);

@@ -4,6 +4,7 @@ using Npgsql;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Scripts.JavaScript;
 
 namespace Waverless.Scripts.Grants;
 

@@ -238,6 +238,36 @@ public sealed class OperationTests(OperationsHost host) : IClassFixture<Operatio
     }
 
     [Fact]
+    public async Task A_script_reads_the_exact_bytes_of_a_request()
+    {
+        var app = await host.DeployAsync(
+            "return [input, new TextDecoder().decode(c.request.body), c.request.body.length];",
+            "http.post: {call: indirect}, http.get: {call: indirect}"
+        );
+
+        Assert.Equal(
+            """[[1],"[ 1.0 ]",7]""",
+            await SendAsync("POST", "[ 1.0 ]", "application/json")
+        );
+        Assert.Equal("""[{"a":"b"},"",0]""", await SendAsync("GET", "a=b", null));
+
+        async Task<string> SendAsync(string method, string payload, string? type)
+        {
+            var request = new InvocationRequest(
+                $"{app}/run",
+                Payload.From(Encoding.UTF8.GetBytes(payload), type)
+            )
+            {
+                Trigger = TriggerKind.Http,
+                HttpMethod = method,
+                HttpHead = new("a=b", []),
+            };
+            var result = await host.Node.Functions.InvokeAsync(request, Ct);
+            return result.Error ?? Encoding.UTF8.GetString(result.Body.Span);
+        }
+    }
+
+    [Fact]
     public async Task A_response_cannot_use_the_origin_of_the_host()
     {
         var page = await host.InvokeAsync(

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Scripts.JavaScript;
 using Waverless.Scripts.Operations;
 using Waverless.Scripts.Running;
 
