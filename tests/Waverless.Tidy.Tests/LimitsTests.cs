@@ -68,7 +68,6 @@ public sealed partial class LimitsTests
                 type.Name
                     is "WaverlessOptions"
                         or "ProcessOptions"
-                        or "ScriptOptions"
                         or "KvLimits"
                         or "StorageLimits"
                         or "TransportLimits"

@@ -23,8 +23,8 @@ public sealed partial class MetricsTests
         Assert.Equal(code, documented);
     }
 
-    /// <summary>Matches names of metrics, but not attributes of spans, which look alike.</summary>
-    [GeneratedRegex("(?<!SetTag\\()\"(waverless\\.[a-z_]+\\.[a-z_.]+)\"")]
+    /// <summary>Matches names of metrics, but not attributes of spans or a file, which look alike.</summary>
+    [GeneratedRegex("(?<!SetTag\\()\"(waverless\\.(?!d\\.ts)[a-z_]+\\.[a-z_.]+)\"")]
     private static partial Regex Literal();
 
     [GeneratedRegex(@"^\| `(waverless\.[a-z_.]+)` \|", RegexOptions.Multiline)]

@@ -31,6 +31,8 @@ public sealed class TypeTests
             from type in Types()
             where type.IsClass && !type.IsSealed && !type.IsAbstract
             where !Open.Contains(type.Name)
+            // The script that warms the C# engine imitates the code of customers.
+            where type.DeclaringType?.Name != "SampleScript"
             select type.FullName
         );
 

@@ -4,7 +4,7 @@ namespace Waverless.Scripts;
 /// <remarks>The script can catch the error and commit, so throw before the grant changes any data.</remarks>
 /// <param name="message">Message for the script.</param>
 /// <param name="innerException">The cause, which the script does not see. Null if there is none.</param>
-public class GrantException(string message, Exception? innerException = null)
+public sealed class GrantException(string message, Exception? innerException = null)
     : Exception(message, innerException)
 {
     /// <summary>Code of the error in the script.</summary>

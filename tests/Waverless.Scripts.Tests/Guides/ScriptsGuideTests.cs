@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Hosting;
 using Waverless.Invocations;
-using Waverless.Scripts.JavaScript;
 
 namespace Waverless.Scripts.Guides;
 

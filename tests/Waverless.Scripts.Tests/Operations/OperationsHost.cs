@@ -2,7 +2,6 @@ using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Invocations;
 using Waverless.Scripts.Grants;
-using Waverless.Scripts.JavaScript;
 using Waverless.Scripts.JavaScript.Engine;
 using Waverless.Wasm;
 

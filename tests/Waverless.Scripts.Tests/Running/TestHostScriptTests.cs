@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Kv;
-using Waverless.Scripts.JavaScript;
 using Waverless.Testing;
 
 namespace Waverless.Scripts.Running;

@@ -173,7 +173,9 @@ internal static class SampleScript
         ];
         return patterns.Select(pattern =>
             new Regex(pattern).Match(Text).Groups["user"].Value
-            + new Regex(pattern, RegexOptions.IgnoreCase, TimeSpan.FromHours(1)).Matches(Text).Count
+            + string.Concat(
+                new Regex(pattern, RegexOptions.IgnoreCase, TimeSpan.FromHours(1)).Matches(Text)
+            )
             + Regex.Replace(Text, pattern, "$1")
             + Regex.IsMatch(Text, pattern)
             + Regex.Split(Text, pattern).Length

@@ -51,7 +51,7 @@ internal static unsafe class WarmUp
         );
     }
 
-    private static object Describe(KeyValuePair<string, int>[] pairs) =>
+    private static string Describe(KeyValuePair<string, int>[] pairs) =>
         JsonSerializer.Serialize(pairs.Distinct().Count());
 
     private static bool Call(int function, string input)
