@@ -44,7 +44,8 @@ internal static class Functions
             report.Error(
                 Location.None,
                 $"The script has no function. {Example} "
-                    + "A class with public properties or fields counts as data."
+                    + "A class with public properties or fields counts as data. "
+                    + "Overrides, extension methods and implementations of interfaces are not functions."
             );
         }
 

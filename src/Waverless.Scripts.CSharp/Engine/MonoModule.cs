@@ -102,12 +102,14 @@ internal static class MonoModule
             .Op(Opcode.Call, symbols[OverflowImport])
             .Op(Opcode.Unreachable)
             .End();
+        var wrappers = ThrowingFilters.AddWrappers(editor, symbols);
         editor.RewriteCode(
             (opcode, operand) =>
                 (opcode, operand) switch
                 {
                     (Opcode.GlobalSet, 0) => checkedSet,
                     (Opcode.GlobalGet, Marker) => jumpTarget,
+                    (Opcode.Call, _) => wrappers.GetValueOrDefault(operand),
                     _ => null,
                 }
         );
@@ -261,7 +263,7 @@ internal static class MonoModule
     }
 
     /// <summary>Writes code that follows pointers at the offsets, starting with a local.</summary>
-    private static WasmWriter Follow(WasmWriter code, int local, params ReadOnlySpan<int> offsets)
+    public static WasmWriter Follow(WasmWriter code, int local, params ReadOnlySpan<int> offsets)
     {
         code.Op(Opcode.LocalGet, local);
         foreach (var offset in offsets)

@@ -90,6 +90,12 @@ internal sealed class BoundFunction
             input = ScriptJson.Read(payload, _input);
             return input is null && !_acceptsNull ? Mismatch("it is null.") : null;
         }
+        catch (JsonException failure) when (failure.Message.Contains("System.ValueTuple"))
+        {
+            return Mismatch(
+                $"{failure.Message} A tuple has the members item1, item2 and so on. For names, use a record."
+            );
+        }
         catch (JsonException failure)
         {
             return Mismatch(failure.Message);
@@ -120,10 +126,7 @@ internal sealed class BoundFunction
             returned = _getResult?.Invoke(task);
         }
 
-        return _result is null ? []
-            : returned is Task
-                ? throw new NotSupportedException("The result is a task. Await the task.")
-            : ScriptJson.Write(returned, _result);
+        return _result is null ? [] : ScriptJson.Write(returned, _result);
     }
 
     private static bool IsProvided(Type type) =>

@@ -44,9 +44,14 @@ internal sealed class FunctionCall(BoundFunction function)
             InsufficientExecutionStackException => FailureKind.StackExhausted,
             _ => FailureKind.Exception,
         };
+
+        // The serializer wraps an exception in a copy that also has the path.
+        var texts = causes.ConvertAll(one => $"{one.GetType().Name}: {one.Message}");
         var message = string.Join(
             " ---> ",
-            causes.Select(one => $"{one.GetType().Name}: {one.Message}")
+            texts.Where(
+                (text, at) => at == 0 || !texts[at - 1].StartsWith(text, StringComparison.Ordinal)
+            )
         );
         var frames = Enumerable
             .Reverse(causes)

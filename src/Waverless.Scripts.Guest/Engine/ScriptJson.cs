@@ -5,6 +5,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 
 namespace Waverless.Scripts.Engine;
@@ -62,10 +63,48 @@ internal static class ScriptJson
     {
         var options = new JsonSerializerOptions(JsonSerializerOptions.Web)
         {
-            Converters = { new BigIntegerConverter() },
+            Converters = { new BigIntegerConverter(), new TaskConverter() },
+            TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { RejectTupleNames } },
         };
         options.MakeReadOnly();
         return options;
+    }
+
+    /// <summary>A tuple's names do not exist at run time, so their values would be skipped.</summary>
+    private static void RejectTupleNames(JsonTypeInfo info)
+    {
+        if (
+            info.Kind == JsonTypeInfoKind.Object
+            && info.Type.IsAssignableTo(typeof(ITuple))
+            && info.Type.Assembly == typeof(ITuple).Assembly
+        )
+        {
+            info.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
+        }
+    }
+
+    /// <summary>The serializer would write properties such as the status.</summary>
+    private sealed class TaskConverter : JsonConverter<object>
+    {
+        public override bool CanConvert(Type typeToConvert) =>
+            typeToConvert.IsAssignableTo(typeof(Task))
+            || typeToConvert == typeof(ValueTask)
+            || (
+                typeToConvert.IsGenericType
+                && typeToConvert.GetGenericTypeDefinition() == typeof(ValueTask<>)
+            );
+
+        public override object Read(
+            ref Utf8JsonReader reader,
+            Type typeToConvert,
+            JsonSerializerOptions options
+        ) => throw new NotSupportedException("A task cannot be read from JSON.");
+
+        public override void Write(
+            Utf8JsonWriter writer,
+            object value,
+            JsonSerializerOptions options
+        ) => throw new NotSupportedException("A task cannot be written as JSON. Await the task.");
     }
 
     /// <summary>The serializer would write only properties such as the sign.</summary>

@@ -14,6 +14,7 @@ public sealed class CallTests(RulesFixture rules)
     [InlineData(nameof(Oracle.Queries))]
     [InlineData(nameof(Oracle.Text))]
     [InlineData(nameof(Oracle.Exceptions))]
+    [InlineData(nameof(Oracle.Filters))]
     [InlineData(nameof(Oracle.Collecting))]
     [InlineData(nameof(Oracle.Tasks))]
     public async Task A_method_has_the_same_result_as_in_the_host(string name)
@@ -40,6 +41,7 @@ public sealed class CallTests(RulesFixture rules)
     [InlineData("missing", "null", "true")]
     [InlineData("echo", """{"Name":"a","day":2,"field":3}""", """{"name":"a","day":2,"field":3}""")]
     [InlineData("tuple", null, """{"item1":1,"item2":"a"}""")]
+    [InlineData("product", """{"item1":2,"Item2":3}""", "6")]
     [InlineData("square", "100000000001", "10000000000200000000001")]
     [InlineData("fail", "\"string\"", "\"aaaaaa\"")]
     [InlineData("csv", null, "a,b")]
@@ -58,6 +60,7 @@ public sealed class CallTests(RulesFixture rules)
     [InlineData("echo", "null", "it is null")]
     [InlineData("echo", "{}", "'name'")]
     [InlineData("echo", """{"name":"a","day":"someday"}""", "$.day")]
+    [InlineData("product", """{"count":2,"price":3}""", "use a record")]
     [InlineData("instance", "1.5", "Int32")]
     public async Task Input_that_does_not_fit_is_a_bad_payload(
         string function,

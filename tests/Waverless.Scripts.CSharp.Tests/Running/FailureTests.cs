@@ -63,6 +63,18 @@ public sealed class FailureTests(RulesFixture rules)
         Assert.Equal("42", await rules.Host.CallAsync("rules/next"));
     }
 
+    [Theory]
+    [InlineData("whole")]
+    [InlineData("items")]
+    [InlineData("member")]
+    public async Task A_task_in_a_result_is_reported_once(string place)
+    {
+        var result = await rules.Host.InvokeAsync("rules/unawaited", $"\"{place}\"");
+
+        Assert.Contains("Await the task.", result.Error);
+        Assert.DoesNotContain("--->", result.Error);
+    }
+
     [Fact]
     public async Task An_empty_endless_loop_times_out() =>
         Assert.Equal(

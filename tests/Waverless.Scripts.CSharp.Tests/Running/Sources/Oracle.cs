@@ -13,6 +13,79 @@ namespace Waverless.Scripts.CSharp.Running;
 
 public static class Oracle
 {
+    public static async Task<object> Filters(int seed)
+    {
+        var log = new List<string>();
+        Func<bool>[] filters =
+        [
+            () => Throw("filter"),
+            () => Broken.Value > 0,
+            () =>
+            {
+                try
+                {
+                    return Throw("caught");
+                }
+                catch when (Throw("nested"))
+                {
+                    return false;
+                }
+                catch
+                {
+                    return true;
+                }
+            },
+        ];
+        foreach (var filter in filters)
+        {
+            try
+            {
+                try
+                {
+                    try
+                    {
+                        await Task.Yield();
+                        Throw("first");
+                    }
+                    catch (NullReferenceException)
+                    {
+                        log.Add("inner");
+                    }
+                    finally
+                    {
+                        log.Add("finally");
+                    }
+                }
+                catch (Exception error) when (++seed > 0 && error.InnerException.Message == "")
+                {
+                    log.Add("null");
+                }
+                catch (IOException error) when (filter())
+                {
+                    log.Add($"filtered {error.Message}");
+                }
+            }
+            catch (Exception error)
+            {
+                log.Add($"outer {error.Message} {seed}");
+            }
+        }
+
+        return log;
+
+        bool Throw(string message)
+        {
+            try
+            {
+                throw new IOException(message);
+            }
+            finally
+            {
+                log.Add(message);
+            }
+        }
+    }
+
     public static object Numbers(int seed)
     {
         var random = new Random(seed);

@@ -21,6 +21,16 @@ public sealed class Shapes(ScriptContext context)
 
     public static Item Echo(Item item) => item;
 
+    public static int Product((int Count, int Price) line) => line.Count * line.Price;
+
+    public static object Unawaited(string place) =>
+        place switch
+        {
+            "whole" => Task.FromResult(1),
+            "items" => place.Select(async letter => letter),
+            _ => new { price = ValueTask.FromResult(1) },
+        };
+
     public static object Square(System.Numerics.BigInteger number) => number * number;
 
     public static object Tuple() => (1, "a");
