@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Globalization;
 using Waverless.Invocations;
-using Waverless.Runtime.Managed;
 using Waverless.Scripts.Languages;
 using Waverless.Wasm.Platform;
 

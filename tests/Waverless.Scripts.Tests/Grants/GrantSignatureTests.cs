@@ -2,7 +2,6 @@ using System.Numerics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Scripts.JavaScript;
 
 namespace Waverless.Scripts.Grants;
 

@@ -4,7 +4,6 @@ using Npgsql;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
-using Waverless.Scripts.JavaScript;
 
 namespace Waverless.Scripts.Grants;
 

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Scripts.JavaScript;
 using Waverless.Scripts.Operations;
 using Waverless.Scripts.Running;
 

@@ -4,7 +4,6 @@ using Harness.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Scorecard.Children;
 using Scorecard.Http;
-using Waverless.Scripts;
 
 namespace Scorecard.Rows;
 
