@@ -22,9 +22,13 @@ internal sealed partial class SandboxCache(WasmOptions options, TimeProvider tim
     private bool _hasWarned;
 
     /// <summary>Returns an entry. Null if it is missing or damaged.</summary>
-    public byte[]? Read(string key)
+    public byte[]? Read(string key) => Read(key, content => content.ToArray());
+
+    /// <summary>Converts an entry without copying it. The bytes are valid only during the call.</summary>
+    public T? Read<T>(string key, Func<ReadOnlyMemory<byte>, T> convert)
+        where T : class
     {
-        byte[]? content = null;
+        T? content = null;
         Access(
             key,
             (folder, name, hash) =>
@@ -38,7 +42,8 @@ internal sealed partial class SandboxCache(WasmOptions options, TimeProvider tim
                 var bytes = CacheEntry.Open(entry.Span, Fingerprint, hash, out _, out var refusal);
                 if (refusal is null)
                 {
-                    content = bytes.ToArray();
+                    entry.Span.Overlaps(bytes, out var start);
+                    content = convert(entry.Memory.Slice(start, bytes.Length));
                     return;
                 }
 

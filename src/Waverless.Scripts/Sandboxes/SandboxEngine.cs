@@ -89,12 +89,15 @@ internal sealed class SandboxEngine(
         {
             if (!shared.TryGetTarget(out var basis))
             {
-                if (host.Cache.Read(key) is not { } bytes)
+                basis = host.Cache.Read(key, bytes => new BaseMemory(new(bytes), host.IsPortable));
+                if (basis is null)
                 {
-                    host.Cache.Write(key, bytes = Warm(warmUp, ct).Bytes);
+                    var pages = Warm(warmUp, ct);
+                    host.Cache.Write(key, pages.Bytes);
+                    basis = new(pages, host.IsPortable);
                 }
 
-                shared.SetTarget(basis = new(new(bytes), host.IsPortable));
+                shared.SetTarget(basis);
             }
 
             return basis;

@@ -59,7 +59,7 @@ internal sealed class CacheFolder(string path, long bytesMax, TimeProvider time)
         }
         catch
         {
-            bytes.Dispose();
+            ((IDisposable)bytes).Dispose();
             throw;
         }
     }

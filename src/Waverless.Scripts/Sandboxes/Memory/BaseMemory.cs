@@ -32,7 +32,8 @@ internal sealed unsafe class BaseMemory : SafeHandleZeroOrMinusOneIsInvalid
         _file = isPortable ? null : PageMap.CreateFile();
         if (_file is null)
         {
-            _copy = pages;
+            // The caller can free the pages.
+            _copy = new(pages.Bytes.ToArray());
             return;
         }
 

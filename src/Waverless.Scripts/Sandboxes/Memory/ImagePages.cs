@@ -6,7 +6,7 @@ namespace Waverless.Scripts.Sandboxes;
 
 /// <summary>The saved state of a sandbox: globals, and the pages that differ from a base.</summary>
 /// <remarks>The state is one array, which is also its format in the disk cache.</remarks>
-internal sealed class ImagePages(byte[] bytes)
+internal sealed class ImagePages(ReadOnlyMemory<byte> bytes)
 {
     public static readonly int PageBytes = Environment.SystemPageSize;
 
@@ -15,9 +15,9 @@ internal sealed class ImagePages(byte[] bytes)
 
     private const int HeaderBytes = 32;
 
-    private readonly Header _header = MemoryMarshal.Read<Header>(bytes);
+    private readonly Header _header = MemoryMarshal.Read<Header>(bytes.Span);
 
-    public byte[] Bytes => bytes;
+    public ReadOnlyMemory<byte> Bytes => bytes;
 
     /// <summary>Differs for each capture, because two runs of the same code can differ.</summary>
     public Guid Id => _header.Id;
@@ -26,13 +26,13 @@ internal sealed class ImagePages(byte[] bytes)
 
     /// <summary>Values of the mutable globals. Empty for the module's initial values.</summary>
     public ReadOnlySpan<long> Globals =>
-        MemoryMarshal.Cast<byte, long>(bytes.AsSpan(HeaderBytes.._header.NumbersAt));
+        MemoryMarshal.Cast<byte, long>(bytes.Span[HeaderBytes.._header.NumbersAt]);
 
     /// <summary>Numbers of the pages, in ascending order.</summary>
     public ReadOnlySpan<int> Numbers =>
-        MemoryMarshal.Cast<byte, int>(bytes.AsSpan(_header.NumbersAt.._header.MetadataAt));
+        MemoryMarshal.Cast<byte, int>(bytes.Span[_header.NumbersAt.._header.MetadataAt]);
 
-    public ReadOnlySpan<byte> Metadata => bytes.AsSpan(_header.MetadataAt.._header.PagesAt);
+    public ReadOnlySpan<byte> Metadata => bytes.Span[_header.MetadataAt.._header.PagesAt];
 
     public static ImagePages Create(
         int memoryBytes,
@@ -72,7 +72,7 @@ internal sealed class ImagePages(byte[] bytes)
 
     /// <summary>Returns the content of pages by their position in <see cref="Numbers"/>.</summary>
     public ReadOnlySpan<byte> At(int index, int count = 1) =>
-        bytes.AsSpan(_header.PagesAt + (index * PageBytes), count * PageBytes);
+        bytes.Span.Slice(_header.PagesAt + (index * PageBytes), count * PageBytes);
 
     public ImagePages WithoutPages() => Create(MemoryBytes, [], [], Globals, Metadata);
 
