@@ -88,7 +88,12 @@ public sealed class MergedViewTests
         Assert.NotEmpty(records);
         Assert.Empty(
             from contract in records
-            let read = JsonSerializer.Deserialize("""{"unknown":1}""", contract)
+            // The bodies of requests can refuse unknown members, because they do not travel between nodes.
+            let isStrict = contract.Type.IsDefined(
+                typeof(JsonUnmappedMemberHandlingAttribute),
+                false
+            )
+            let read = JsonSerializer.Deserialize(isStrict ? "{}" : """{"unknown":1}""", contract)
             from member in contract.Properties
             where !member.IsGetNullable && member.Get!(read) is null
             select $"{contract.Type}.{member.Name}"
