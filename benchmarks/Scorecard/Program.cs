@@ -97,10 +97,11 @@ IRow[] rows =
     new ComponentEchoRow(),
     GoSnapshotRow.Hello,
     GoSnapshotRow.Quote,
+    // Runs before the other rows of scripts, because a process keeps its engines.
+    new ScriptDeploymentRow(),
     new JavaScriptRow(),
     new ScriptHttpRow(),
     new CSharpRow(),
-    new ScriptDeploymentRow(),
     new IdleScriptsRow(),
     new WordCountRow(),
     new ColdStartRow(),
