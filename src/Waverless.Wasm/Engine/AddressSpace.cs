@@ -70,8 +70,8 @@ internal static unsafe partial class AddressSpace
             : Protect(address, bytes, 0) == 0;
 
     /// <summary>Replaces pages of a block with a copy-on-write view of a file. Not for Windows.</summary>
-    internal static bool TryMapCopy(nint address, nuint bytes, int descriptor) =>
-        Map(address, bytes, ReadWrite, MapPrivate | MapFixed, descriptor, 0) == address;
+    internal static bool TryMapCopy(nint address, nuint bytes, int descriptor, nint offset = 0) =>
+        Map(address, bytes, ReadWrite, MapPrivate | MapFixed, descriptor, offset) == address;
 
     [LibraryImport("libc", EntryPoint = "mprotect")]
     private static partial int Protect(nint address, nuint length, int protection);

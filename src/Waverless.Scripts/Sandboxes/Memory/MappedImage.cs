@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Waverless.Wasm.Engine;
 
 namespace Waverless.Scripts.Sandboxes;
 
@@ -6,7 +7,7 @@ namespace Waverless.Scripts.Sandboxes;
 /// Maps a large image that one memory restores often, so that later restores copy only the written pages.
 /// That memory then serves no other image. Linux only.
 /// </summary>
-internal sealed partial class MappedImage : IDisposable
+internal sealed class MappedImage : IDisposable
 {
     /// <summary>Smaller images are copied quickly enough.</summary>
     internal const int PagesMin = 256;
@@ -21,8 +22,6 @@ internal sealed partial class MappedImage : IDisposable
     private const long RangeBytes = 12 << 10;
 
     private const int CandidatesMax = 64;
-    private const int ReadAndWrite = 3;
-    private const int PrivateAndFixed = 0x12;
 
     private static long _totalBytes;
 
@@ -76,16 +75,6 @@ internal sealed partial class MappedImage : IDisposable
         return ranges;
     }
 
-    [LibraryImport("libc", EntryPoint = "mmap")]
-    private static partial nint MapFile(
-        nint address,
-        nint bytes,
-        int protection,
-        int flags,
-        int file,
-        nint offset
-    );
-
     private void Map(ImagePages image, nint start)
     {
         var ranges = FindRanges(image.Numbers);
@@ -103,16 +92,7 @@ internal sealed partial class MappedImage : IDisposable
         foreach (var (first, count) in ranges)
         {
             var address = start + (image.Numbers[first] * page);
-            if (
-                MapFile(
-                    address,
-                    count * page,
-                    ReadAndWrite,
-                    PrivateAndFixed,
-                    descriptor,
-                    first * page
-                ) != address
-            )
+            if (!AddressSpace.TryMapCopy(address, (nuint)(count * page), descriptor, first * page))
             {
                 throw LinearMemory.Exhausted();
             }
