@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Hosting;
 using Waverless.Nodes;
+using Waverless.Scripts;
 
 namespace Waverless.AspNetCore.Telemetry;
 
@@ -10,34 +12,28 @@ namespace Waverless.AspNetCore.Telemetry;
 public sealed class DocumentedMetricsTests
 {
     [Fact]
-    public async Task Documented_metric_names_units_and_kinds_match_a_running_node()
+    public Task Documented_metric_names_units_and_kinds_match_a_running_node() =>
+        CompareAsync(
+            _ => { },
+            MetricsTable
+                .Rows()
+                .Where(row => !row.Name.StartsWith("waverless.script.", StringComparison.Ordinal))
+        );
+
+    [Fact]
+    public Task A_node_with_scripts_adds_their_documented_metrics() =>
+        CompareAsync(JavaScriptEngine.AddOrSkip(), MetricsTable.Rows());
+
+    private static async Task CompareAsync(
+        Action<IWaverlessBuilder> configure,
+        IEnumerable<(string, string, string, string)> rows
+    )
     {
-        var coarse = new ConcurrentQueue<string>();
-        var published = new ConcurrentDictionary<(string, string, string, string), bool>();
-        using var listener = new MeterListener();
-        listener.InstrumentPublished = (instrument, _) =>
-        {
-            if (instrument.Meter.Name.StartsWith("Waverless.", StringComparison.Ordinal))
-            {
-                var unit = instrument.Unit ?? "";
-                if (
-                    instrument
-                    is Histogram<double> { Advice: null }
-                        or Histogram<int> { Advice: null }
-                )
-                {
-                    coarse.Enqueue(instrument.Name);
-                }
-
-                published[(instrument.Meter.Name, instrument.Name, unit, KindOf(instrument))] =
-                    true;
-            }
-        };
-        listener.Start();
-
+        var documented = rows.Order().ToArray();
         await using var loki = await Receiver.StartAsync();
         await using var cluster = await WebCluster.StartAsync(
             1,
+            configure,
             (WebCluster.KeepsData, "yes"),
             ("Waverless:Telemetry:Loki", loki.Address),
             ("Waverless:Limits:api:Concurrency", "1")
@@ -56,12 +52,35 @@ public sealed class DocumentedMetricsTests
                 TestContext.Current.CancellationToken
             )
         ).Permit?.Release();
-        await Eventually.HoldsAsync(() => published.Count >= MetricsTable.Rows().Count());
 
-        Assert.Equal(MetricsTable.Rows().Order(), published.Keys.Order());
+        // A listener also sees the nodes of tests that run at the same time.
+        var meters = cluster.ServicesOf(1).GetRequiredService<IMeterFactory>();
+        var published = new ConcurrentDictionary<(string, string, string, string), Instrument>();
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            var meter = instrument.Meter;
+            if (
+                meter.Scope == meters
+                && meter.Name.StartsWith("Waverless.", StringComparison.Ordinal)
+            )
+            {
+                published[
+                    (meter.Name, instrument.Name, instrument.Unit ?? "", KindOf(instrument))
+                ] = instrument;
+            }
+        };
+        listener.Start();
+        await Eventually.HoldsAsync(() => published.Count >= documented.Length);
+
+        Assert.Equal(documented, published.Keys.Order());
 
         // Default histogram buckets start at 5, which is too coarse for seconds.
-        Assert.Empty(coarse);
+        Assert.DoesNotContain(
+            published.Values,
+            instrument =>
+                instrument is Histogram<double> { Advice: null } or Histogram<int> { Advice: null }
+        );
     }
 
     private static string KindOf(Instrument instrument)

@@ -29,7 +29,6 @@ internal static partial class MetricsTable
     [GeneratedRegex("^## `(Waverless[.a-zA-Z]+)`")]
     private static partial Regex Heading();
 
-    // Only a host with the optional script packages has their metrics.
-    [GeneratedRegex(@"^\| `(waverless\.(?!script\.)[a-z_.]+)` \| (\S+) \| (\w+) \|")]
+    [GeneratedRegex(@"^\| `(waverless\.[a-z_.]+)` \| (\S+) \| (\w+) \|")]
     private static partial Regex Row();
 }

@@ -56,7 +56,10 @@ public sealed class EventMetricsTests
         {
             InstrumentPublished = (instrument, listening) =>
             {
-                if (instrument.Meter.Name == WaverlessTelemetry.EventsMeterName)
+                if (
+                    instrument.Meter.Scope == sim.Meters
+                    && instrument.Meter.Name == WaverlessTelemetry.EventsMeterName
+                )
                 {
                     listening.EnableMeasurementEvents(instrument);
                 }
