@@ -28,16 +28,6 @@ internal sealed class SandboxImage(InstancePool pool, ImagePages pages)
         return lease.Admission is null ? new(Admit(lease, settings)) : WaitAsync(lease, settings);
     }
 
-    /// <summary>Stores a script's image in the disk cache.</summary>
-    public void Save(string key, SandboxImage script) =>
-        Engine.Host.Cache.Write(script.CacheKey(key), script.Pages.Bytes);
-
-    /// <summary>Returns a stored image. Null unless it was made from exactly this engine image.</summary>
-    public SandboxImage? Find(string key) =>
-        Engine.Host.Cache.Read(CacheKey(key)) is { } bytes ? new(pool, new(bytes)) : null;
-
-    private string CacheKey(string key) => $"script {pool.Base.Id} {key}";
-
     private SandboxBudget.Lease Request(in SandboxSettings settings)
     {
         long length = pool.Base.Length;

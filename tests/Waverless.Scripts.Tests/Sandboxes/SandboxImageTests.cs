@@ -102,27 +102,23 @@ public sealed class SandboxImageTests
     }
 
     [Fact]
-    public async Task Images_come_from_the_disk_unless_they_are_damaged_or_of_another_engine_image()
+    public async Task An_engine_image_comes_from_the_disk_unless_it_is_damaged()
     {
         var folder = Directory.CreateTempSubdirectory();
         try
         {
             var options = new ScriptOptions { CacheFolder = folder.FullName };
             using var first = await StartAsync(options, key: "disk");
-            using var source = first.Image.Open(Settings());
-            source.WriteInt32(8, 1_234);
-            first.Image.Save("script", source.Capture([5]));
 
             // A portable host does not share the first host's image in memory.
             using var second = await StartAsync(options, isPortable: true, key: "disk");
             Assert.Equal((true, false), (first.WasWarmed, second.WasWarmed));
-            var script = second.Image.Find("script")!;
-            using var copy = script.Open(Settings());
-            Assert.Equal([42, 5], [second.Image.Metadata.Single(), script.Metadata.Single()]);
-            Assert.Equal((1_234, 9), (copy.ReadInt32(8), await CallAsync(copy, "load", Page)));
+            using var copy = second.Image.Open(Settings());
+            Assert.Equal([42], second.Image.Metadata);
+            Assert.Equal(9, await CallAsync(copy, "load", Page));
 
             using var other = await StartAsync(options, key: "other");
-            Assert.Null(other.Image.Find("script"));
+            Assert.True(other.WasWarmed);
             foreach (var file in folder.GetFiles())
             {
                 var bytes = await File.ReadAllBytesAsync(file.FullName, Ct);
@@ -130,7 +126,6 @@ public sealed class SandboxImageTests
                 await File.WriteAllBytesAsync(file.FullName, bytes, Ct);
             }
 
-            Assert.Null(first.Image.Find("script"));
             using var third = await StartAsync(options, isPortable: true, key: "other");
             Assert.True(third.WasWarmed);
         }

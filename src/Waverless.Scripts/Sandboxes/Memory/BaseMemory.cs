@@ -21,7 +21,7 @@ internal sealed unsafe class BaseMemory : SafeHandleZeroOrMinusOneIsInvalid
     public BaseMemory(ImagePages pages, bool isPortable)
         : base(ownsHandle: true)
     {
-        (Id, State) = (pages.Id, pages.WithoutPages());
+        State = pages.WithoutPages();
         _positions = new int[Length / ImagePages.PageBytes];
         var numbers = pages.Numbers;
         for (var index = 0; index < numbers.Length; index++)
@@ -38,17 +38,13 @@ internal sealed unsafe class BaseMemory : SafeHandleZeroOrMinusOneIsInvalid
         }
 
         RandomAccess.SetLength(_file, Length);
-        for (int first = 0, end = 1; end <= numbers.Length; end++)
+        foreach (var (first, count) in pages.FindRanges())
         {
-            if (end == numbers.Length || numbers[end] != numbers[end - 1] + 1)
-            {
-                RandomAccess.Write(
-                    _file,
-                    pages.At(first, end - first),
-                    numbers[first] * ImagePages.PageBytes
-                );
-                first = end;
-            }
+            RandomAccess.Write(
+                _file,
+                pages.At(first, count),
+                numbers[first] * ImagePages.PageBytes
+            );
         }
 
         SetHandle(AddressSpace.Reserve((nuint)Length));
@@ -57,8 +53,6 @@ internal sealed unsafe class BaseMemory : SafeHandleZeroOrMinusOneIsInvalid
             throw LinearMemory.Exhausted();
         }
     }
-
-    public Guid Id { get; }
 
     /// <summary>Size, globals and metadata.</summary>
     public ImagePages State { get; }

@@ -74,6 +74,23 @@ internal sealed class ImagePages(ReadOnlyMemory<byte> bytes)
     public ReadOnlySpan<byte> At(int index, int count = 1) =>
         bytes.Span.Slice(_header.PagesAt + (index * PageBytes), count * PageBytes);
 
+    /// <summary>Returns the ranges of adjacent pages, as positions in <see cref="Numbers"/>.</summary>
+    public List<(int First, int Count)> FindRanges()
+    {
+        var numbers = Numbers;
+        List<(int, int)> ranges = [];
+        for (int first = 0, end = 1; end <= numbers.Length; end++)
+        {
+            if (end == numbers.Length || numbers[end] != numbers[end - 1] + 1)
+            {
+                ranges.Add((first, end - first));
+                first = end;
+            }
+        }
+
+        return ranges;
+    }
+
     public ImagePages WithoutPages() => Create(MemoryBytes, [], [], Globals, Metadata);
 
     private readonly record struct Header(

@@ -60,24 +60,9 @@ internal sealed class MappedImage : IDisposable
         Bytes = 0;
     }
 
-    private static List<(int First, int Count)> FindRanges(ReadOnlySpan<int> numbers)
-    {
-        List<(int, int)> ranges = [];
-        for (int first = 0, end = 1; end <= numbers.Length; end++)
-        {
-            if (end == numbers.Length || numbers[end] != numbers[end - 1] + 1)
-            {
-                ranges.Add((first, end - first));
-                first = end;
-            }
-        }
-
-        return ranges;
-    }
-
     private void Map(ImagePages image, nint start)
     {
-        var ranges = FindRanges(image.Numbers);
+        var ranges = image.FindRanges();
         Bytes = Math.Max(image.Bytes.Length, ranges.Count * RangeBytes);
         using var file =
             Interlocked.Add(ref _totalBytes, Bytes) <= BytesMax ? PageMap.CreateFile() : null;
