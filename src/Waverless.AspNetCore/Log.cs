@@ -41,7 +41,7 @@ internal static partial class Log
     [LoggerMessage(
         5003,
         LogLevel.Error,
-        "Deployed {App}, but could not store its package for the next start",
+        "Could not write the package of {App} to the data folder",
         EventName = "PackageNotKept"
     )]
     public static partial void PackageNotKept(ILogger logger, Exception failure, string app);

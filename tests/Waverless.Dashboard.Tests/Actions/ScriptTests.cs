@@ -53,6 +53,13 @@ public sealed class ScriptTests(Site site)
         await tab.AssertAccessibleAsync();
         await tab.PictureAsync("script");
 
+        await code.FillAsync("export const charge = () => 1, discount = () => 7530 + 1;");
+        await tab.Button("Try").ClickAsync();
+        await tab.SeeAsync("7531");
+        await code.FillAsync("export const charge = () => 1, rebate = () => 2;");
+        await tab.Button("Try").ClickAsync();
+        await tab.SeeAsync("Choose the function to try");
+
         await code.FillAsync(corrected + "// mine");
         using var other = new HttpClient { BaseAddress = node.Address };
         var files = new[] { new { path = "app.js", text = corrected + "// theirs" } };

@@ -185,7 +185,12 @@ internal sealed class ScriptRoutes(NodeAccess node, WaverlessHttpOptions options
             throw Rejection(
                 StatusTable.BadRequest,
                 $"The body is invalid at {invalid.Path ?? "$"}; expected JSON such as "
-                    + """{"files": [{"path": "app.js", "text": "..."}]}."""
+                    + """{"files": [{"path": "app.js", "text": "..."}]"""
+                    + (
+                        typeof(T) == typeof(ScriptTrialRequest)
+                            ? """, "function": "name", "input": "JSON as a string"}."""
+                            : "}."
+                    )
             );
         }
     }

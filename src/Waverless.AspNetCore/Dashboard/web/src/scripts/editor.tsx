@@ -1,4 +1,4 @@
-import { useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { get, part } from '../api/client';
 import type {
   ScriptFile,
@@ -56,6 +56,7 @@ export function ScriptPage({ app }: { app: string }) {
   };
   return (
     <>
+      {error && <Failure error={error} />}
       <Editor
         app={app}
         draft={shown}
@@ -81,6 +82,13 @@ export function ScriptPage({ app }: { app: string }) {
 }
 
 type Stored = Pick<ScriptSource, 'files' | 'version' | 'functions'>;
+
+/** Text for comparing files. The node returns them in its own order. */
+const textOf = (files: ScriptFile[] = []) =>
+  files
+    .map(({ path, text, base64 }) => JSON.stringify([path, text, base64]))
+    .sort()
+    .join();
 
 const confirmDiscard = () =>
   ask({
@@ -137,6 +145,20 @@ function Editor(props: {
   const isChanged = drafts.value.has(app);
   const pick = (all: string[]) => (all.includes(chosen) ? chosen : (all[0] ?? ''));
 
+  // Results describe other code after a discard, a rollback, or the opening of another version.
+  const edited = useRef(files);
+  useLayoutEffect(() => {
+    if (files !== edited.current && textOf(files) !== textOf(edited.current)) {
+      setErrors([]);
+      setWarnings([]);
+      setTrial(null);
+      setFailure(null);
+      setStatus('');
+      setFunctions(stored?.functions ?? []);
+    }
+    edited.current = files;
+  }, [files]);
+
   const showErrors = (found: ScriptProblem[]) => {
     setErrors(found);
     if (files.some(({ path }) => path === found[0]?.file)) {
@@ -159,6 +181,7 @@ function Editor(props: {
       setWarnings(result.warnings);
       if (result.errors.length === 0) {
         setFunctions(result.functions);
+        setChosen((name) => name || pick(functions));
         outcome = await action(result.functions);
       }
     } catch (error) {
@@ -169,10 +192,15 @@ function Editor(props: {
   };
   const tryDraft = () =>
     ifValid(async (exported) => {
+      // Grants really run, so an edit must not redirect the trial to another function.
+      const name = exported.length === 1 ? exported[0]! : pick(functions);
+      if (!exported.includes(name)) {
+        return 'Choose the function to try.';
+      }
       setTrial(
         await run(app, {
           files,
-          function: pick(exported),
+          function: name,
           input,
           partitionKey: partition || undefined,
         }),
@@ -192,7 +220,8 @@ function Editor(props: {
       return `Deployed version ${shortHash(version)}.`;
     });
   const change = (next: ScriptFile[]) => {
-    const isSame = JSON.stringify(next) === JSON.stringify(stored?.files);
+    edited.current = next;
+    const isSame = textOf(next) === textOf(stored?.files);
     setDraft(app, isSame && !isBusy.current ? null : { ...draft, files: next });
     setStatus(isBusy.current ? status : '');
   };
@@ -214,9 +243,7 @@ function Editor(props: {
               {status}
             </span>
             {isChanged && <Badge tone="warning">not deployed</Badge>}
-            {isChanged && (
-              <Button onClick={() => (setErrors([]), props.onDiscard())}>Discard changes</Button>
-            )}
+            {isChanged && <Button onClick={props.onDiscard}>Discard changes</Button>}
             <Button onClick={() => void ifValid(async () => 'No errors.')}>Check</Button>
             <Button kind="primary" disabled={!isChanged} onClick={() => void save()}>
               Deploy script

@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { get } from '../api/client';
 import { session } from '../api/session';
 import type { AppList } from '../api/types';
@@ -40,6 +40,8 @@ function NewScript({ onClose }: { onClose: () => void }) {
   const [language, setLanguage] = useState(languages[0]!);
   const [error, setError] = useState<Error | null>(null);
   const [busy, setBusy] = useState(false);
+  const isClosed = useRef(false);
+  useLayoutEffect(() => () => void (isClosed.current = true), []);
   const create = async () => {
     const { apps } = await get<AppList>('apps', { text: app, limit: 1_000 });
     if (drafts.value.has(app) || apps.some((one) => one.app === app)) {
@@ -47,6 +49,9 @@ function NewScript({ onClose }: { onClose: () => void }) {
     }
     const { path, text } = starters[language]!;
     const { errors, manifest } = await check(app, [{ path, text }]);
+    if (isClosed.current) {
+      return;
+    }
     if (errors[0]) {
       throw new Error(errors[0].message);
     }
