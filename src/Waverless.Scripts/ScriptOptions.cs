@@ -29,6 +29,13 @@ public sealed class ScriptOptions
     /// <value>Default: 16 MiB. From 1 byte to 1 GiB.</value>
     public int ResultBytesMax { get; set; } = 16 << 20;
 
+    /// <summary>
+    /// Maximum of a payload's bytes times the number of waiting events and timers of the receiving app.
+    /// Above the limit, a script cannot send the message, start the job or set the timer.
+    /// </summary>
+    /// <value>Default: 1 GiB. At least 1 MiB.</value>
+    public long BacklogBytesMax { get; set; } = 1L << 30;
+
     /// <summary>Maximum time for loading and initializing a script.</summary>
     /// <value>Default: 30 s. From 1 ms to 10 min.</value>
     public TimeSpan PreparationTimeout { get; set; } = TimeSpan.FromSeconds(30);

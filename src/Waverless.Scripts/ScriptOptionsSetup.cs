@@ -35,6 +35,7 @@ internal sealed class ScriptOptionsSetup(IServiceProvider services)
         Check(nameof(options.SourceBytesMax), options.SourceBytesMax, 1, 64 << 20);
         Check(nameof(options.FilesMax), options.FilesMax, 1, 10_000);
         Check(nameof(options.ResultBytesMax), options.ResultBytesMax, 1, 1 << 30);
+        Check(nameof(options.BacklogBytesMax), options.BacklogBytesMax, 1 << 20, long.MaxValue);
         Check(
             nameof(options.PreparationTimeout),
             options.PreparationTimeout,

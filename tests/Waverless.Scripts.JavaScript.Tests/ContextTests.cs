@@ -87,13 +87,115 @@ public sealed class ContextTests(JavaScriptNode node)
         Assert.Equal("[1,2,3,3]", result);
     }
 
+    [Theory]
+    [InlineData("await Promise.race([context.sum(1), late()]);", false)]
+    [InlineData(
+        "await Promise.any(new Set([late(), late(), new Promise((r) => setTimeout(r))]));",
+        false
+    )]
+    [InlineData("for (const n of [1, 2, 3]) await Promise.race([late(), n]);", false)]
+    [InlineData("late(); await Promise.race([1, late()]);", true)]
+    [InlineData("await Promise.race([1, 2, late()]); late();", true)]
+    [ExpectsLog(LogId.FunctionOutput)]
+    public async Task A_pending_timer_causes_a_warning_unless_it_has_lost_a_race(
+        string body,
+        bool warns
+    )
+    {
+        var id = await node.CallAsync(
+            $"""
+            const late = () => new Promise((_, reject) => setTimeout(reject, 1e7));
+            {body}
+            return BigInt(context.invocation.id);
+            """
+        );
+
+        Assert.Equal(
+            warns,
+            node.Host.Lines.Any(line => line.Contains($"[{id}] The function returned while"))
+        );
+    }
+
+    [Theory]
+    [InlineData("a", 1)]
+    [InlineData("b", 2)]
+    [ExpectsLog(LogId.FunctionThrew)]
+    public async Task The_error_of_a_recursion_names_each_function_once(string next, int functions)
+    {
+        var app = await node.DeployAsync(
+            $"export const a = (_, c) => c.call('{next}'), b = (_, c) => c.call('a');"
+        );
+
+        var error = (await app.InvokeAsync("a")).Error;
+
+        Assert.Equal(functions, error.AsSpan().Count("failed: "));
+        Assert.Contains("nested calls", error);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
+    public async Task A_dead_letter_is_a_trigger_of_its_own()
+    {
+        var script = Script.JavaScript(
+            """
+            export const run = (_, { send }) => send("fail").then(() => send("note"));
+            export function fail() { throw new BadPayloadError("No."); }
+            export const note = (_, { store, invocation }) => store.set(invocation.trigger, 1);
+            export const seen = async (_, { store }) => (await store.list()).entries.map((e) => e.key);
+            """
+        );
+        var app = await node.DeployAsync(
+            script
+                .Configure("run", f => f.Sends("fail", "note"))
+                .Configure("note", f => f.Set("dead_letters: [fail]"))
+        );
+
+        await app.CallAsync("run");
+
+        await Eventually.HoldsAsync(async () =>
+            await app.CallAsync("seen") == """["dead_letter","message"]"""
+        );
+    }
+
+    [Theory]
+    [InlineData("send('note', text, later)", 250_000, 4)]
+    [InlineData("startJob('note', text, later)", 250_000, 4)]
+    [InlineData("timers.set(crypto.randomUUID(), 'note', text, later)", 16_000, 65)]
+    [ExpectsLog(LogId.FunctionThrew)]
+    public async Task Waiting_payloads_are_limited_by_their_size(
+        string start,
+        int bytes,
+        int fitting
+    )
+    {
+        var script = Script.JavaScript(
+            $$"""
+            export function note() {}
+            export async function run([bytes, count], context) {
+              const text = "x".repeat(bytes), later = { delay: 1e8 };
+              while (count--) await context.{{start}};
+            }
+            """
+        );
+        var app = await node.DeployAsync(script.Configure("run", f => f.Sends("note")));
+        await app.CallAsync("run", $"[{bytes}, {fitting - 1}]");
+        await app.CallAsync("run", $"[{bytes}, 1]");
+
+        var refused = await app.InvokeAsync("run", $"[{bytes}, 1]");
+
+        Assert.Equal(InvocationStatus.QuotaExceeded, refused.Status);
+        Assert.Contains(nameof(ScriptOptions.BacklogBytesMax), refused.Error);
+        await app.CallAsync("run", "[100, 1]");
+    }
+
     [Fact]
     public async Task An_http_function_reads_its_request_and_settings()
     {
         var script = Script.JavaScript(
             """
             export const run = (_, { request: { method, query, headers }, config }) =>
-              [method, query.get("a"), headers.get("accept"), config("rate"), typeof config("x")].join();
+              [method, query.get("a"), escape(headers.get("accept")),
+                config("rate"), typeof config("x")].join();
             """
         );
         var app = await node.DeployAsync(
@@ -103,7 +205,7 @@ public sealed class ContextTests(JavaScriptNode node)
         {
             Trigger = TriggerKind.Http,
             HttpMethod = "POST",
-            HttpHead = new("a=b+c", [new("Accept", "t")]),
+            HttpHead = new("a=b+c", [new("Accept", "t日")]),
         };
 
         var result = await node.Host.Functions.InvokeAsync(
@@ -111,7 +213,7 @@ public sealed class ContextTests(JavaScriptNode node)
             TestContext.Current.CancellationToken
         );
 
-        Assert.Equal("\"POST,b c,t,5,undefined\"", result.Error ?? result.Text);
+        Assert.Equal("\"POST,b c,t%E6%97%A5,5,undefined\"", result.Error ?? result.Text);
     }
 
     [Fact]

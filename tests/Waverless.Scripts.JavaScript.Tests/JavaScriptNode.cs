@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
+using Waverless.Functions;
 using Waverless.Invocations;
 using Waverless.Scripts.JavaScript.Engine;
 
@@ -33,7 +34,11 @@ public sealed class JavaScriptNode : IAsyncLifetime
                 scripts
                     .AddJavaScript()
                     .Configure(options => options.ResultBytesMax = ResultBytesMax)
+                    .Configure(options => options.BacklogBytesMax = 1 << 20)
                     .Grant("sum", (long a, long b = 10, long c = 100) => a + b + c)
+                    .Grant("card", () => new GrantValueTests.Card("Anna", "41\"11\\22"))
+                    .Grant("pay", (GrantValueTests.Card? card, [Sensitive] string? pin) => true)
+                    .Grant("book", (GrantValueTests.Booking booking) => booking)
             );
         }
     }

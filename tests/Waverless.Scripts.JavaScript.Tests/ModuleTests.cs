@@ -76,6 +76,14 @@ public sealed class ModuleTests(JavaScriptNode node)
     [InlineData("import '../a.js';", "out of the app")]
     [InlineData("import './lib/one';", "Did you mean './lib/one.js'?")]
     [InlineData("import './a.ts';", "TypeScript")]
+    [InlineData("const f = (a) => a as any;", "TypeScript")]
+    [InlineData("const a = new Map<string, number>();", "TypeScript")]
+    [InlineData("const a = new Set<string>();", "TypeScript")]
+    [InlineData("const a = b!.c;", "TypeScript")]
+    [InlineData("class A { readonly b = 1; }", "TypeScript")]
+    [InlineData("return 1;", "export function name")]
+    [InlineData("crypto.createHmac('sha256', 'k');", "crypto.subtle")]
+    [InlineData("new FormData();", "URLSearchParams")]
     [InlineData("export function f(a: number) {}", "TypeScript")]
     [InlineData(
         "```js\nexport function f() {}\n```",

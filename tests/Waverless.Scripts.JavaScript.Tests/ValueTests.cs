@@ -106,6 +106,15 @@ public sealed class ValueTests(JavaScriptNode node)
     [InlineData("(5).toLocaleString('en-US', { minimumFractionDigits: 2 })", "5.00")]
     [InlineData("new Date(0).toLocaleString()", "1/1/1970, 12:00:00 AM")]
     [InlineData("[...'zBäbAa'].sort((a, b) => a.localeCompare(b))", "a,A,ä,b,B,z")]
+    [InlineData(
+        "'😀,€5,9,a–c,ab,Æon,Af,O’Neil,Oak'.split(',')"
+            + ".reverse().sort((a, b) => a.localeCompare(b))",
+        "😀,€5,9,a–c,ab,Æon,Af,O’Neil,Oak"
+    )]
+    [InlineData(
+        "'Phạm,Phan,Ștefan,Sz,Yıldız,Yoko'.split(',').reverse().sort((a, b) => a.localeCompare(b))",
+        "Phạm,Phan,Ștefan,Sz,Yıldız,Yoko"
+    )]
     [InlineData("'a10'.localeCompare('a9', 'en', { numeric: true })", "1")]
     [InlineData("'É'.localeCompare('e', undefined, { sensitivity: 'base' })", "0")]
     public async Task Locale_methods_follow_american_english(string expression, string expected)

@@ -107,7 +107,7 @@ internal sealed class InvocationLog(
     public string WithoutSecrets(string text)
     {
         var secrets = _secrets;
-        if (secrets is null || secrets.Fields != function.Sensitive)
+        if (secrets is null || !secrets.IsCurrent(call, function.Sensitive))
         {
             _secrets = secrets = InvocationSecrets.Of(call, catalog, Buffered?.Value);
         }

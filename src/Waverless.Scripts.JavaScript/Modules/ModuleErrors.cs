@@ -136,7 +136,12 @@ internal static partial class ModuleErrors
     private static partial Regex Clause();
 
     [GeneratedRegex(
-        @"\G(?:\??:|<\w|(?:as|enum|implements|interface|type)\b|(?<=\b(?:type|private|public) ))"
+        """
+            \G(?: \??: | <\w | ![.;,)\[] | (?:as|enum|implements|interface|satisfies|type)\b
+              | (?<=\b(?:abstract|as|declare|private|protected|public|readonly|satisfies|type)[ ])
+              | (?<=\w<\w[\w ,|\[\]<>]{0,80}\(?) (?:[\]>]|(?<=>\()\)) )
+            """,
+        RegexOptions.IgnorePatternWhitespace
     )]
     private static partial Regex TypeSyntax();
 }

@@ -1,8 +1,9 @@
 // The second argument of every function. No member uses `this`, so that scripts can destructure it.
-import { missingMembers } from "./errors.js";
+import { explainMissing, missingMembers } from "./errors.js";
 import { ask, begin, decodeUtf8 } from "./host.js";
 import { parse, stringify, stringifyStored } from "./json.js";
-import { Headers, URLSearchParams } from "./web/globals.js";
+import { URLSearchParams } from "./web/globals.js";
+import { receivedHeaders } from "./web/headers.js";
 
 const MISSING_MEMBERS_MAX = 8;
 
@@ -96,8 +97,9 @@ export const context = {
     if (json) {
       /** @type {Uint8Array | undefined} */
       let body;
-      request = { ...json, headers: new Headers(json.headers), query: new URLSearchParams(json.query) };
+      request = { ...json, headers: receivedHeaders(json.headers), query: new URLSearchParams(json.query) };
       Object.defineProperty(request, "body", { get: () => (body ??= ask("request.body").body) });
+      explainMissing(Object(request), ["json", "text"], "Use the input, or the bytes in request.body.");
     }
     return request;
   },

@@ -17,9 +17,14 @@ const HINTS = [
     "The APIs of Node.js are not available in scripts.",
   ],
   [
-    /^ReferenceError: (Intl|Temporal|WebAssembly|window|document) is not defined/,
+    /^ReferenceError: (Intl|Temporal|WebAssembly|window|document|localStorage|\w+Stream) is not defined/,
     "This API is not available in scripts.",
   ],
+  [
+    /^ReferenceError: (Blob|File|FormData|WebSocket|XMLHttpRequest) is not defined/,
+    "Scripts have only fetch, with text, bytes or URLSearchParams as the body.",
+  ],
+  [/^SyntaxError: return not in a function/, "Write 'export function name(input, context) { }'."],
   [/^SyntaxError: unexpected 'await' keyword/, "Declare the enclosing function with 'async'."],
 ];
 
@@ -39,6 +44,25 @@ define(BadPayloadError.prototype, { name: "BadPayloadError" });
  * @type {Set<string>}
  */
 export const missingMembers = new Set();
+
+let advice = "";
+
+/**
+ * Explains the call of a method that only other runtimes have. The method stays undefined, because
+ * libraries test for it.
+ * @type {(owner: object, methods: string[], fix: string) => void}
+ */
+export function explainMissing(owner, methods, fix) {
+  for (const name of methods) {
+    Object.defineProperty(owner, name, {
+      configurable: true,
+      get: () => void (advice = `There is no method '${name}'. ${fix}`),
+      set(value) {
+        define(owner, { [name]: value });
+      },
+    });
+  }
+}
 
 const engine = /** @type {any} */ (Error);
 const { captureStackTrace } = engine;
@@ -113,6 +137,7 @@ function trace(thrown) {
 
 /** @param {string} message */
 function hintFor(message) {
+  if (advice && message.startsWith("TypeError: not a function")) return advice;
   if (missingMembers.size > 0 && /^TypeError: .*(not a function|of undefined)/.test(message)) {
     return `The context has no '${[...missingMembers].join("', '")}'. Check the name and the host's grants.`;
   }

@@ -2,8 +2,18 @@
 // en-US, and throw for the rest.
 import { define } from "./natives.js";
 
-const ORDER = "\t\n\v\f\r _-,;:!?.'\"()[]{}@*/\\&#%`^+<=>|~$0123456789abcdefghijklmnopqrstuvwxyz";
-const ACCENTS = "\u0301\u0300\u0306\u0302\u030c\u030a\u0308\u030b\u0303\u0307\u0338\u0327\u0328\u0304\u0335";
+const ORDER =
+  "\t\n\v\f\r _-‐–—,;:!¡?¿.·'‘’‚‹›\"“”„«»()[]{}§¶@*/\\&#%•`^°©®+±÷×<=>|~¢$£¥€₹" +
+  "0123456789abcdefghiıjklmnopqrstuvwxyzþ";
+const ACCENTS =
+  "\u0301\u0300\u0306\u0302\u030c\u030a\u0308\u030b\u0303\u0307\u0338\u0327\u0328\u0304\u0335" +
+  "\u0309\u031b\u0323\u0326";
+
+/** Emoji and other symbols follow this rank. */
+const SYMBOLS = String.fromCharCode(ORDER.indexOf("~"));
+
+/** @type {Record<string, string>} */
+const LIGATURES = { ß: "ss", æ: "ae", œ: "oe", ð: "d" };
 
 /** @type {Record<string, string>} */
 const LETTERS = { ø: "o\u0338", Ø: "O\u0338", ł: "l\u0335", Ł: "L\u0335", đ: "d\u0335", Đ: "D\u0335" };
@@ -26,7 +36,9 @@ const refusal = (method, what) =>
  */
 function check(method, locales, options, supported = []) {
   const locale = Array.isArray(locales) ? locales[0] : locales;
-  if (locale !== undefined && !/^en(-US)?$/i.test(locale)) throw refusal(method, `the locale '${locale}'`);
+  if (locale !== undefined && !/^(default|en|en-US)$/i.test(locale)) {
+    throw refusal(method, `the locale '${locale}'`);
+  }
   if (options === undefined) return;
   for (const [name, value] of Object.entries(options)) {
     if (value !== undefined && !supported.includes(name)) throw refusal(method, `the option '${name}'`);
@@ -55,14 +67,17 @@ function sortKey(text, isNumeric, isStrict) {
     } else if (ACCENTS.includes(part)) {
       accents += String.fromCharCode(ACCENTS.indexOf(part) + 1);
       continue;
-    } else if (part === "ß") {
-      letters += String.fromCharCode(ORDER.indexOf("s")).repeat(2);
+    } else if (lower in LIGATURES) {
+      for (const letter of LIGATURES[lower]) letters += String.fromCharCode(ORDER.indexOf(letter));
       accents += "\0\xff";
-      cases += "0";
+      cases += (lower === part ? "0" : "1").repeat(LIGATURES[lower].length - 1);
     } else if (isStrict) {
       throw refusal("localeCompare", `the character '${part}' with a locale or options`);
+    } else if (/\p{Zs}/u.test(part)) {
+      letters += String.fromCharCode(ORDER.indexOf(" "));
+      cases += part;
     } else {
-      letters += `\xff${lower}`;
+      letters += `${/[\p{P}\p{S}]/u.test(part) ? SYMBOLS : ""}\xff${lower}`;
     }
     accents += "\0";
     cases += lower === part ? "0" : "1";

@@ -1,4 +1,5 @@
 import { HostError, cancel, isWaiting, request } from "./host.js";
+import { define } from "./natives.js";
 
 const DELAY_MAX = 2 ** 31 - 1;
 
@@ -59,8 +60,50 @@ export function setBackgroundTimeout(callback, delay) {
   return id;
 }
 
+/**
+ * The numbers of expected timeouts, by the id of the newest timer at that time, in ascending order.
+ * @type {Map<number, number>}
+ */
+const timeouts = new Map();
+
+/**
+ * Lets some of the timers so far stay pending without a warning. Only their number is known, because the
+ * engine does not show which promise or signal a timer settles.
+ * @param {number} count
+ */
+export function expectTimeouts(count) {
+  if (count > 0 && timers.size > 0) timeouts.set(lastId, (timeouts.get(lastId) ?? 0) + count);
+}
+
+for (const name of /** @type {const} */ (["race", "any"])) {
+  const combine = Promise[name];
+  define(Promise, {
+    [name](/** @type {Iterable<unknown>} */ contenders) {
+      return Reflect.apply(combine, this, [countLosers(contenders)]);
+    },
+  });
+}
+
+/** @param {Iterable<unknown>} contenders */
+function* countLosers(contenders) {
+  let count = 0;
+  for (const contender of contenders) {
+    count++;
+    yield contender;
+  }
+  expectTimeouts(count - 1);
+}
+
+/** Clears the timers that need no warning, once the function has returned and its requests have ended. */
 export function clearBackgroundTimers() {
-  if (background.size > 0 && !isWaiting(timers.size)) background.forEach(clearTimeout);
+  if (timers.size === 0 || isWaiting(timers.size)) return;
+  const expected = [...timeouts];
+  let spare = 0;
+  for (const id of [...timers.keys()].reverse()) {
+    while ((expected.at(-1)?.[0] ?? 0) >= id) spare += expected.pop()?.[1] ?? 0;
+    if (!background.has(id) && spare-- === 0) return;
+    clearTimeout(id);
+  }
 }
 
 // The engine's own origin is the time at which the image was made.

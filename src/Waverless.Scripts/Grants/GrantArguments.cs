@@ -14,7 +14,12 @@ internal static class GrantArguments
     internal const int BytesMax = 4 << 20;
 
     /// <summary>Returns the delegate's arguments, with gaps for those that the host supplies.</summary>
-    public static object?[] Read(BoundGrant grant, byte[] json, FunctionContext context)
+    public static object?[] Read(
+        BoundGrant grant,
+        byte[] json,
+        FunctionContext context,
+        GrantSecrets secrets
+    )
     {
         var (given, parameters) = (Split(grant, json), grant.Parameters);
         var values = new object?[parameters.Count + grant.Injected.Count];
@@ -37,6 +42,11 @@ internal static class GrantArguments
                 argument is { } present ? Deserialize(grant, parameter, present)
                 : parameter.IsOptional ? parameter.Default
                 : throw Invalid(grant, parameter, "it is missing.");
+            if (argument is { } passed)
+            {
+                secrets.AddArgument(parameter, value, passed);
+            }
+
             Validate(grant, parameter, value, context);
             values[parameter.Position] = value;
         }

@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Waverless.Functions;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 
@@ -198,6 +199,7 @@ internal sealed class GrantBinder(IServiceProvider services, IServiceCollection 
         {
             IsOptional = parameter.IsOptional,
             IsRest = IsRest(declaration) || IsRest(ofDelegate),
+            IsSensitive = declaration.IsDefined(typeof(SensitiveAttribute)),
             Default = parameter is { ValueType.IsEnum: true, Default: { } number }
                 ? Enum.ToObject(parameter.ValueType, number)
                 : parameter.Default,

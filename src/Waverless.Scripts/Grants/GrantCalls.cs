@@ -149,7 +149,8 @@ internal sealed class GrantCalls(OperationContext context)
             await function.Resources.ConnectAsync(function);
         }
 
-        var arguments = GrantArguments.Read(grant, operation.Body, function);
+        var secrets = new GrantSecrets(context);
+        var arguments = GrantArguments.Read(grant, operation.Body, function, secrets);
         foreach (var (position, get) in grant.Injected)
         {
             arguments[position] = get(function, Caller);
@@ -162,6 +163,7 @@ internal sealed class GrantCalls(OperationContext context)
         if (grant.Result is { } result)
         {
             await JsonSerializer.SerializeAsync(body, value, result.Contract, context.Ending);
+            secrets.AddResult(grant.Name, value, result.Contract, body.Written.Span);
         }
 
         return Call.IsBatch && function.Resources.Transaction is not null

@@ -16,6 +16,8 @@ internal sealed record GrantParameter(
     /// <summary>Whether the parameter takes all remaining arguments.</summary>
     public bool IsRest { get; init; }
 
+    public bool IsSensitive { get; init; }
+
     public object? Default { get; init; }
 
     public ValidationAttribute[] Rules { get; init; } = [];

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
+using Waverless.Nodes;
 using Waverless.Scripts.Grants;
 using Waverless.Wasm.Settings;
 
@@ -21,6 +22,12 @@ internal sealed class ScriptEnvironment(
     public TimeProvider Time => time;
 
     public AppSettings Settings => field ??= new(app, services, secrets);
+
+    public BacklogGuard Backlog =>
+        field ??= new(
+            services.GetRequiredService<Node>(),
+            services.GetRequiredService<IOptions<ScriptOptions>>().Value.BacklogBytesMax
+        );
 
     public GrantCatalog Catalog => field ??= GrantCatalog.Of(services);
 

@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Globalization;
+using Waverless.Events;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Scripts.Languages;
 using Waverless.Wasm.Platform;
 
@@ -16,10 +18,7 @@ internal static class ScriptFacts
             json.WriteString("id", call.Id.ToString(CultureInfo.InvariantCulture));
             json.WriteString("app", call.Address.App);
             json.WriteString("function", call.Address.Function);
-            json.WriteString(
-                "trigger",
-                call.IsBatch ? Replies.NameOf(cause!.Kind) : Replies.NameOf(call.Trigger)
-            );
+            json.WriteString("trigger", TriggerOf(call, cause?.Record));
             json.WriteNumber("attempt", call.IsBatch ? cause!.Attempt : call.Attempt);
             json.WriteString("partitionKey", CallKey.TextOf(call));
             json.WriteString("user", GuestFacts.UserOf(call));
@@ -84,6 +83,18 @@ internal static class ScriptFacts
                 )
         );
     }
+
+    // The node delivers jobs, workflow steps and dead letters as messages.
+    private static string TriggerOf(Invocation call, EventRecord? cause) =>
+        JobTag.Of(cause) switch
+        {
+            { Caller: null } => "job",
+            not null => "workflow",
+            _ when cause?.Kind == EventKind.Message
+                    && call.Function.DeadLettersOf is not null
+                    && FailureMessage.MayBe(cause.Payload.Span) => "dead_letter",
+            _ => call.IsBatch ? Replies.NameOf(cause!.Kind) : Replies.NameOf(call.Trigger),
+        };
 
     private static IncomingRequest? RequestOf(OperationContext context) =>
         context.Call.IsBatch ? IncomingRequest.Of(context.Event!) : context.Call.HttpRequest;

@@ -52,12 +52,12 @@ internal static class WorkOperations
             var isVisible = target.App == app || result.Status == InvocationStatus.BadPayload;
             throw new PlatformException(
                 GuestCalls.FailureOf(
-                    isVisible
-                        ? result
-                        : result with
-                        {
-                            Error = $"The call of '{target}' ended with {result.Status}.",
-                        }
+                    result with
+                    {
+                        Error = isVisible
+                            ? WithoutLevelsOf(context.Call.Address, result.Error)
+                            : $"The call of '{target}' ended with {result.Status}.",
+                    }
                 )
             );
         }
@@ -104,6 +104,7 @@ internal static class WorkOperations
             PartitionKey = options.FindText("partitionKey"),
             IsJson = !options.Flag("binary") && operation.Body is not [],
         };
+        context.App.Backlog.Check(target, operation.Body.Length);
         context.Loops.CheckMessage(target, isDelayed: job.Delay > TimeSpan.Zero);
         var (function, batch) = (target.ToString(), new KvBatch());
         var id =
@@ -160,6 +161,7 @@ internal static class WorkOperations
             context.Loops.Refuse("sets a repeating timer");
         }
 
+        context.App.Backlog.Check(target, operation.Body.Length);
         context.Loops.CheckMessage(target, isDelayed: true);
         await context.WriteAsync(
             new KvBatch().SetTimer(
@@ -201,6 +203,12 @@ internal static class WorkOperations
         );
         return Replies.Null;
     }
+
+    // A function that does not catch the error adds its prefix again, at each level of a recursion.
+    private static string? WithoutLevelsOf(FunctionAddress caller, string? error) =>
+        error
+            ?.Replace($"'{caller}' failed: HostError: ", "", StringComparison.Ordinal)
+            .Replace($"'{caller}' failed: HostException: ", "", StringComparison.Ordinal);
 
     // The node's own check would reveal which functions other apps have, and does not cover timers.
     private static FunctionAddress ReceiverOf(OperationContext context, OperationOptions options) =>

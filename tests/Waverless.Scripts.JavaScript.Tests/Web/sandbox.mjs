@@ -10,6 +10,7 @@ export async function refusals(server) {
   await fails(() => fetch(server, { integrity: "sha256-x" }), /'integrity' of a request is not supported/);
   await fails(() => fetch(server, { cache: "only-if-cached" }), /'cache' of a request supports only/);
   await fails(() => fetch(server, { method: "POST", body: { a: 1 } }), /JSON.stringify/);
+  await fails(() => new Response(Object.create(null)), /JSON.stringify/);
   await fails(() => new Response("", { statusCode: 404 }), /'statusCode'.*Use status/);
   await fails(() => new Response("a").body.getReader(), /^NotSupportedError: .*stream/);
   await fails(() => new Response("a").formData(), /^NotSupportedError: FormData/);
@@ -21,13 +22,17 @@ export async function refusals(server) {
   await fails(() => structuredClone(new URL(server)), /^DataCloneError: .*URL/);
 }
 
-// The first timeout fires after the function has returned. The second causes no warning.
+// The first timeout fires after the function has returned. The others cause no warning.
 export function unawaited(server) {
   fails(() => fetch(`${server}/silent`, { signal: AbortSignal.timeout(20) }), /^TimeoutError/);
   fetch(`${server}/echo`, { signal: AbortSignal.timeout(3_600_000) });
+  const controller = new AbortController();
+  setTimeout(() => controller.abort(), 3_600_000);
+  fetch(`${server}/echo`, { signal: controller.signal });
 }
 
 export async function exactValues() {
+  equal(new Headers({ a: ` b${" ".repeat(200_000)}c ` }).get("a").length, 200_002);
   const json = '{"id":9007199254740993}';
   equal(await Response.json(await new Response(json).json()).text(), json);
   await fails(() => new Response("<html>").json(), /^SyntaxError/);

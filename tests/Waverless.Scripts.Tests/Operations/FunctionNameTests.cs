@@ -34,6 +34,17 @@ public sealed class FunctionNameTests(OperationsHost host) : IClassFixture<Opera
         Assert.Contains($"may not call 'shared/{Export}'", await host.CallAsync(Body), Ordinal);
     }
 
+    [Fact]
+    public async Task A_long_list_of_functions_says_how_many_are_left_out()
+    {
+        var others = Enumerable.Range(0, 18).Select(n => $"export function a{n}() {{}}");
+        await host.Node.DeployAsync("long", Rule.WithSource(Rule.Source + string.Concat(others)));
+
+        var call = await host.Node.InvokeAsync($"long/{Export}");
+
+        Assert.EndsWith($" and 3 more. Did you mean {Meant}?", call.Error, Ordinal);
+    }
+
     [Theory]
     [InlineData("fns: {NAME: {rpc: }}")]
     [InlineData("fns: {'*': {rpc: }, NAME: {timer: 1h}}")]

@@ -142,7 +142,7 @@ public sealed class OperationTests(OperationsHost host) : IClassFixture<Operatio
     [Theory]
     [InlineData("c.send('run', 'x')", "message")]
     [InlineData("c.send('run', 'x', { delay: 1 })", "message")]
-    [InlineData("c.startJob('RunAsync', 'x')", "message")]
+    [InlineData("c.startJob('RunAsync', 'x')", "job")]
     [InlineData("c.timers.set('t', 'run', 'x', { delay: 1 })", "timer")]
     public async Task Background_work_receives_its_payload(string start, string trigger)
     {

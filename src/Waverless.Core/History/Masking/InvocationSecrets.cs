@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Encodings.Web;
 using Waverless.Apps;
@@ -21,16 +23,18 @@ internal sealed class InvocationSecrets
     /// </summary>
     internal const int ValuesMax = 1024;
 
+    // Few invocations have such values, so the others need no field for them.
+    private static readonly ConditionalWeakTable<
+        Invocation,
+        StrongBox<ImmutableHashSet<string>>
+    > _added = [];
+
     // Null if there are too many values.
     private readonly List<string>? _values;
 
     public InvocationSecrets(IEnumerable<string> values)
     {
-        var distinct = values
-            .Where(static value => value.Length >= LengthMin)
-            .Distinct(StringComparer.Ordinal)
-            .Take(ValuesMax + 1)
-            .ToList();
+        var distinct = Searchable(values).ToList();
         _values =
             distinct.Count > ValuesMax
                 ? null
@@ -44,7 +48,22 @@ internal sealed class InvocationSecrets
     }
 
     /// <summary>The function's sensitive fields at the time when the values were collected.</summary>
-    public SensitiveFields? Fields { get; private init; }
+    private SensitiveFields? Fields { get; init; }
+
+    private ImmutableHashSet<string>? Added { get; init; }
+
+    /// <summary>
+    /// Adds values from another source than the input. The function must have sensitive fields. Thread-safe.
+    /// </summary>
+    public static void Add(Invocation call, IReadOnlyList<string> values) =>
+        ImmutableInterlocked.Update(
+            ref _added.GetValue(call, static _ => new([])).Value!,
+            known => known.Count > ValuesMax ? known : known.Union(Searchable(values))
+        );
+
+    /// <summary>Returns whether no fields or values were added since the values were collected.</summary>
+    public bool IsCurrent(Invocation call, SensitiveFields? fields) =>
+        Fields == fields && Added == AddedTo(call);
 
     /// <summary>
     /// Returns the sensitive values of an invocation. Null if its input has no sensitive fields.
@@ -64,14 +83,15 @@ internal sealed class InvocationSecrets
             return null;
         }
 
-        var found = new List<string>();
+        var added = AddedTo(call);
+        var found = new List<string>(added ?? []);
 
         // The payload of a key event is the key, which is never secret.
         var payload = call.Trigger.IsKeyTrigger()
             ? default
             : buffered ?? RequestInput.PayloadOf(call);
         SensitiveInput.Collect(fields, call, payload, catalog, found);
-        return new InvocationSecrets(found) { Fields = own };
+        return new InvocationSecrets(found) { Fields = own, Added = added };
     }
 
     /// <summary>Masks the sensitive values in a string.</summary>
@@ -103,6 +123,15 @@ internal sealed class InvocationSecrets
         var masked = Mask(text);
         return masked == text ? exception : new MaskedException(masked);
     }
+
+    private static ImmutableHashSet<string>? AddedTo(Invocation call) =>
+        _added.TryGetValue(call, out var added) ? added.Value : null;
+
+    private static IEnumerable<string> Searchable(IEnumerable<string> values) =>
+        values
+            .Where(static value => value.Length >= LengthMin)
+            .Distinct(StringComparer.Ordinal)
+            .Take(ValuesMax + 1);
 
     /// <summary>Returns a value as it appears in text, in JSON and in a URL.</summary>
     private static string[] SpellingsOf(string value) =>

@@ -6,14 +6,20 @@ namespace Waverless.Invocations;
 /// <summary>Creates the results of calls that are rejected before they start.</summary>
 internal static class CallRejection
 {
+    private const int ListedMax = 16;
+
     public static InvocationResult NotFound(CatalogSnapshot snapshot, FunctionAddress address) =>
         InvocationResult.Fail(
             InvocationStatus.NotFound,
             snapshot.Apps.TryGetValue(address.App, out var app)
                 ? NoFunction(address)
                     + " available: "
-                    + string.Join(", ", app.Manifest.Functions.Take(16).Select(f => f.Name))
-                    + "."
+                    + string.Join(", ", app.Manifest.Functions.Take(ListedMax).Select(f => f.Name))
+                    + (
+                        app.Manifest.Functions.Length - ListedMax is > 0 and var rest
+                            ? $" and {rest} more."
+                            : "."
+                    )
                     + FunctionSpelling.Hint(app.Manifest, address.Function)
                 : KvRejection.UnknownApp(address.App)
         );

@@ -102,8 +102,15 @@ export class AbortSignal extends EventTarget {
   }
 }
 
+/** @type {WeakSet<AbortSignal>} */
+export const controlledSignals = new WeakSet();
+
 export class AbortController {
   #signal = new AbortSignal(internal);
+
+  constructor() {
+    controlledSignals.add(this.#signal);
+  }
 
   get signal() {
     return this.#signal;

@@ -80,7 +80,7 @@ function toBody(value, headers) {
     return wrap(toBytes(value, "A body").slice());
   }
   // The standard would send "[object Object]".
-  if (isObject(value) && (Array.isArray(value) || value.toString === Object.prototype.toString)) {
+  if (isObject(value) && (Array.isArray(value) || [undefined, {}.toString].includes(value.toString))) {
     throw new TypeError(
       `A body must be text, bytes or URLSearchParams, but got ${tagOf(value)}. ` +
         "For JSON, use JSON.stringify(value).",

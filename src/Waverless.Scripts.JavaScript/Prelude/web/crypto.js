@@ -1,4 +1,5 @@
 // Random values, digests and HMAC. The host computes all of them.
+import { explainMissing } from "../errors.js";
 import { fillRandom, native } from "../host.js";
 import { brand, concat, internal, isObject, quote, tagOf, toBytes, unsupported } from "./webidl.js";
 
@@ -161,3 +162,9 @@ function randomUUID() {
 }
 
 export const crypto = { getRandomValues, randomUUID, subtle };
+
+explainMissing(
+  crypto,
+  ["createHash", "createHmac", "randomBytes", "randomInt", "timingSafeEqual"],
+  "Use crypto.subtle or crypto.getRandomValues.",
+);

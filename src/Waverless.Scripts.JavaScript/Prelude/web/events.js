@@ -63,6 +63,9 @@ export class Event {
     this.#isCanceled ||= this.#isCancelable && !this.#dispatch.isPassive;
   }
 
+  // An event has only one target.
+  stopPropagation() {}
+
   stopImmediatePropagation() {
     this.#dispatch.isStopped = true;
   }

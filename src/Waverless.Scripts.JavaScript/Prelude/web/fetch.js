@@ -1,5 +1,6 @@
 import { abandon, begin } from "../host.js";
-import { AbortSignal, onAbort } from "./abort.js";
+import { expectTimeouts } from "../timers.js";
+import { AbortSignal, controlledSignals, onAbort } from "./abort.js";
 import { Body, copy, refuseOtherOptions, take, wrap } from "./body.js";
 import { Headers, TOKEN } from "./headers.js";
 import { toResponse } from "./response.js";
@@ -117,6 +118,7 @@ export async function fetch(/** @type {unknown} */ input, init = {}) {
   const request = /** @type {Request & Record<string, unknown>} */ (new Request(input, init));
   const { method, headers, signal, redirect, cache } = request;
   signal.throwIfAborted();
+  if (controlledSignals.has(signal)) expectTimeouts(1);
   if (!headers.has("accept")) headers.set("accept", "*/*");
   if (!headers.has("accept-encoding")) headers.set("accept-encoding", "identity");
   if (cache !== "default" && !headers.has("cache-control")) {

@@ -1,3 +1,4 @@
+import { encodeUtf8 } from "../host.js";
 import { brand, makeIterable, quote, requireArguments, toPairs } from "./webidl.js";
 
 /** The syntax of header names and methods. */
@@ -15,7 +16,8 @@ function toName(name) {
 
 /** @type {(name: string, value: unknown) => string} */
 function toValue(name, value) {
-  const text = `${value}`.replace(/^[\t\n\r ]+|[\t\n\r ]+$/g, "");
+  // Without the lookbehind, spaces within the value take quadratic time.
+  const text = `${value}`.replace(/^[\t\n\r ]+|(?<![\t\n\r ])[\t\n\r ]+$/g, "");
   if (!/[\0\n\r\u0100-\uffff]/.test(text)) return text;
   // The value is left out, because it can be a secret.
   throw new TypeError(
@@ -100,6 +102,15 @@ export class Headers {
     this.#sorted = undefined;
     return toName(name);
   }
+}
+
+/**
+ * The server decodes the headers of a request as UTF-8, but the standard has one character for each byte.
+ * @type {(pairs: [string, string][]) => Headers}
+ */
+export function receivedHeaders(pairs) {
+  const toBytes = (/** @type {string} */ text) => String.fromCharCode(...encodeUtf8(text));
+  return new Headers(pairs.map(([name, value]) => [name, value.replace(/\P{ASCII}{1,1024}/gu, toBytes)]));
 }
 
 brand(Headers);

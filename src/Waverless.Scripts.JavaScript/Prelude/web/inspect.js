@@ -34,7 +34,8 @@ function describe(value, walk) {
 /** @type {(text: string) => string} */
 function literal(text) {
   const json = JSON.stringify(text);
-  return text.includes("'") ? json : `'${json.slice(1, -1).replaceAll('\\"', '"')}'`;
+  // The host masks a secret only in its plain and its JSON spelling.
+  return /['"]/.test(text) ? json : `'${json.slice(1, -1)}'`;
 }
 
 /** @type {(value: any, walk: Walk) => string} */

@@ -5,7 +5,7 @@ namespace Waverless.Scripts.Grants;
 
 /// <summary>
 /// Finds the mistakes that System.Text.Json accepts: nulls, missing members, undefined enum values, and
-/// numbers that become infinite.
+/// numbers that become infinite. Also names the expected format of dates and similar strings.
 /// </summary>
 internal static class ShapeRules
 {
@@ -31,6 +31,8 @@ internal static class ShapeRules
                 when !double.IsFinite(
                     type == typeof(float) ? json.GetSingle() : json.GetDouble()
                 ) => " is too large.",
+            (ScalarShape { Type: var type }, _)
+                when TextFormats.FindExpected(type, json) is { } format => $" must be {format}.",
             _ => null,
         };
 
