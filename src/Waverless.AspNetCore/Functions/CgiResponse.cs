@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Microsoft.AspNetCore.Http;
+using Waverless.Invocations;
 
 namespace Waverless.AspNetCore.Functions;
 
@@ -79,7 +80,9 @@ internal sealed class CgiResponse
 
             if (!TryApplyHeader(line, response, ref hasStatus))
             {
-                reason = $"The function's response has an invalid line '{Show(line)}'; {Expected}.";
+                reason =
+                    $"The function's response has an invalid line '{Show(line)}'; {Expected}."
+                    + (Ascii.IsValid(line) ? "" : " Headers must be printable ASCII.");
                 return 0;
             }
         }
@@ -91,12 +94,13 @@ internal sealed class CgiResponse
     private static bool TryApplyHeader(string line, HttpResponse response, ref bool hasStatus)
     {
         var colon = line.IndexOf(':', StringComparison.Ordinal);
-        if (colon <= 0 || !line[..colon].All(IsToken) || line.Any(char.IsControl))
+        if (colon <= 0 || !HeaderRules.IsName(line[..colon]))
         {
             return false;
         }
 
-        var (name, value) = (line[..colon], line[(colon + 1)..].Trim());
+        var name = line[..colon];
+        var value = AsciiHeaders.Encode(name, line[(colon + 1)..].Trim(' '));
         if (name.Equals("Status", StringComparison.OrdinalIgnoreCase))
         {
             hasStatus = true;
@@ -110,16 +114,18 @@ internal sealed class CgiResponse
             return isNumber && status is >= 200 and <= 599;
         }
 
+        if (!HeaderRules.IsValue(value))
+        {
+            return false;
+        }
+
         if (!Framing.Contains(name, StringComparer.OrdinalIgnoreCase))
         {
             response.Headers.Append(name, value);
         }
 
-        return value.All(char.IsAscii);
+        return true;
     }
-
-    private static bool IsToken(char character) =>
-        char.IsAsciiLetterOrDigit(character) || "!#$%&'*+-.^_`|~".Contains(character);
 
     private static string Show(string line) =>
         string.Concat(line.Take(80).Select(one => char.IsControl(one) ? '\uFFFD' : one));

@@ -2,7 +2,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Unicode;
 
-namespace Waverless.Wasm.Components.Interfaces.Http;
+namespace Waverless.Invocations;
 
 /// <summary>Converts URLs and file names in response headers to ASCII, which Kestrel requires.</summary>
 internal static class AsciiHeaders
