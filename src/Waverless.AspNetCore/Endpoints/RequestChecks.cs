@@ -76,7 +76,7 @@ internal static class RequestChecks
             return request.QueryString.Value is ['?', '{' or '[', ..];
         }
 
-        var read = await request.BodyReader.ReadAsync();
+        var read = await new ClientBody(request.HttpContext).ReadAsync();
         var first = read.Buffer.FirstSpan is [var start, ..] ? (char)start : 'a';
         request.BodyReader.AdvanceTo(read.Buffer.Start);
         return first is '{' or '[' or <= ' ' or > '~';

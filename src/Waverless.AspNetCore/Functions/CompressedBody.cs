@@ -32,7 +32,7 @@ internal static class CompressedBody
     /// <summary>Returns the decompressed body. Null if the body is not compressed.</summary>
     public static PipeReader? Open(HttpRequest request) =>
         EncodingOf(request) is { } encoding
-        && DecompressedStream.Open(request.Body, encoding) is { } body
+        && DecompressedStream.Open(ClientBody.OpenStream(request.HttpContext), encoding) is { } body
             ? PipeReader.Create(body)
             : null;
 

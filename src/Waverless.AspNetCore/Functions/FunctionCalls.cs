@@ -134,7 +134,6 @@ internal sealed class FunctionCalls(
             stream,
             node.DrainOver
         );
-        RequestBody.CloseIfAbandoned(call.Context);
         await (
             read.Rejection is { } refusal
                 ? FunctionResponder.WriteAsync(call.Context, refusal)
@@ -158,7 +157,7 @@ internal sealed class FunctionCalls(
         }
         catch (Exception e) when (e is InvalidDataException or IOException)
         {
-            RequestBody.CloseIfAbandoned(context);
+            ClientBody.EndConnection(context, e);
             var isTooLarge =
                 e is BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge };
             await FunctionResponder.RejectAsync(
@@ -300,11 +299,6 @@ internal sealed class FunctionCalls(
         in InvocationResult result
     )
     {
-        if (request.Payload.Reader is not null)
-        {
-            RequestBody.CloseIfAbandoned(context);
-        }
-
         if (request.Sink is GuestSink { HasStarted: true } guest)
         {
             return guest.EndAsync(result);

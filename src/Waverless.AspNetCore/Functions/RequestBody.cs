@@ -75,23 +75,20 @@ internal readonly struct RequestBody
         if (length is null or > BufferedBytesMax)
         {
             LiftDefaultLimit(context);
-            var stream =
-                length is null && HostLimitOf(context) is { } limit
-                    ? new LimitedBody(request.BodyReader, limit)
-                    : request.BodyReader;
+            var stream = new ClientBody(context, length is null ? HostLimitOf(context) : null);
             return new RequestBody(Payload.From(stream, request.ContentType));
         }
 
         var reader = request.BodyReader;
-        if (!reader.TryRead(out var read))
+        if (!ClientBody.TryRead(context, reader, out var read))
         {
-            return new RequestBody(Payload.From(reader, request.ContentType));
+            return new RequestBody(Payload.From(new ClientBody(context), request.ContentType));
         }
 
         if (!read.IsCompleted)
         {
             reader.AdvanceTo(read.Buffer.Start);
-            return new RequestBody(Payload.From(reader, request.ContentType));
+            return new RequestBody(Payload.From(new ClientBody(context), request.ContentType));
         }
 
         var bytes = read.Buffer;
@@ -130,11 +127,9 @@ internal readonly struct RequestBody
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(aborted, stopping);
         wait.CancelAfter(limits.Timeout);
 
-        // If a token cancels the read, Kestrel cannot discard the rest of the body and logs an error.
-        await using var cancellation = wait.Token.Register(stream.Reader!.CancelPendingRead);
         try
         {
-            var read = await PayloadReader.ReadAsync(stream, limits.Body, CancellationToken.None);
+            var read = await PayloadReader.ReadAsync(stream, limits.Body, wait.Token);
             return read with { Rejection = read.Rejection?.WithFunction(function.Address) };
         }
         catch (OperationCanceledException)
@@ -197,21 +192,6 @@ internal readonly struct RequestBody
     /// response was written, because a function can return the same bytes that it received.
     /// </summary>
     public void Release() => _reader?.AdvanceTo(_end);
-
-    /// <summary>
-    /// Ends the connection of a client that has left during its upload. Kestrel could otherwise look for
-    /// another request, and warn that the failed read is still in progress.
-    /// </summary>
-    public static void CloseIfAbandoned(HttpContext context)
-    {
-        if (
-            context.RequestAborted.IsCancellationRequested
-            && HttpProtocol.IsHttp11(context.Request.Protocol)
-        )
-        {
-            context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
-        }
-    }
 
     public static bool HasBody(HttpContext context) =>
         context.Request.ContentLength is { } length

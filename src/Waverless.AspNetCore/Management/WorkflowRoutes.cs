@@ -4,6 +4,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Management.Keys;
 using Waverless.AspNetCore.Problems;
 using Waverless.Cluster.Views;
@@ -150,14 +151,25 @@ internal sealed class WorkflowRoutes(NodeAccess node)
     /// Reads the body of a request. The method needs no size check, because the web server limits
     /// the size of requests and the store limits the size of payloads.
     /// </summary>
-    /// <exception cref="ArgumentException">The body is neither JSON nor declared as binary.</exception>
+    /// <exception cref="ArgumentException">The body is incomplete, or neither JSON nor binary.</exception>
     private static async Task<ReadOnlyMemory<byte>> ReadBodyAsync(
         HttpContext context,
         CancellationToken ct
     )
     {
         using var into = new MemoryStream();
-        await context.Request.Body.CopyToAsync(into, ct);
+        try
+        {
+            await new ClientBody(context).CopyToAsync(into, ct);
+        }
+        catch (IOException failure) when (ClientBody.IsIncomplete(failure))
+        {
+            throw new ArgumentException(
+                $"The body was not received completely: {failure.Message}",
+                failure
+            );
+        }
+
         var body = into.ToArray();
         if (body.Length > 0 && context.Request.ContentType != MediaTypeNames.Application.Octet)
         {

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Net.Http.Headers;
 using Waverless.Apps;
+using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
 using Waverless.Kv;
 using Waverless.Processes.Original;
@@ -21,7 +22,7 @@ internal sealed record DataUpload(string App, KvKey Key, KeyValue Value) : IAsyn
         var ct = request.HttpContext.RequestAborted;
         var reader = new MultipartReader(
             UploadReader.BoundaryOf(request, "KEY=@FILE"),
-            request.Body
+            ClientBody.OpenStream(request.HttpContext)
         );
         KeyValue? first = null;
         try

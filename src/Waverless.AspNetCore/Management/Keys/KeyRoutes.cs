@@ -114,7 +114,7 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
             await using var value = await KeyValue.ReadAsync(
                 store,
                 place.Key,
-                context.Request.Body,
+                ClientBody.OpenStream(context),
                 context.Request.ContentLength,
                 context.RequestAborted
             );
@@ -123,6 +123,14 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
         catch (KvWriteException refused)
         {
             await CommitResponse.WriteAsync(context, refused.Result);
+        }
+        catch (IOException failure) when (ClientBody.IsIncomplete(failure))
+        {
+            await ProblemWriter.WriteAsync(
+                context,
+                StatusTable.BadRequest,
+                $"The value was not received completely: {failure.Message}"
+            );
         }
     }
 

@@ -49,7 +49,7 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
 
         RequestBody.LiftServerLimit(context);
         var edited = await PayloadReader.ReadAsync(
-            Payload.From(context.Request.BodyReader, context.Request.ContentType),
+            Payload.From(new ClientBody(context), context.Request.ContentType),
             BodyMaxOf(entry.Function),
             ct
         );

@@ -167,7 +167,7 @@ internal sealed class ScriptRoutes(NodeAccess node, WaverlessHttpOptions options
     {
         RequestBody.LiftServerLimit(context);
         var body = await PayloadReader.ReadAsync(
-            Payload.From(context.Request.BodyReader, context.Request.ContentType),
+            Payload.From(new ClientBody(context), context.Request.ContentType),
             options.UploadBytesMax,
             context.RequestAborted
         );

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Net.Http.Headers;
 using Waverless.Apps;
+using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
 
 namespace Waverless.AspNetCore.Management;
@@ -34,7 +35,10 @@ internal sealed class UploadReader(long bytesMax, PackageLimits limits)
             throw UploadException.TooLarge(bytesMax);
         }
 
-        var reader = new MultipartReader(boundary, new BoundedStream(request.Body, bytesMax))
+        var reader = new MultipartReader(
+            boundary,
+            new BoundedStream(ClientBody.OpenStream(request.HttpContext), bytesMax)
+        )
         {
             HeadersCountLimit = HeadersMax,
             HeadersLengthLimit = HeaderBytesMax,
