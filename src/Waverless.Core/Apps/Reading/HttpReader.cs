@@ -50,11 +50,12 @@ internal static class HttpReader
             {
                 context.Errors.Add(entry.Key, $"{what} has no 'call'", Expected);
             }
-            else
+            else if (!context.Errors.HasErrors)
             {
-                // A trigger would expose a function that was unreachable in 1.0.0.
+                // Other errors, such as a misspelled 'call', come first. A stored app gets no trigger,
+                // which would expose a function that was unreachable in 1.0.0.
                 var reason = $"{what} has no 'call', so no request starts the function";
-                context.Errors.AddWarning(entry.Key, reason, Expected);
+                context.Errors.AddIneffective(entry.Key, reason, Expected);
             }
 
             return null;
