@@ -8,10 +8,18 @@ internal sealed class AppSettings(string app, IServiceProvider? services, Secret
 {
     private IConfiguration[] Sections => field ??= SettingsSection.All(services);
 
+    /// <summary>Configuration keys ignore case, so a section belongs to the lowercase app name.</summary>
+    internal static bool HasOwnSection(string app) => !app.AsSpan().ContainsAnyInRange('A', 'Z');
+
+    /// <summary>Returns a reason for each host value that could be meant for another app or name.</summary>
+    internal IEnumerable<string> FindAmbiguous(AppManifest manifest) =>
+        FindAmbiguous("Config", manifest.Functions.SelectMany(static f => f.Config.Keys))
+            .Concat(FindAmbiguous("Secrets", manifest.Functions.SelectMany(static f => f.Secrets)));
+
     /// <summary>Returns the host's value, or else the manifest's. Null if the manifest has none.</summary>
     internal string? Get(FunctionManifest function, string name) =>
         function.Config.TryGetValue(name, out var value)
-            ? Find($"Config:{app}:{name}") ?? value
+            ? (HasOwnSection(app) ? Find($"Config:{app}:{name}") : null) ?? value
             : null;
 
     /// <summary>Returns a secret. Null if the function does not list the name under <c>secrets</c>.</summary>
@@ -35,6 +43,19 @@ internal sealed class AppSettings(string app, IServiceProvider? services, Secret
                 .Where(name => FindSecret(name) is null)
                 .Select(DescribeMissing),
         ];
+
+    private IEnumerable<string> FindAmbiguous(string section, IEnumerable<string> names) =>
+        from alike in names
+            .Distinct()
+            .GroupBy(static name => name, StringComparer.OrdinalIgnoreCase)
+        let key = $"{section}:{app}:{alike.Key}"
+        where (alike.Count() > 1 || !HasOwnSection(app)) && Find(key) is not null
+        select $"Configuration keys ignore case, so the host's setting Waverless:{key} applies "
+            + (
+                HasOwnSection(app)
+                    ? $"to '{string.Join("' and '", alike)}'. Rename one of them."
+                    : $"only to the app '{app.ToLowerInvariant()}'. Give '{app}' a lowercase name."
+            );
 
     private string? FindSecret(string name)
     {

@@ -22,7 +22,7 @@ internal static class SettingRules
     internal static List<string> Check(AppPackage package, IServiceProvider? services)
     {
         var (app, functions) = (package.Manifest.Name, package.Manifest.Functions);
-        if (functions.Any(static f => !f.Secrets.IsEmpty) && app.Any(char.IsAsciiLetterUpper))
+        if (functions.Any(static f => !f.Secrets.IsEmpty) && !AppSettings.HasOwnSection(app))
         {
             throw new AppRejectedException(
                 app,
@@ -37,6 +37,13 @@ internal static class SettingRules
         var reasons = functions.All(static f => f.HttpOut.IsEmpty)
             ? []
             : FindForbidden(package.Manifest, services);
+        if (functions.Any(static f => !f.Config.IsEmpty || !f.Secrets.IsEmpty))
+        {
+            reasons.AddRange(
+                new AppSettings(app, services, mask: null).FindAmbiguous(package.Manifest)
+            );
+        }
+
         return reasons.Count == 0 || package.IsRestored
             ? reasons
             : throw new AppRejectedException(app, AppRejectionCode.ManifestInvalid, reasons);

@@ -45,6 +45,29 @@ public sealed class GuestSettingTests
     }
 
     [Fact]
+    public async Task Names_that_differ_only_in_case_do_not_share_a_value_of_the_host()
+    {
+        const string Functions = ", fns: {config: {rpc: }}";
+        await using var node = await WebNode.StartAsync(_ => { });
+        await node.DeployGuestAsync("Shop", "config: {color: red}" + Functions);
+        Set(node, "Config:shop:color", "blue");
+        Set(node, "Config:blog:color", "blue");
+        Set(node, "Secrets:blog:key", Secret);
+
+        Assert.Equal("red", await node.RunAsync("Shop/config", "color"));
+        Assert.Matches("lowercase name", await RejectAsync("Shop", "config: {color: green}"));
+        Assert.Matches("Rename one", await RejectAsync("blog", "config: {color: a, Color: b}"));
+        Assert.Matches("Rename one", await RejectAsync("blog", "secrets: [key, KEY]"));
+
+        async Task<string> RejectAsync(string app, string settings) =>
+            (
+                await Assert.ThrowsAnyAsync<Exception>(() =>
+                    node.DeployGuestAsync(app, settings + Functions)
+                )
+            ).Message;
+    }
+
+    [Fact]
     [ExpectsLog(LogId.HostSettingMissing)]
     public async Task A_command_gets_its_secrets_as_variables()
     {
