@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.Cluster;
@@ -5,6 +6,7 @@ using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Concurrency;
 using Waverless.Hosting.Packages;
+using Waverless.Kv;
 using Waverless.Nodes;
 
 namespace Waverless.Hosting;
@@ -17,9 +19,13 @@ internal sealed class NodeApps(
     AppProblems problems,
     LocalRemovals local,
     IOptions<WaverlessOptions> options,
-    IServiceProvider services
+    IServiceProvider services,
+    IHostApplicationLifetime? lifetime = null
 ) : IApps
 {
+    /// <summary>Time for which a stopping host waits for a change. A compilation can take minutes.</summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
+
     private ClusterCatalog? Shared => node.Cluster?.Catalog;
 
     public async Task<string> DeployAsync(
@@ -179,7 +185,29 @@ internal sealed class NodeApps(
 
     // In a cluster, the app's record orders the changes.
     private Task<T> ChangeAsync<T>(string app, Func<Task<T>> change, CancellationToken ct) =>
-        RunAsync(() => Shared is null ? local.InTurnAsync(app, change) : change(), ct);
+        RunAsync(
+            () =>
+                UntilStoppedAsync(app, Shared is null ? local.InTurnAsync(app, change) : change()),
+            ct
+        );
+
+    /// <summary>Ends the wait for a change, because the web server does not stop during a request.</summary>
+    private async Task<T> UntilStoppedAsync<T>(string app, Task<T> changing)
+    {
+        const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing;
+        Task ended = changing;
+        await ended.WaitAsync(lifetime?.ApplicationStopping ?? default).ConfigureAwait(Quietly);
+
+        // Compilations run in real time, also in a host with a test clock.
+        await ended.WaitAsync(StopTimeout, TimeProvider.System).ConfigureAwait(Quietly);
+        return changing.IsCompleted
+            ? await changing
+            : throw new StorageException(
+                StorageError.Unavailable,
+                $"The node is stopping, and the deployment of '{app}' has not ended. Deploy the app again "
+                    + "on a running node."
+            );
+    }
 
     /// <summary>Opens the node, and runs work without the trace and state of a calling function.</summary>
     private async Task<T> RunAsync<T>(Func<Task<T>> work, CancellationToken ct)

@@ -4,7 +4,8 @@ namespace Waverless.Apps;
 /// <remarks>
 /// The methods can be called on any node, before the host has started, and in functions. A change is not part
 /// of a function's transaction. A cancellation token ends the wait, but not a change that has begun. All
-/// methods throw a <c>StorageException</c> while the cluster's metadata is unavailable.
+/// methods throw a <c>StorageException</c> while the cluster's metadata is unavailable. So does a deployment
+/// or rollback that has not ended 2 s after the host began to stop.
 /// </remarks>
 public interface IApps
 {
