@@ -48,6 +48,14 @@ internal readonly unsafe ref struct GuestMemory(byte* start, ulong length)
         return new Span<byte>(start + address, checked((int)count));
     }
 
+    /// <summary>Returns a hint if an invalid address is just below zero. Empty for other addresses.</summary>
+    /// <remarks>C and Rust keep a stack at the start of the memory, which grows downwards.</remarks>
+    internal static string ExplainAddress(uint address) =>
+        address >= 0xFF00_0000
+            ? " The guest's own stack may have overflowed. Move large variables to the heap, or link with a "
+                + "larger '-z stack-size'."
+            : "";
+
     private GuestFaultException OutOfBounds(
         int address,
         int count,
@@ -58,5 +66,6 @@ internal readonly unsafe ref struct GuestMemory(byte* start, ulong length)
             InvocationStatus.Trapped,
             $"{function}: {argument} refers to {count} bytes at address {(uint)address}; expected "
                 + $"a range within the guest's memory of {length} bytes."
+                + ExplainAddress((uint)address)
         );
 }

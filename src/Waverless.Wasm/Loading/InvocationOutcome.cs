@@ -159,10 +159,11 @@ internal static class InvocationOutcome
         }
 
         guest.Host.Log(LogLevel.Error, failure.Message);
+        var hint = GuestMemory.ExplainAddress(failure.FaultAddress);
         var output = guest.Output.ResultExcerpt is { Length: > 0 } words ? $" Output: {words}" : "";
         return InvocationResult.Fail(
             InvocationStatus.Trapped,
-            $"{address} trapped: {(isUncaught ? "uncaught exception" : cause)}.{output}"
+            $"{address} trapped: {(isUncaught ? "uncaught exception" : cause)}.{hint}{output}"
         ) with
         {
             StackTrace = failure.Message,

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Waverless.Wasm.Native;
 
 /// <summary>
@@ -62,6 +64,13 @@ internal readonly record struct NativeFailure(TrapCode Code, string Message)
     /// Short description of the cause: the kind of the trap, or the innermost cause in the message.
     /// </summary>
     internal string Cause => Code == TrapCode.None ? InnermostCause : Describe(Code);
+
+    /// <summary>Address of an invalid memory access. 0 if the message has no address of 32 bits.</summary>
+    internal uint FaultAddress =>
+        Message.Split("memory fault at wasm address 0x") is [_, .., var rest]
+        && uint.TryParse(rest.Split(' ')[0], NumberStyles.HexNumber, null, out var address)
+            ? address
+            : 0;
 
     private string InnermostCause
     {

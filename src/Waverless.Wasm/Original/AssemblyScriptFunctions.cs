@@ -54,6 +54,13 @@ internal static class AssemblyScriptFunctions
     {
         var reason = Text(guest, values[0].I32);
         var file = Text(guest, values[1].I32);
+
+        // The compiler's stack check reports 1:1. Its texts are in the heap, which overwrites them.
+        if (file.Length == 0 && values[1].I32 != 0 && values[2].I32 == 1 && values[3].I32 == 1)
+        {
+            reason = "stack overflow; recurse less deeply, or compile with a larger --stackSize";
+        }
+
         throw new GuestFaultException(
             InvocationStatus.Trapped,
             $"{guest.Call.Address} aborted: {(reason.Length == 0 ? "no reason given" : reason)} "
