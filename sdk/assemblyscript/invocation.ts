@@ -2,7 +2,7 @@ import { Trigger } from "./events";
 import { INVOCATION, Pair, bytesOf, encodePairs, field, headerOf, numberOf, pairsOf } from "./fields";
 import { Priority } from "./options";
 import * as raw from "./raw";
-import { Tag } from "./raw";
+import { Status, Tag } from "./raw";
 import { FIRST_BYTES, Result, first, keep, lookup, must, textOf, textOrNull } from "./results";
 import { Reader } from "./streams";
 
@@ -49,8 +49,8 @@ export namespace request {
   export function body(): Reader { return new Reader(INPUT); }
   /** Reads the rest of the input. */
   export function bytes(): ArrayBuffer { return body().bytes().unwrap(); }
-  /** Reads the rest of the input as UTF-8. */
-  export function text(): string { return textOf(bytes()); }
+  /** Reads the rest of the input as text. Fails with `BadPayload` if the input is not UTF-8. */
+  export function text(): string { return textOf(bytes(), Status.BadPayload); }
   /** Returns the size of the input in bytes, or -1 if it is unknown. */
   export function length(): i64 { return numberOf(detail(Tag.Length), -1); }
   /** Returns the media type of the input, if it is known. */

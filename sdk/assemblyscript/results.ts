@@ -29,11 +29,21 @@ export function lookup(length: i32): ArrayBuffer | null {
 }
 
 export function textOrNull(bytes: ArrayBuffer | null): string | null {
-  return bytes ? String.UTF8.decode(bytes) : null;
+  return bytes ? textOf(bytes) : null;
 }
 
-export function textOf(bytes: ArrayBuffer | null): string {
-  return bytes ? String.UTF8.decode(bytes) : "";
+/** Decodes UTF-8, or fails the invocation with the status. */
+export function textOf(bytes: ArrayBuffer | null, status: Status = Status.Failed): string {
+  if (!bytes) return "";
+  // The decoder turns invalid bytes into other characters, or drops them.
+  const text = String.UTF8.decode(bytes);
+  const again = String.UTF8.encode(text, false, String.UTF8.ErrorMode.REPLACE);
+  const length = bytes.byteLength;
+  const start = changetype<usize>(bytes);
+  if (again.byteLength != length || memory.compare(changetype<usize>(again), start, length) != 0) {
+    end(status, "The text is not UTF-8.", 0);
+  }
+  return text;
 }
 
 /** An operation that the node rejected, or a call that did not complete. */

@@ -71,6 +71,13 @@ public sealed class GuestSdkTests : IAsyncLifetime
             Assert.Contains("did not handle this error", ignored.Error);
         }
 
+        if (language == "assemblyscript")
+        {
+            using var latin = new ByteArrayContent([.. "caf"u8, 0xE9, .. " au lait"u8]);
+            using var response = await _client.PostAsync("/guest/save", latin, Ct);
+            Assert.Contains("not UTF-8", await ReadAsync(response, HttpStatusCode.BadRequest));
+        }
+
         Assert.DoesNotContain("discarded", await RunAsync("kv", "scan", "guest", "seen/"));
     }
 
