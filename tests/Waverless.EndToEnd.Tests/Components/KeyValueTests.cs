@@ -1,4 +1,5 @@
 using System.Buffers;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.EndToEnd.Hosts;
 using Waverless.Kv;
 
@@ -116,6 +117,34 @@ public abstract class KeyValueTests(ComponentNode fixture)
         Assert.Equal("a ab a ab a ab ", await Node.TextAsync("reader/web/list?@wasi"));
         using var write = await Node.CallAsync("reader/web/count?@wasi");
         Assert.False(write.IsSuccessStatusCode);
+    }
+
+    [Fact]
+    public async Task Listing_returns_the_keys_of_all_partitions_in_order()
+    {
+        const string Manifest = """
+            partition: 8
+            fns: {web: {http.any: , kvs: {"k/{}": {ops: [get], partition: 0}}}}
+            """;
+        await Node.DeployAsync("spread", Zip.App(Manifest, TestApps.Wasm("wasi_interfaces")));
+        var store = Node.Services.GetRequiredKeyedService<IKvStore>("spread");
+        foreach (var tenant in "abcdef")
+        {
+            await store.SetTextAsync($"k/{tenant}", "1");
+        }
+
+        const string Once = "a b c d e f ";
+        Assert.Equal(Once + Once + Once, await Node.TextAsync("spread/web/list?k"));
+    }
+
+    [Fact]
+    public async Task Reading_a_blob_returns_its_content()
+    {
+        await using var writer = await fixture.Store.OpenBlobWriteAsync("web-blob/a");
+        await writer.WriteAsync("green tea"u8.ToArray());
+        await fixture.Store.CommitAsync(new KvBatch().SetBlob(await writer.CompleteAsync()));
+
+        Assert.Equal("green tea", await Node.TextAsync("wasi/web/read?web-blob"));
     }
 
     [Fact]

@@ -35,6 +35,7 @@ static void keys(void) {
   OK(set, S("k_a"), S("apple"), NONE, DIRECT);
   CHECK(!OK(get_many, (text[]){{S("k_none")}, {S("k_old")}}, 2)->entries.at[0].is_some);
   SAME(last.entries.at[1].value.value, "old");
+  SAME(OK(get, S("k_old"))->entry.value.value, "old");
   OK(remove, S("k_old"), DIRECT);
   CHECK(!OK(get, S("k_old"))->entry.is_some);
   FAILS(DENIED, set, S("other"), S(""), NONE, DIRECT);
@@ -50,6 +51,7 @@ static void scans(void) {
   OK(set, S("k_a"), S("a"), NONE, DIRECT);
   text cursor = OK(scan, 1, S("k_"), NONE, NONE, 1, 1, 1, 1, NONE)->page.cursor.value;
   SAME(last.page.entries.at->key, "k_old");
+  SAME(last.page.entries.at->value, "old");
   SAME(OK(scan, 1, S("k_"), NONE, NONE, 1, 1, 1, 1, 1, cursor.at, cursor.len)->page.entries.at->key, "k_a");
   CHECK(OK(scan, NONE, 1, S("k_b"), 1, S("k_z"), 0, 0, 0, 0, NONE)->page.entries.len == 1);
 }
