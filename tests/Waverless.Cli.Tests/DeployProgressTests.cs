@@ -27,7 +27,7 @@ public sealed class DeployProgressTests(ToolNode node) : IClassFixture<ToolNode>
             },
             ct
         );
-        var time = new CountingTime();
+        var time = new HastyTime();
         // A custom section of 1 MiB makes the module large.
         var padding = new byte[1 << 20];
         new Random(1).NextBytes(padding.AsSpan(1));
@@ -79,24 +79,5 @@ public sealed class DeployProgressTests(ToolNode node) : IClassFixture<ToolNode>
         File.WriteAllBytes(Path.Combine(folder, "app.wasm"), [.. module, .. trailer]);
         File.WriteAllText(Path.Combine(folder, "app.yaml"), $"fns:\n  f:\n    {trigger}\n");
         return folder;
-    }
-
-    /// <summary>Counts its timers, which fire after a hundredth of their time.</summary>
-    private sealed class CountingTime : TimeProvider
-    {
-        private int _timers;
-
-        public int Timers => Volatile.Read(ref _timers);
-
-        public override ITimer CreateTimer(
-            TimerCallback callback,
-            object? state,
-            TimeSpan dueTime,
-            TimeSpan period
-        )
-        {
-            Interlocked.Increment(ref _timers);
-            return base.CreateTimer(callback, state, dueTime / 100, period);
-        }
     }
 }

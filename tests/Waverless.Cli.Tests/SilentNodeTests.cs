@@ -57,15 +57,4 @@ public sealed class SilentNodeTests : IDisposable
 
     private ToolSession Tool() =>
         new() { Node = new Uri($"http://{_listener.LocalEndpoint}"), Time = new HastyTime() };
-
-    /// <summary>A clock whose timers fire after a hundredth of their time.</summary>
-    private sealed class HastyTime : TimeProvider
-    {
-        public override ITimer CreateTimer(
-            TimerCallback callback,
-            object? state,
-            TimeSpan dueTime,
-            TimeSpan period
-        ) => base.CreateTimer(callback, state, dueTime / 100, period);
-    }
 }
