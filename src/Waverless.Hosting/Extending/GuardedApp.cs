@@ -186,6 +186,11 @@ internal sealed class GuardedApp : ILoadedApp
     {
         try
         {
+            if (RequestInput.HasArguments(call))
+            {
+                return RequestInput.RejectArguments(call);
+            }
+
             var reading = PayloadReader.ReadAsync(
                 RequestInput.PayloadOf(call),
                 call.Function.Limits.Body,

@@ -132,6 +132,11 @@ internal sealed class ProcessApp(
                 );
             }
 
+            if (RequestInput.HasArguments(call))
+            {
+                return RequestInput.RejectArguments(call);
+            }
+
             deadline = deadlines.Rent(call.Deadline, ct);
             var ending = deadline.Token;
             ending.ThrowIfCancellationRequested();

@@ -180,6 +180,19 @@ internal static class RequestInput
             : (input, bytes);
     }
 
+    /// <summary>Returns whether a typed client has passed arguments besides the payload.</summary>
+    public static bool HasArguments(Invocation call) =>
+        call.Payload.ContentType == ArgumentsType
+        && call.Trigger is TriggerKind.Host or TriggerKind.Rpc;
+
+    /// <summary>Returns the result of such a call for a runtime that cannot pass the arguments on.</summary>
+    public static InvocationResult RejectArguments(Invocation call) =>
+        InvocationResult.Fail(
+            InvocationStatus.BadPayload,
+            $"The call of '{call.Address}' has route values, query parameters or headers, which a typed "
+                + "client can pass only to .NET functions in the host. Pass one object as the payload."
+        );
+
     private static ReadOnlySequence<byte> WithoutValues(Invocation call)
     {
         var bytes = call.Payload.Bytes;
@@ -194,8 +207,4 @@ internal static class RequestInput
 
     private static bool Has(Invocation call, EventFlags part) =>
         HasArguments(call) || (call.Event is { } cause && (cause.Flags & part) != 0);
-
-    private static bool HasArguments(Invocation call) =>
-        call.Payload.ContentType == ArgumentsType
-        && call.Trigger is TriggerKind.Host or TriggerKind.Rpc;
 }
