@@ -3,11 +3,13 @@ using System.Runtime.InteropServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Diagnostics;
 using Waverless.Runtime;
 using Waverless.Wasm.Binary;
 using Waverless.Wasm.Components;
+using Waverless.Wasm.Components.Api;
 using Waverless.Wasm.Engine;
-using Waverless.Wasm.Files;
+using Waverless.Wasm.Instances;
 using Waverless.Wasm.Loading;
 using Waverless.Wasm.Modules;
 using Waverless.Wasm.Native;
@@ -27,7 +29,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     private readonly WasmOptions _options;
     private readonly TimeProvider _time;
     private readonly ILogger<WasmFunctionRuntime> _logger;
-    private readonly TempSpace _tempSpace;
+    private readonly ByteBudget _tempSpace;
     private readonly HostEngines _engines;
 
     /// <summary>Creates the runtime. No engine is created yet.</summary>
@@ -44,7 +46,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     {
         _options = options;
         _time = time;
-        _tempSpace = new(options.TempBytesMax);
+        _tempSpace = options.TempBytesMax is { } bytes ? new(bytes) : ByteBudget.OfMemory(0.125);
         _logger = logger;
         _engines = new(options, time, logger);
         Compilations = new(time, logger);
@@ -62,7 +64,17 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         init
         {
             field = value;
-            _tempSpace.Publish(value?.GetService<IMeterFactory>());
+            var meters = value?.GetService<IMeterFactory>();
+            _tempSpace.Publish(
+                meters,
+                WaverlessTelemetry.WasmTempSize,
+                "Size of the temporary files of running WebAssembly functions."
+            );
+            NativeValues.SharedBudget.Publish(
+                meters,
+                WaverlessTelemetry.WasmListsSize,
+                "Memory of the lists in calls through the component API."
+            );
         }
     }
 

@@ -215,6 +215,9 @@ public static class WaverlessTelemetry
     /// <summary>Gauge of the bytes in the temporary files of running WebAssembly functions.</summary>
     public const string WasmTempSize = "waverless.wasm.temp.size";
 
+    /// <summary>Gauge of the memory of the lists in calls through Wasmtime's component API.</summary>
+    public const string WasmListsSize = "waverless.wasm.lists.size";
+
     /// <summary>Gauge: work items queued in the thread pool that runs synchronous functions.</summary>
     public const string GuestQueue = "waverless.thread.queue";
 

@@ -1,49 +1,10 @@
-using System.Diagnostics.Metrics;
-using Waverless.Diagnostics;
 using Waverless.Invocations;
 using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Files;
 
-/// <summary>Counts the bytes in the temporary files of all invocations of a node. Thread-safe.</summary>
-/// <param name="bytesMax">Null for an eighth of the available memory.</param>
-internal sealed class TempSpace(long? bytesMax)
-{
-    private long _bytes;
-
-    internal long BytesMax { get; } =
-        bytesMax ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8;
-
-    internal long Bytes => Volatile.Read(ref _bytes);
-
-    internal void Publish(IMeterFactory? meters) =>
-        meters
-            ?.Create(WaverlessTelemetry.MeterName)
-            .CreateObservableGauge(
-                WaverlessTelemetry.WasmTempSize,
-                () => Bytes,
-                "By",
-                "Size of the temporary files of running WebAssembly functions."
-            );
-
-    internal bool TryReserve(long bytes)
-    {
-        for (var used = Bytes; bytes <= BytesMax - used; used = Bytes)
-        {
-            if (Interlocked.CompareExchange(ref _bytes, used + bytes, used) == used)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    internal void Release(long bytes) => Interlocked.Add(ref _bytes, -bytes);
-}
-
 /// <summary>Counts the bytes in the temporary files of one invocation.</summary>
-internal sealed class TempQuota(TempSpace space, long bytesMax)
+internal sealed class TempQuota(ByteBudget space, long bytesMax)
 {
     /// <summary>Quota of a function whose manifest has no <c>wasi: temp</c>.</summary>
     internal const long DefaultBytes = 16 << 20;

@@ -8,7 +8,6 @@ using Waverless.Wasm.Components;
 using Waverless.Wasm.Components.Api;
 using Waverless.Wasm.Components.Canonical;
 using Waverless.Wasm.Engine;
-using Waverless.Wasm.Files;
 using Waverless.Wasm.Http;
 using Waverless.Wasm.Imports;
 using Waverless.Wasm.Instances;
@@ -122,7 +121,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
     internal IServiceProvider? Services { get; init; }
 
     /// <summary>Room for temporary files, which the apps of a host share.</summary>
-    internal TempSpace TempSpace { get; init; } = new(0);
+    internal ByteBudget TempSpace { get; init; } = new(0);
 
     internal AppSettings Settings =>
         field
@@ -175,6 +174,11 @@ internal sealed class LoadedWasmApp : ILoadedApp
         CancellationToken ct
     )
     {
+        if (RequestInput.HasArguments(call))
+        {
+            return new(RequestInput.RejectArguments(call));
+        }
+
         if (!_inFlight.TryEnter())
         {
             return new(

@@ -10,7 +10,7 @@ public sealed class ExpansionBudgetTests
     [Fact]
     public void Lists_of_all_instances_count_until_their_call_or_invocation_ends()
     {
-        var budget = new ExpansionBudget(100);
+        var budget = new ByteBudget(100 * NativeValues.ElementBytes);
         NativeValues one = new(budget),
             other = new(budget);
         Pass(one, 40);

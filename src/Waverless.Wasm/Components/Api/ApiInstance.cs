@@ -7,7 +7,7 @@ namespace Waverless.Wasm.Components.Api;
 /// <summary>Makes the calls between the host and an instance of Wasmtime's component API.</summary>
 internal sealed unsafe class ApiInstance : IGuestState, IComponentExport
 {
-    private readonly NativeValues _values = new(ExpansionBudget.Shared);
+    private readonly NativeValues _values = new(NativeValues.SharedBudget);
     private GuestContext? _guest;
     private ApiFailures? _failures;
     private WitFunction? _entry;

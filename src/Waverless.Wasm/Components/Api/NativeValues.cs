@@ -1,5 +1,6 @@
 using System.Numerics;
 using System.Text;
+using Waverless.Invocations;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Native;
@@ -11,10 +12,13 @@ namespace Waverless.Wasm.Components.Api;
 /// Wasmtime ends the process if it receives an invalid string, char or bool. A native value is valid at every
 /// step of its construction, so that its owner can free the value after an exception.
 /// </remarks>
-internal sealed unsafe class NativeValues(ExpansionBudget budget) : IByteSource
+internal sealed unsafe class NativeValues(ByteBudget budget) : IByteSource
 {
     /// <summary>Maximum number of list elements passed to a guest at once. Each byte counts as one.</summary>
     internal const int ElementsMax = 4 << 20;
+
+    /// <summary>Memory of a list element, which Wasmtime holds as a C value and as a Rust value.</summary>
+    internal const int ElementBytes = 80;
 
     private readonly ValueArena _values = new();
     private readonly ByteBuffer _bytes = new(
@@ -26,6 +30,9 @@ internal sealed unsafe class NativeValues(ExpansionBudget budget) : IByteSource
     private long _elements;
     private long _reserved;
     private long _kept;
+
+    /// <summary>Limits the native memory of the lists in all calls of the process.</summary>
+    internal static ByteBudget SharedBudget { get; } = ByteBudget.OfMemory(0.25);
 
     internal void Begin(nint context, HandleTable handles)
     {
@@ -149,8 +156,16 @@ internal sealed unsafe class NativeValues(ExpansionBudget budget) : IByteSource
 
     private void Reserve(long elements)
     {
-        budget.Reserve(elements);
-        _reserved += elements;
+        if (!budget.TryReserve(elements * ElementBytes))
+        {
+            throw new GuestFaultException(
+                InvocationStatus.Overloaded,
+                $"Composed components are passing more than {budget.BytesMax / ElementBytes} bytes and list "
+                    + "elements at once. Pass large values in parts, or lower 'limits: concurrency'."
+            );
+        }
+
+        _reserved += elements * ElementBytes;
     }
 
     private WitValue ReadCase(WitType type, int index, NativeValue* payload) =>

@@ -32,4 +32,29 @@ public sealed class CompilingNodeTests
             await sim.UntilAsync(() => apps.Exists(app => sim.OwnerOf(app) == 2));
         });
     }
+
+    [Fact]
+    public void A_new_node_stops_waiting_for_a_compilation_after_ten_minutes()
+    {
+        var sim = new ClusterSim(nodes: 1, createDatabase: loop => new SimDatabase(loop))
+        {
+            Depots = true,
+        };
+        sim.Run(async () =>
+        {
+            await sim.DeployAsync(
+                sim.Nodes[1],
+                new TestApp("app").Answers("f", f => f.Rpc(), _ => default)
+            );
+            sim.PrepareRuntime = (runtime, _) => runtime.Compile = () => sim.Loop.DelayAsync(660);
+
+            var joining = sim.JoinAsync(2);
+            await sim.Loop.DelayAsync(590);
+            Assert.False(joining.IsCompleted);
+
+            var catalog = (await joining).Node.Catalog;
+            Assert.Empty(catalog.Current.Apps);
+            await sim.UntilAsync(() => catalog.Current.Apps.ContainsKey("app"));
+        });
+    }
 }
