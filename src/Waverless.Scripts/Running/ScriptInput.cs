@@ -37,8 +37,8 @@ internal readonly record struct ScriptInput(ReadOnlyMemory<byte> Bytes, bool IsB
             return OfFields(body.Span);
         }
 
-        // A typed client sends the parameters besides the payload as a query string.
-        if (call.Request?.HttpHead is null && RequestInput.QueryOf(call) is { Length: > 0 })
+        // A typed client sends the parameters besides the payload as a query string and headers.
+        if (RequestInput.HasArguments(call))
         {
             throw Reject("has several arguments; a script takes one. Pass an object");
         }
