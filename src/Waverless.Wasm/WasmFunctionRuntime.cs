@@ -104,7 +104,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
 
         // A cached module is loaded on this thread, because loading is faster than a thread switch.
         return Load(version, ref guest, canCompile: false, ct)
-            ?? await Compilations.RunAsync(
+            ?? await Compilations.CompileAsync(
                 version.App,
                 version.Package.Files[Artifact].Length,
                 () => Load(version, ref guest, canCompile: true, ct)!,

@@ -17,7 +17,7 @@ public sealed class DeployProgressTests(ToolNode node) : IClassFixture<ToolNode>
             .OfType<WasmFunctionRuntime>()
             .Single();
         using var finish = new SemaphoreSlim(0);
-        var other = runtime.Compilations.RunAsync(
+        var other = runtime.Compilations.CompileAsync<object>(
             "other",
             CompileQueue.LargeBytes,
             () =>

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Concurrency;
-using Waverless.Runtime;
 
 namespace Waverless.Wasm.Compiling;
 
@@ -41,14 +40,6 @@ internal sealed class CompileQueue(TimeProvider time, ILogger logger)
     /// <param name="ct">
     /// Ends the wait. A compilation that has begun continues, so that a retry finds it in the cache.
     /// </param>
-    public Task<ILoadedApp> RunAsync(
-        string app,
-        int bytes,
-        Func<ILoadedApp> load,
-        CancellationToken ct
-    ) => CompileAsync(app, bytes, load, ct);
-
-    /// <inheritdoc cref="RunAsync"/>
     public async Task<T> CompileAsync<T>(string app, int bytes, Func<T> load, CancellationToken ct)
     {
         if (bytes < LargeBytes)

@@ -26,10 +26,10 @@ public sealed class CompileQueueTests : IDisposable
     [Fact]
     public async Task Large_guests_take_turns_and_the_first_gives_the_estimate_for_the_second()
     {
-        var first = _queue.RunAsync("first", Large, () => Compile(new()), _ct);
-        var second = _queue.RunAsync("second", 2 * Large, () => Compile(new()), _ct);
+        var first = _queue.CompileAsync("first", Large, () => Compile(new()), _ct);
+        var second = _queue.CompileAsync("second", 2 * Large, () => Compile(new()), _ct);
         await _started.WaitAsync(_ct);
-        await _queue.RunAsync("small", Large - 1, () => new App(), _ct);
+        await _queue.CompileAsync("small", Large - 1, () => new App(), _ct);
         _time.Advance(TimeSpan.FromSeconds(10));
         Assert.Equal(
             [("first", 10), ("second", null)],
@@ -54,8 +54,8 @@ public sealed class CompileQueueTests : IDisposable
     {
         using var cancel = new CancellationTokenSource();
         var app = new App();
-        var running = _queue.RunAsync("running", Large, () => Compile(app), cancel.Token);
-        var waiting = _queue.RunAsync("waiting", Large, () => Compile(new()), cancel.Token);
+        var running = _queue.CompileAsync("running", Large, () => Compile(app), cancel.Token);
+        var waiting = _queue.CompileAsync("waiting", Large, () => Compile(new()), cancel.Token);
         await _started.WaitAsync(_ct);
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
@@ -63,7 +63,7 @@ public sealed class CompileQueueTests : IDisposable
 
         _finish.Release();
         await app.Disposed.Task;
-        await _queue.RunAsync("next", Large, () => new App(), _ct);
+        await _queue.CompileAsync("next", Large, () => new App(), _ct);
         Assert.Equal(0, _started.CurrentCount);
     }
 
@@ -71,9 +71,9 @@ public sealed class CompileQueueTests : IDisposable
     public async Task A_failed_compilation_gives_up_its_turn()
     {
         await Assert.ThrowsAsync<FormatException>(() =>
-            _queue.RunAsync("bad", Large, () => throw new FormatException(), _ct)
+            _queue.CompileAsync<App>("bad", Large, () => throw new FormatException(), _ct)
         );
-        await _queue.RunAsync("next", Large, () => new App(), _ct);
+        await _queue.CompileAsync("next", Large, () => new App(), _ct);
         Assert.Empty(_queue.List());
     }
 

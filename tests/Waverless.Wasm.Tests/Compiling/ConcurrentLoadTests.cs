@@ -22,7 +22,7 @@ public sealed class ConcurrentLoadTests
         await using var model = await WasmApp.LoadManifestAsync(wasm, "fns: {f: }");
         using var runtime = WasmApp.NewRuntime(new() { ForcesComponentApi = true });
         using var finish = new SemaphoreSlim(0);
-        var large = runtime.Compilations.RunAsync(
+        var large = runtime.Compilations.CompileAsync(
             "large",
             CompileQueue.LargeBytes,
             () =>
