@@ -172,7 +172,11 @@ internal sealed class WebFramework : IWebFramework
             }
 
             var model = (T?)http.Items[typeof(T)];
-            JsonRules.Check(context, model, JsonSerializerOptions.Web.GetTypeInfo(typeof(T)));
+            InputValidation.CheckJson(
+                context,
+                model,
+                JsonSerializerOptions.Web.GetTypeInfo(typeof(T))
+            );
             return model;
         }
     }

@@ -31,7 +31,7 @@ namespace Waverless.Runtime;
 /// With <c>Commit(CommitMode.Immediate)</c>, each write is committed immediately.
 /// </para>
 /// </remarks>
-public sealed class FunctionContext
+public sealed class FunctionContext : IInputErrors
 {
     private InvocationResources _resources;
     private CallGate _gate;
@@ -184,6 +184,8 @@ public sealed class FunctionContext
 
     /// <summary>Fields of the input that are not valid, with the reasons.</summary>
     internal List<KeyValuePair<string, string>> FieldErrors => _fieldErrors ??= [];
+
+    List<KeyValuePair<string, string>> IInputErrors.FieldErrors => FieldErrors;
 
     /// <summary>Whether a part of the input is not valid.</summary>
     internal bool IsInvalid => _fieldErrors is { Count: > 0 };

@@ -52,6 +52,6 @@ public static class FunctionContextValidationExtensions
     public static void ThrowIfInvalid(this FunctionContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        InputRules.ThrowIfInvalid(context);
+        InputValidation.ThrowIfInvalid(context);
     }
 }

@@ -142,8 +142,8 @@ internal static class GrantArguments
                 InputRules.Check(context, value ?? context, parameter.Name, value, parameter.Rules);
             }
 
-            JsonRules.Check(context, value, parameter.Contract);
-            InputRules.ThrowIfInvalid(context);
+            InputValidation.CheckJson(context, value, parameter.Contract);
+            InputValidation.ThrowIfInvalid(context);
         }
         catch (InvocationRefusedException refused) when (refused.Invalid is not null)
         {

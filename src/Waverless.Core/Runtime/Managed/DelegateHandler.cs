@@ -67,7 +67,7 @@ internal sealed class DelegateHandler
             arguments[_payloadIndex] = _binders[_payloadIndex](context);
         }
 
-        InputRules.ThrowIfInvalid(context);
+        InputValidation.ThrowIfInvalid(context);
 
         return _response(context, _invoker.Invoke(_function, arguments));
     }

@@ -39,7 +39,7 @@ internal static class PayloadJson
     {
         context.ProtectPayload(type);
         var payload = Deserialize(context, type, read);
-        JsonRules.Check(context, payload, type);
+        InputValidation.CheckJson(context, payload, type);
         return payload;
     }
 

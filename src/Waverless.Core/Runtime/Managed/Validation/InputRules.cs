@@ -1,11 +1,10 @@
 using System.ComponentModel.DataAnnotations;
-using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
 
 /// <summary>
 /// Applies validation attributes to the input of a function. The errors are collected in the context,
-/// so that the caller gets all of them at once.
+/// so that the caller gets all of them at once. The guest library of C# scripts includes this file too.
 /// </summary>
 internal static class InputRules
 {
@@ -19,7 +18,7 @@ internal static class InputRules
     /// <param name="value">The value.</param>
     /// <param name="rules">Attributes that the value must satisfy.</param>
     public static void Check(
-        FunctionContext context,
+        IInputErrors context,
         object owner,
         string name,
         object? value,
@@ -30,7 +29,7 @@ internal static class InputRules
         {
             MemberName = name,
         };
-        validation.InitializeServiceProvider(type => context.Services.GetService(type));
+        validation.InitializeServiceProvider(type => context.Services?.GetService(type));
         foreach (var rule in rules)
         {
             if (rule.GetValidationResult(value, validation) is { } wrong)
@@ -52,19 +51,19 @@ internal static class InputRules
     /// <param name="value">The object.</param>
     /// <param name="rules">Attributes of the object's type.</param>
     public static void CheckObject(
-        FunctionContext context,
+        IInputErrors context,
         string path,
         object value,
         ValidationAttribute[] rules
     )
     {
-        if (context.IsInvalid || (rules.Length == 0 && value is not IValidatableObject))
+        if ((rules.Length == 0 && value is not IValidatableObject) || context.FieldErrors.Count > 0)
         {
             return;
         }
 
         var validation = new ValidationContext(value, value.GetType().Name, null, null);
-        validation.InitializeServiceProvider(type => context.Services.GetService(type));
+        validation.InitializeServiceProvider(type => context.Services?.GetService(type));
         var results = rules
             .Select(rule => rule.GetValidationResult(value, validation))
             .Concat((value as IValidatableObject)?.Validate(validation) ?? []);
@@ -80,23 +79,14 @@ internal static class InputRules
             }
         }
     }
+}
 
-    /// <exception cref="InvocationRefusedException">A value was not valid.</exception>
-    public static void ThrowIfInvalid(FunctionContext context)
-    {
-        if (!context.IsInvalid)
-        {
-            return;
-        }
+/// <summary>Collects the errors in the input of one invocation.</summary>
+internal interface IInputErrors
+{
+    /// <summary>Fields that are not valid, with the reasons.</summary>
+    List<KeyValuePair<string, string>> FieldErrors { get; }
 
-        var fields = context.FieldErrors.Take(FieldsMax).ToList();
-        var reasons = string.Join(" ", fields.Select(field => $"{field.Key}: {field.Value}"));
-        throw new InvocationRefusedException(
-            InvocationStatus.BadPayload,
-            $"The input of '{context.Address}' is not valid. {reasons}"
-        )
-        {
-            Invalid = new InvalidFields([.. fields]),
-        };
-    }
+    /// <summary>Services for validation attributes. Null if there are none.</summary>
+    IServiceProvider? Services { get; }
 }

@@ -4,13 +4,13 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
 
 /// <summary>
 /// Applies the validation attributes of a type to payloads that were read from JSON. The attributes
-/// come from the JSON metadata, so that validation also works with Native AOT.
+/// come from the JSON metadata, so that validation also works with Native AOT. The guest library of C#
+/// scripts includes this file too.
 /// </summary>
 internal sealed class JsonRules
 {
@@ -36,25 +36,17 @@ internal sealed class JsonRules
     /// <summary>Whether the type or a type that it contains has validation attributes.</summary>
     private bool HasRules { get; }
 
-    /// <summary>Checks a payload.</summary>
-    /// <exception cref="InvocationRefusedException">
-    /// The payload is not valid, or an earlier check found an invalid parameter of the function.
-    /// </exception>
-    public static void Check(FunctionContext context, object? payload, JsonTypeInfo type)
-    {
-        if (payload is null || !Of(type).HasRules)
-        {
-            return;
-        }
+    /// <summary>Returns whether the payloads of a type need a check.</summary>
+    public static bool ExistFor(JsonTypeInfo type) => Of(type).HasRules;
 
+    /// <summary>Checks a payload and records the reasons why it is not valid.</summary>
+    public static void Check(IInputErrors context, object payload, JsonTypeInfo type) =>
         Walk(context, "", payload, type);
-        InputRules.ThrowIfInvalid(context);
-    }
 
     private static JsonRules Of(JsonTypeInfo type) =>
         _known.GetValue(type, static type => new JsonRules(type));
 
-    private static void Walk(FunctionContext context, string path, object value, JsonTypeInfo type)
+    private static void Walk(IInputErrors context, string path, object value, JsonTypeInfo type)
     {
         // The value can have a subtype with further members and rules.
         type =
@@ -113,12 +105,7 @@ internal sealed class JsonRules
             .Select(derived => ContentOf(type, derived))
             .OfType<JsonTypeInfo>();
 
-    private static void Enter(
-        FunctionContext context,
-        string path,
-        object? value,
-        JsonTypeInfo type
-    )
+    private static void Enter(IInputErrors context, string path, object? value, JsonTypeInfo type)
     {
         if (value is not null && context.FieldErrors.Count < InputRules.FieldsMax)
         {
