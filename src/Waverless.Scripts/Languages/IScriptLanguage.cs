@@ -11,6 +11,12 @@ internal interface IScriptLanguage
     IReadOnlyList<string> EntryFiles { get; }
 
     /// <summary>
+    /// Real time after which the preparation for a deployment may be cancelled and repeated later, to let
+    /// others pass. Null if preparations are always short.
+    /// </summary>
+    TimeSpan? SlowPreparationDelay => null;
+
+    /// <summary>
     /// Compiles and warms the engine. Called on the thread pool before the first preparation, and again only
     /// after a failure.
     /// </summary>

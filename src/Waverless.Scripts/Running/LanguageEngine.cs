@@ -1,18 +1,34 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
+using Waverless.Concurrency;
 using Waverless.Scripts.Languages;
 
 namespace Waverless.Scripts.Running;
 
 /// <summary>Starts a language once, and limits its concurrent preparations. Thread-safe.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphores have no wait handles.")]
-internal sealed class LanguageEngine(IScriptLanguage language, int preparationsMax, ILogger logger)
+internal sealed class LanguageEngine(
+    IScriptLanguage language,
+    int preparationsMax,
+    BackgroundHealth health,
+    ILogger logger
+)
 {
+    public static readonly WorkKind Starting = new(
+        "script_engine",
+        "Starting the",
+        "Scripts of its language cannot be prepared. The next deployment retries."
+    );
+
+    private readonly string _subject = $"{language.Name} engine";
     private readonly Lock _lock = new();
 
     // Separate, so that runaway deployments cannot delay the first calls of deployed scripts.
     private readonly SemaphoreSlim _deployments = new(preparationsMax);
     private readonly SemaphoreSlim _calls = new(preparationsMax);
+
+    // Slow deployments leave one place to the others.
+    private readonly SemaphoreSlim _slow = new(Math.Max(1, preparationsMax - 1));
     private Task<Exception?>? _starting;
 
     public IScriptLanguage Language => language;
@@ -42,15 +58,69 @@ internal sealed class LanguageEngine(IScriptLanguage language, int preparationsM
             );
         }
 
-        var gate = isForCall ? _calls : _deployments;
-        await gate.WaitAsync(stopping);
+        if (isForCall || language.SlowPreparationDelay is not { } delay)
+        {
+            return await HoldAsync(isForCall ? _calls : _deployments, RunAsync, stopping);
+        }
+
+        return await HoldAsync(
+                _deployments,
+                () => TryPrepareAsync(preparation, delay, stopping),
+                stopping
+            )
+            ?? await HoldAsync(_slow, () => HoldAsync(_deployments, RunAsync, stopping), stopping);
+
+        Task<IPreparedScript> RunAsync() => language.PrepareAsync(preparation, stopping);
+    }
+
+    private static async Task<T> HoldAsync<T>(
+        SemaphoreSlim gate,
+        Func<Task<T>> work,
+        CancellationToken ct
+    )
+    {
+        await gate.WaitAsync(ct);
         try
         {
-            return await language.PrepareAsync(preparation, stopping);
+            return await work();
         }
         finally
         {
             gate.Release();
+        }
+    }
+
+    /// <summary>Returns null if the preparation is slow while all places for slow ones are taken.</summary>
+    private async Task<IPreparedScript?> TryPrepareAsync(
+        ScriptPreparation preparation,
+        TimeSpan delay,
+        CancellationToken stopping
+    )
+    {
+        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        var preparing = language.PrepareAsync(preparation, cancel.Token);
+        await ((Task)preparing)
+            .WaitAsync(delay, stopping)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (preparing.IsCompleted)
+        {
+            return await preparing;
+        }
+
+        if (!await _slow.WaitAsync(0, CancellationToken.None))
+        {
+            await cancel.CancelAsync();
+            await ((Task)preparing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return preparing.IsCompletedSuccessfully ? await preparing : null;
+        }
+
+        try
+        {
+            return await preparing;
+        }
+        finally
+        {
+            _slow.Release();
         }
     }
 
@@ -59,6 +129,7 @@ internal sealed class LanguageEngine(IScriptLanguage language, int preparationsM
         try
         {
             await language.StartAsync(stopping);
+            health.Clear(Starting, _subject);
             return null;
         }
         catch (Exception failure)
@@ -66,6 +137,7 @@ internal sealed class LanguageEngine(IScriptLanguage language, int preparationsM
             if (!stopping.IsCancellationRequested)
             {
                 Log.EngineFailed(logger, failure, language.Name);
+                health.GiveUp(Starting, _subject, failure.Message);
             }
 
             lock (_lock)

@@ -54,6 +54,7 @@ internal sealed class ScriptRuntime : IBuiltInRuntime, IHostedService, IDisposab
             .. Languages.Select(language => new LanguageEngine(
                 language,
                 Options.PreparationsMax,
+                Health,
                 Logger
             )),
         ];

@@ -22,6 +22,8 @@ internal sealed class EchoLanguage : IScriptLanguage
 
     public IReadOnlyList<string> EntryFiles => ["app.echo"];
 
+    public TimeSpan? SlowPreparationDelay { get; set; }
+
     public Task Start { get; set; } = Task.CompletedTask;
 
     /// <summary>The task that the preparation of a source beginning with <c>slow</c> awaits.</summary>

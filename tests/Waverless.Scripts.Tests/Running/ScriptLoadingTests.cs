@@ -143,10 +143,16 @@ public sealed class ScriptLoadingTests : IDisposable
         _language.Start = Task.FromException(new IOException("No space."));
         await using var host = await _language.StartHostAsync();
         await FailsAsync("engine did not start: No space.", host.DeployEchoAsync("a"));
+        var health = host.Services.GetRequiredService<HealthCheckService>();
+        Assert.Equal(
+            "Starting the echo engine failed: No space.",
+            (await health.CheckHealthAsync(Ct)).Entries["waverless-ready"].Description
+        );
 
         _language.Start = Task.CompletedTask;
         await host.DeployEchoAsync("a");
 
+        Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync(Ct)).Status);
         Assert.Equal("1", await host.CallAsync("a/echo", "1"));
     }
 
@@ -244,6 +250,25 @@ public sealed class ScriptLoadingTests : IDisposable
         Assert.Equal(3, _language.Preparations);
         compiled.SetResult();
         await Task.WhenAll(queued);
+    }
+
+    [Fact]
+    public async Task Slow_deployments_of_many_apps_let_a_quick_one_pass()
+    {
+        var compiled = new TaskCompletionSource();
+        (_language.Slow, _language.SlowPreparationDelay) = (compiled.Task, TimeSpan.Zero);
+        await using var host = await _language.StartHostAsync(scripts =>
+            scripts.Configure(options => options.PreparationsMax = 2)
+        );
+        var slow = "abc".Select(app => host.DeployEchoAsync($"{app}", "slow")).ToList();
+        await Eventually.HoldsAsync(() => _language.Preparations == 3);
+
+        await host.DeployEchoAsync("quick");
+
+        Assert.DoesNotContain(slow, deployment => deployment.IsCompleted);
+        compiled.SetResult();
+        await Task.WhenAll(slow);
+        Assert.Equal("1", await host.CallAsync("c/echo", "1"));
     }
 
     [Fact]
