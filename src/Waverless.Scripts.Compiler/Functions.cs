@@ -22,6 +22,7 @@ internal static class Functions
         var functions = new List<CompiledFunction>();
         foreach (var method in candidates.Where(method => FindProblem(method) is null))
         {
+            IgnoredAttributes.CheckJson(method, report);
             var place = report.At(method.Locations[0], "");
             functions.Add(new(method.Name, tokenOf(method), place.File, place.Line, place.Column));
         }

@@ -6,7 +6,24 @@ namespace Waverless.Scripts.Compiler;
 internal static class GeneratedRegexes
 {
     private const string Regex = "System.Text.RegularExpressions.Regex";
-    private const string Attribute = "System.Text.RegularExpressions.GeneratedRegexAttribute";
+    public const string Attribute = "System.Text.RegularExpressions.GeneratedRegexAttribute";
+
+    /// <summary>A regex takes its rules for letter case from the current culture.</summary>
+    private const string Factory = """
+        using System.Globalization;
+        using System.Text.RegularExpressions;
+        file static class __Regexes
+        {
+            public static global::System.Text.RegularExpressions.Regex Create(
+                string pattern, int options, int timeout, string culture)
+            {
+                var current = CultureInfo.CurrentCulture;
+                if (current.Name != culture) CultureInfo.CurrentCulture = new(culture);
+                try { return new(pattern, (RegexOptions)options, TimeSpan.FromMilliseconds(timeout)); }
+                finally { if (current.Name != culture) CultureInfo.CurrentCulture = current; }
+            }
+        }
+        """;
 
     public static CSharpCompilation Implement(
         CSharpCompilation compilation,
@@ -40,7 +57,9 @@ internal static class GeneratedRegexes
 
         return parts is []
             ? compilation
-            : compilation.AddSyntaxTrees(Sources.Generate("Regexes.cs", string.Join('\n', parts)));
+            : compilation.AddSyntaxTrees(
+                Sources.Generate("Regexes.cs", string.Join('\n', parts.Prepend(Factory)))
+            );
     }
 
     private static string ArgumentsOf(AttributeData attribute)
@@ -60,8 +79,16 @@ internal static class GeneratedRegexes
 
         // Rejects an invalid pattern at deployment.
         _ = new Regex(pattern, (RegexOptions)options, TimeSpan.FromMilliseconds(timeout));
-        return $"{SymbolDisplay.FormatLiteral(pattern, quote: true)}, (global::{Regex}Options){options}, "
-            + $"global::System.TimeSpan.FromMilliseconds({timeout})";
+
+        // Regexes have three sets of rules, so the engine needs no data of the named culture.
+        var name = values is [_, .., { Value: string last }] ? last : "";
+        var culture = name.Split('-')[0].ToUpperInvariant() switch
+        {
+            "" => "",
+            "TR" or "AZ" => "tr-TR",
+            _ => "en-US",
+        };
+        return $"{SymbolDisplay.FormatLiteral(pattern, quote: true)}, {options}, {timeout}, \"{culture}\"";
     }
 
     private static string Implement(
@@ -73,7 +100,8 @@ internal static class GeneratedRegexes
         var signature = symbol is IMethodSymbol ? $"@{symbol.Name}()" : $"@{symbol.Name}";
         var text = $"""
             private static global::{Regex}? __{symbol.Name};
-            {member.Modifiers} global::{Regex} {signature} => __{symbol.Name} ??= new({arguments});
+            {member.Modifiers} global::{Regex} {signature} =>
+                __{symbol.Name} ??= global::__Regexes.Create({arguments});
             """;
         foreach (var type in member.Ancestors().OfType<TypeDeclarationSyntax>())
         {

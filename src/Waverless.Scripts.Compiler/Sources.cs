@@ -15,10 +15,14 @@ internal static class Sources
         preprocessorSymbols:
         [
             "RELEASE",
+            "TRACE",
             "NET",
             "NETCOREAPP",
             "NET10_0",
             .. Enumerable.Range(5, 6).Select(version => $"NET{version}_0_OR_GREATER"),
+            .. "1_0 1_1 2_0 2_1 2_2 3_0 3_1"
+                .Split(' ')
+                .Select(version => $"NETCOREAPP{version}_OR_GREATER"),
         ]
     );
 

@@ -12,6 +12,7 @@ internal static class UnsupportedCode
     {
         foreach (var type in assembly.AllTypes())
         {
+            IgnoredAttributes.CheckMembers(type, report);
             if (type.BaseType.Is("System.Text.Json.Serialization.JsonSerializerContext"))
             {
                 report.Error(

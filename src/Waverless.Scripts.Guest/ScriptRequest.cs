@@ -26,7 +26,7 @@ public sealed class ScriptRequest
     public IReadOnlyDictionary<string, string> Headers =>
         field ??= _json
             .Headers()
-            .GroupBy(header => header.Key, header => header.Value)
+            .GroupBy(header => header.Key, header => header.Value, StringComparer.OrdinalIgnoreCase)
             .ToDictionary(
                 values => values.Key,
                 values => string.Join(", ", values),

@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
+using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Scripts.Languages;
 using Waverless.Scripts.Sandboxes;
 using static Waverless.Scripts.CSharp.Compiling.CompilerLimits;
@@ -8,17 +10,18 @@ namespace Waverless.Scripts.CSharp.Compiling;
 
 /// <summary>Turns the files of a package into assemblies, and caches the results. Thread-safe.</summary>
 internal sealed class CSharpCompiler(
-    SandboxHost host,
-    Func<CancellationToken, Task<SandboxEngine>> engine,
+    SandboxEngine engine,
+    BackgroundHealth health,
+    ILogger logger,
     CancellationToken stopping = default
 )
 {
     /// <summary>Size of a request from which the whole time limit applies.</summary>
     private const double LargeBytes = 32 << 10;
 
-    private readonly CompilerSandbox _sandbox = new(engine, stopping);
+    private readonly CompilerSandbox _sandbox = new(engine, health, logger, stopping);
 
-    /// <summary>Loads the compiler ahead of its first use, which retries and reports a failure.</summary>
+    /// <summary>Loads the compiler ahead of its first use, which retries after a failure.</summary>
     public async Task WarmUpAsync() =>
         await ((Task)_sandbox.GetImageAsync()).ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing
@@ -38,7 +41,7 @@ internal sealed class CSharpCompiler(
             : CompilerRequest.EntryLibrary;
         var request = CompilerMessages.Encode(new CompilerRequest(grants, files).Write);
         var key = $"{CompilerSandbox.Key} {Convert.ToHexStringLower(SHA256.HashData(request))}";
-        var cached = host.Cache.Read(key);
+        var cached = engine.Host.Cache.Read(key);
 
         // Only pathological code makes a small script slow, so it gives way to other deployments sooner.
         var limit = timeout * Math.Clamp(request.Length / LargeBytes, 0.25, 1);
@@ -52,7 +55,7 @@ internal sealed class CSharpCompiler(
         var functions = NameFunctions(result.Functions);
         if (cached is null)
         {
-            host.Cache.Write(key, output);
+            engine.Host.Cache.Write(key, output);
         }
 
         return new(result.Assemblies, functions, result.Warnings.ConvertAll(ToDiagnostic));

@@ -1,8 +1,10 @@
 using System.Runtime.InteropServices;
-using System.Security.Cryptography;
+using Microsoft.Extensions.Logging;
+using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Scripts.CSharp.Engine;
 using Waverless.Scripts.Languages;
+using Waverless.Scripts.Running;
 using Waverless.Scripts.Sandboxes;
 using Waverless.Wasm.Instances;
 using static Waverless.Scripts.CSharp.Compiling.CompilerLimits;
@@ -10,11 +12,14 @@ using static Waverless.Scripts.CSharp.Compiling.CompilerLimits;
 namespace Waverless.Scripts.CSharp.Compiling;
 
 /// <summary>Runs Roslyn in a fresh sandbox for each script, from a warmed image.</summary>
-internal sealed class CompilerSandbox(
-    Func<CancellationToken, Task<SandboxEngine>> engine,
+internal sealed partial class CompilerSandbox(
+    SandboxEngine engine,
+    BackgroundHealth health,
+    ILogger logger,
     CancellationToken stopping
 )
 {
+    private const string Subject = "C# compiler";
     private const string Library = "Waverless.Scripts.Compiler";
     private const string CollectorOptions = "nursery-size=16m";
 
@@ -24,7 +29,8 @@ internal sealed class CompilerSandbox(
     /// <summary>Identifies the compiler and its references, for the keys of caches.</summary>
     public static string Key =>
         field ??=
-            $"compiler {MonoModule.Key} {CollectorOptions} {HashOf(Library)} {HashOf(EngineFiles.GuestName)}";
+            $"compiler {MonoModule.Key} {CollectorOptions} {EngineFiles.GuestHash} "
+            + EngineFiles.HashLibrary(Library);
 
     /// <summary>Returns the encoded <see cref="CompilerResult"/>.</summary>
     public async Task<byte[]> CompileAsync(
@@ -83,9 +89,6 @@ internal sealed class CompilerSandbox(
                 "The compiler has crashed, probably on code that is nested too deeply. Simplify the code.",
         };
 
-    private static string HashOf(string library) =>
-        Convert.ToHexStringLower(SHA256.HashData(EngineFiles.ReadLibrary(library).Content));
-
     private static byte[] WarmUp(Sandbox sandbox)
     {
         var mono = new MonoRuntime(sandbox);
@@ -110,7 +113,7 @@ internal sealed class CompilerSandbox(
             CompilerResult.Read
         );
         return result.Errors is [var error, ..]
-            ? throw new InvalidOperationException($"The C# compiler could not start: {error}")
+            ? throw new InvalidOperationException($"The sample has an error: {error}")
             : BitConverter.GetBytes(Find("Compile"));
 
         int Find(string method) => mono.FindMethod(Library, Library, "Entry", method);
@@ -138,8 +141,27 @@ internal sealed class CompilerSandbox(
                 ? _image
                 : _image = Task.Run(LoadAsync, stopping);
         }
-
-        async Task<SandboxImage> LoadAsync() =>
-            await (await engine(stopping)).GetImageAsync(Key, WarmUp, stopping);
     }
+
+    private async Task<SandboxImage> LoadAsync()
+    {
+        try
+        {
+            var image = await engine.GetImageAsync(Key, WarmUp, stopping);
+            health.Clear(LanguageEngine.Starting, Subject);
+            return image;
+        }
+        catch (Exception failure) when (!stopping.IsCancellationRequested)
+        {
+            LogFailure(logger, failure);
+            health.GiveUp(LanguageEngine.Starting, Subject, failure.Message);
+            throw new InvalidOperationException(
+                $"The {Subject} did not start: {failure.Message}",
+                failure
+            );
+        }
+    }
+
+    [LoggerMessage(7070, LogLevel.Error, "The C# compiler did not start. Its next use retries.")]
+    private static partial void LogFailure(ILogger logger, Exception failure);
 }

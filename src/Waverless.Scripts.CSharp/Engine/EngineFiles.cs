@@ -12,6 +12,15 @@ internal static class EngineFiles
     /// <summary>Identifies the content of the archive, for the keys of caches.</summary>
     public static string Hash => field ??= ComputeHash();
 
+    public static string GuestHash => field ??= HashLibrary(GuestName);
+
+    /// <summary>Identifies the content of an assembly that <see cref="ReadLibrary"/> returns.</summary>
+    public static string HashLibrary(string name)
+    {
+        using var stream = Open($"{name}.dll");
+        return Convert.ToHexStringLower(SHA256.HashData(stream));
+    }
+
     /// <summary>Reads a file of the archive, such as <c>native/icudt.dat</c>.</summary>
     public static byte[] Read(string path)
     {

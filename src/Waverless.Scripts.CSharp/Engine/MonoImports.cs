@@ -41,6 +41,11 @@ internal static class MonoImports
             "abort" or "exit" => static (sandbox, _) =>
                 throw SandboxImports.Abort(sandbox, "aborted"),
             "emscripten_force_exit" => Exit,
+            "mono_wasm_bind_js_import_ST" => static (_, _) =>
+                throw new GuestFaultException(
+                    InvocationStatus.Failed,
+                    "A script cannot use WebSockets or call JavaScript. Use HttpClient or a grant."
+                ),
             MonoModule.OverflowImport => static (_, _) =>
                 throw new GuestFaultException(
                     InvocationStatus.StackExhausted,

@@ -20,9 +20,6 @@ internal static class MonoModule
     /// <summary>Room for leaf functions, which use the stack without moving its pointer.</summary>
     private const int StackReserveBytes = 64 << 10;
 
-    /// <summary>Index of a global that does not exist, and marks an instruction to be replaced.</summary>
-    private const byte Marker = 0x7f;
-
     private const Opcode Load = (Opcode)0x28;
     private const Opcode IsZero = (Opcode)0x45;
     private const Opcode NotEqual = (Opcode)0x47;
@@ -32,16 +29,6 @@ internal static class MonoModule
 
     /// <summary>Identifies the runtime's files and settings, for the keys of images.</summary>
     public static string Key => $"{EngineFiles.Hash} {string.Join(' ', MonoRuntime.Switches)}";
-
-    /// <summary>The optimizer's test that a block which only jumps is not its own predecessor.</summary>
-    private static ReadOnlySpan<byte> JumpTest =>
-        [0x20, 2, 0x20, 6, 0x46, 0x0d, 0, 0x20, 3, 0x28, 2, 36, 0x20, 6];
-
-    /// <summary>
-    /// The test of the flag 128 before the instruction that defines a new string's instance.
-    /// </summary>
-    private static ReadOnlySpan<byte> SsaTest =>
-        [0x41, 0x80, 1, 0x71, 0x45, 0x04, 0x40, 0x20, 0, 0x41, 0xa7, 5];
 
     public static Task<SandboxEngine> LoadAsync(SandboxHost host, CancellationToken ct) =>
         host.LoadEngineAsync("mono", Patch(), MonoImports.Create(), ct);
@@ -82,15 +69,7 @@ internal static class MonoModule
                 .Op(Opcode.Return);
         }
 
-        // The optimizer forwards jumps to 'while (true) { }' until memory runs out. The changed test skips
-        // a block that is the target of its own jump.
-        var test = Find(bytes, JumpTest);
-        (bytes[test], bytes[test + 1]) = ((byte)Opcode.GlobalGet, Marker);
-        var jumpTarget = Follow(new(), local: 11, 36);
-
-        // In a method that is too large for SSA form, 'new string(...)' loses its last argument, because an
-        // instruction is omitted and its predecessor is changed in its place. A mask of 0 always emits it.
-        bytes[Find(bytes, SsaTest) + 2] = 0;
+        var fixes = TranslatorFixes.Apply(bytes, symbols);
 
         // The C stack lies above Mono's static data, which an overflow would overwrite without a trap.
         var checkedSet = new WasmWriter()
@@ -108,7 +87,7 @@ internal static class MonoModule
                 (opcode, operand) switch
                 {
                     (Opcode.GlobalSet, 0) => checkedSet,
-                    (Opcode.GlobalGet, Marker) => jumpTarget,
+                    (Opcode.GlobalGet, _) => fixes.GetValueOrDefault(operand),
                     (Opcode.Call, _) => wrappers.GetValueOrDefault(operand),
                     _ => null,
                 }
@@ -116,12 +95,7 @@ internal static class MonoModule
         return editor.Finish();
     }
 
-    private static int Find(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> pattern) =>
-        bytes.IndexOf(pattern) is >= 0 and var at && at == bytes.LastIndexOf(pattern)
-            ? at
-            : throw WrongVersion();
-
-    private static InvalidOperationException WrongVersion() =>
+    public static InvalidOperationException WrongVersion() =>
         new("The embedded Mono runtime is not the expected version.");
 
     private static Dictionary<string, int> ReadSymbols()
@@ -244,6 +218,15 @@ internal static class MonoModule
                 && truncations.IndexOf(opcode) is >= 0 and var kind
             )
             {
+                // The host converts to a byte or ushort by masking a signed integer.
+                if (
+                    code[(at + 8)..]
+                    is [0x41, 0, 0x0b, 0x41, 0xff, .. [1, 0x71, ..] or [0xff, 3, 0x71, ..]]
+                )
+                {
+                    kind &= ~1;
+                }
+
                 ReadOnlySpan<byte> saturating =
                 [
                     0x1a,

@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Waverless.Concurrency;
 using Waverless.Scripts.CSharp.Compiling;
 using Waverless.Scripts.CSharp.Engine;
 using Waverless.Scripts.Grants;
@@ -18,12 +20,20 @@ internal sealed class CSharpLanguage(SandboxHost host, IServiceProvider services
 
     public IReadOnlyList<string> EntryFiles { get; } = ["app.cs", "script.dll"];
 
+    public TimeSpan? SlowPreparationDelay => TimeSpan.FromSeconds(5);
+
     public async Task StartAsync(CancellationToken ct)
     {
         var engine = await MonoModule.LoadAsync(host, ct);
-        _compiler = new(host, _ => Task.FromResult(engine), ct);
+        var images = ScriptImages.LoadAsync(engine, ct);
+        _compiler ??= new(
+            engine,
+            services.GetRequiredService<BackgroundHealth>(),
+            services.GetRequiredService<ILogger<CSharpCompiler>>(),
+            ct
+        );
         _ = _compiler.WarmUpAsync();
-        _images = await ScriptImages.LoadAsync(engine, ct);
+        _images = await images;
     }
 
     public async Task<IPreparedScript> PrepareAsync(

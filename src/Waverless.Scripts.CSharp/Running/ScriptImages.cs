@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Security.Cryptography;
 using Waverless.Invocations;
 using Waverless.Scripts.CSharp.Compiling;
 using Waverless.Scripts.CSharp.Engine;
@@ -32,10 +31,9 @@ internal sealed class ScriptImages(SandboxImage engine)
 
     public static async Task<ScriptImages> LoadAsync(SandboxEngine engine, CancellationToken ct)
     {
-        var guest = EngineFiles.ReadLibrary(EngineFiles.GuestName);
-        var hash = Convert.ToHexStringLower(SHA256.HashData(guest.Content));
-        var key = $"scripts {MonoModule.Key} {hash} {FreeBytes} {string.Join(' ', Variables)}";
-        return new(await engine.GetImageAsync(key, sandbox => WarmUp(sandbox, guest), ct));
+        var key =
+            $"scripts {MonoModule.Key} {EngineFiles.GuestHash} {FreeBytes} {string.Join(' ', Variables)}";
+        return new(await engine.GetImageAsync(key, WarmUp, ct));
     }
 
     /// <summary>Takes the image from which the calls of a script start.</summary>
@@ -83,13 +81,15 @@ internal sealed class ScriptImages(SandboxImage engine)
                 or InvocationStatus.OutOfMemory
                 or InvocationStatus.StackExhausted;
 
-    private static byte[] WarmUp(Sandbox sandbox, EngineFile guest)
+    private static byte[] WarmUp(Sandbox sandbox)
     {
         var mono = new MonoRuntime(sandbox);
         mono.Receiver = (kind, _) =>
             kind == MessageKind.Ask ? new(0, Json: mono.Copy("null"u8)) : default;
         mono.Boot(
-            EngineFiles.ReadFolder("framework").Append(guest),
+            EngineFiles
+                .ReadFolder("framework")
+                .Append(EngineFiles.ReadLibrary(EngineFiles.GuestName)),
             Variables,
             EngineFiles.Read("native/icudt.dat")
         );

@@ -9,13 +9,14 @@ internal sealed class BoundFunction
 {
     private readonly Type? _input;
     private readonly Type? _result;
+    private readonly bool _isSubtype;
     private readonly bool _isOptional;
     private readonly bool _acceptsNull;
     private readonly object? _default;
     private readonly Func<object?, object?> _call;
     private readonly Func<object?, object?>? _getResult;
 
-    public BoundFunction(MethodInfo method)
+    public BoundFunction(MethodInfo method, bool isValidated)
     {
         if (
             method.GetParameters().SingleOrDefault(one => !IsProvided(one.ParameterType)) is
@@ -27,6 +28,7 @@ internal sealed class BoundFunction
             _isOptional = input.HasDefaultValue || nullability == NullabilityState.Nullable;
             _acceptsNull = _isOptional || nullability == NullabilityState.Unknown;
             _default = input.HasDefaultValue ? DefaultOf(input) : null;
+            Validator = isValidated ? new(input) : null;
         }
 
         var returned = method.ReturnType;
@@ -55,10 +57,15 @@ internal sealed class BoundFunction
                 }
             );
         }
+
+        _isSubtype = _result is not null && ScriptJson.HasPolymorphicBase(_result);
     }
 
     /// <summary>Whether <see cref="Call"/> returns a task.</summary>
     public bool IsAsync { get; }
+
+    /// <summary>Null if the input cannot have validation attributes.</summary>
+    public InputValidator? Validator { get; }
 
     public IEnumerable<Type> JsonTypes => new[] { _input, _result }.OfType<Type>();
 
@@ -126,7 +133,7 @@ internal sealed class BoundFunction
             returned = _getResult?.Invoke(task);
         }
 
-        return _result is null ? [] : ScriptJson.Write(returned, _result);
+        return _result is null ? [] : ScriptJson.Write(returned, _result, _isSubtype);
     }
 
     private static bool IsProvided(Type type) =>

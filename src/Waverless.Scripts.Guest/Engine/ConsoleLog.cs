@@ -19,6 +19,24 @@ internal sealed class ConsoleLog(int level) : TextWriter
     {
         Console.SetOut(Information);
         Console.SetError(Warning);
+
+        // Trace and Debug would write to a system log, and abort Mono at a failed assertion.
+        var provider = Mono.CoreType("System.Diagnostics.DebugProvider");
+        provider
+            .GetField("s_WriteCore", Mono.Declared)!
+            .SetValue(null, new Action<string>(Information.Write));
+        provider
+            .GetField("s_FailCore", Mono.Declared)!
+            .SetValue(
+                null,
+                new Action<string, string?, string?, string>(
+                    (_, message, detail, _) =>
+                        FunctionCall.Fail(
+                            FailureKind.Exception,
+                            $"An assertion has failed. {message} {detail}".Trim()
+                        )
+                )
+            );
     }
 
     public static void FlushAll()

@@ -23,6 +23,10 @@ internal static unsafe class Entry
         {
             case Command.Boot:
                 Redirects.Install();
+                Cultures.Install();
+                Calendars.Install();
+                ChineseSorting.Install();
+                TimeZones.Install();
                 Scheduler.Install();
                 ConsoleLog.Install();
                 WarmUp.Run();

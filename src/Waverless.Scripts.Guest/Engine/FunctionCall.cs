@@ -85,7 +85,10 @@ internal sealed class FunctionCall(BoundFunction function)
     public void Start(ReadOnlySpan<byte> payload, bool isBinary)
     {
         ScriptLoader.Initialize();
-        if (function.ReadInput(payload, isBinary, out var input) is { } mismatch)
+        var mismatch =
+            function.ReadInput(payload, isBinary, out var input)
+            ?? function.Validator?.Check(input);
+        if (mismatch is not null)
         {
             Fail(FailureKind.BadPayload, mismatch);
             return;

@@ -50,6 +50,13 @@ internal static unsafe class Mono
     public static ReadOnlySpan<byte> Text(int address) =>
         MemoryMarshal.CreateReadOnlySpanFromNullTerminated((byte*)address);
 
+    /// <summary>Reads a field that can be private.</summary>
+    public static object? GetField(this object owner, string name) =>
+        owner.GetType().GetField(name, Declared)!.GetValue(owner);
+
+    public static void SetField(this object owner, string name, object? value) =>
+        owner.GetType().GetField(name, Declared)!.SetValue(owner, value);
+
     /// <summary>Returns a type of the core library, which can be internal.</summary>
     public static Type CoreType(string name) =>
         typeof(object).Assembly.GetType(name, throwOnError: true)!;

@@ -87,6 +87,9 @@ internal static class MonoPatch
     /// </summary>
     public const int GuardBit = 1 << 30;
 
+    /// <summary>A bit beside the guard that stays set, and turns off the optimizer's SSA form.</summary>
+    public const int ScriptBit = 1 << 29;
+
     /// <summary>Address of the one guarded method that may be translated. Mono leaves it unused.</summary>
     public const int PermitAddress = 512;
 

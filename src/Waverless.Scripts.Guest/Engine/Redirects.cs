@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Reflection;
 
 namespace Waverless.Scripts.Engine;
@@ -20,25 +19,37 @@ internal static class Redirects
         Replace(typeof(Environment), nameof(Environment.FailFast), FailFastWithCause);
 
         Replace(typeof(HttpClientHandler), "SendAsync", SendAsync);
-
-        Replace(Mono.CoreType("System.Globalization.CultureData"), "JSInitLocaleInfo", SkipNames);
-        foreach (var name in (string[])["get_EnglishName", "get_NativeName", "get_DisplayName"])
-        {
-            Replace(typeof(CultureInfo), name, GetName);
-            Replace(typeof(RegionInfo), name, GetName);
-        }
     }
 
     /// <summary>
     /// Replaces a method with a static method, whose first parameter receives the instance.
     /// </summary>
-    public static void Replace(Type type, string name, Delegate replacement)
+    public static void Replace(Type type, string name, Delegate replacement) =>
+        Find(type, name, replacement.Method).Redirect(MonoMethod.Of(replacement.Method));
+
+    /// <summary>
+    /// Replaces a method without exception handlers, and moves its code to a placeholder with the
+    /// parameters of the replacement.
+    /// </summary>
+    public static void Wrap(Type type, string name, Delegate replacement, Delegate placeholder)
     {
-        var count = replacement.Method.GetParameters().Length;
-        var method = type.GetMember(name, Mono.Declared)
+        MonoMethod.Of(placeholder.Method).Redirect(Find(type, name, replacement.Method));
+        Replace(type, name, replacement);
+    }
+
+    private static MonoMethod Find(Type type, string name, MethodInfo replacement)
+    {
+        var parameters = replacement.GetParameters();
+        var methods = type.GetMember(name, Mono.Declared)
             .Cast<MethodBase>()
-            .Single(one => one.GetParameters().Length + (one.IsStatic ? 0 : 1) == count);
-        MonoMethod.Of(method).Redirect(MonoMethod.Of(replacement.Method));
+            .Where(one => one.GetParameters().Length + (one.IsStatic ? 0 : 1) == parameters.Length)
+            .ToList();
+        return MonoMethod.Of(
+            methods.Single(one =>
+                methods.Count == 1
+                || one.GetParameters()[^1].ParameterType == parameters[^1].ParameterType
+            )
+        );
     }
 
     private static void WaitForever(nint monitor) =>
@@ -69,11 +80,4 @@ internal static class Redirects
         new HttpMessageInvoker(
             new ScriptHttpHandler { AllowAutoRedirect = handler.AllowAutoRedirect }
         ).SendAsync(request, ct);
-
-    private static void SkipNames(object culture) { }
-
-    private static string GetName(object culture) =>
-        throw new PlatformNotSupportedException(
-            "The sandbox has no display names of languages and countries. Use the Name property."
-        );
 }

@@ -31,7 +31,12 @@ internal static class ScriptJson
     public static object? Read(ReadOnlySpan<byte> json, Type type) =>
         CodecOf(type).Read<object>(json);
 
-    public static byte[] Write(object? value, Type type)
+    public static bool HasPolymorphicBase(Type type) =>
+        Array.Exists(type.GetInterfaces(), IsPolymorphic)
+        || (type.BaseType is { } parent && (IsPolymorphic(parent) || HasPolymorphicBase(parent)));
+
+    /// <summary>Writes a value, with its discriminator if the receiver may expect a base type.</summary>
+    public static byte[] Write(object? value, Type type, bool isSubtype = false)
     {
         // The class of a query depends on its source, so only the contract of the interface is prepared.
         if (
@@ -43,7 +48,8 @@ internal static class ScriptJson
             type = actual.GetInterface(typeof(IEnumerable<>).Name) ?? type;
         }
 
-        var json = CodecOf(type).Write(value);
+        var codec = CodecOf(type);
+        var json = isSubtype ? codec.WritePayload(value, isDeclared: true) : codec.Write(value);
 
         // The serializer writes the replacement character for half of a surrogate pair.
         if (json.AsSpan().IndexOf(@"\uFFFD"u8) >= 0)
@@ -58,6 +64,10 @@ internal static class ScriptJson
         Codecs.TryGetValue(type, out var codec)
             ? codec
             : Codecs[type] = JsonCodec.Of(Options.GetTypeInfo(type));
+
+    private static bool IsPolymorphic(Type type) =>
+        ScriptLoader.IsOwn(type)
+        && type.IsDefined(typeof(JsonDerivedTypeAttribute), inherit: false);
 
     private static JsonSerializerOptions CreateOptions()
     {

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Scripts.CSharp.Engine;
 using Waverless.Scripts.Languages;
 using Waverless.Scripts.Sandboxes;
@@ -12,11 +13,24 @@ public sealed class CompilerFixture : IAsyncLifetime
 
     internal SandboxHost Sandboxes => Host.Services.GetRequiredService<SandboxHost>();
 
-    private CSharpCompiler Compiler =>
-        field ??= new(Sandboxes, ct => MonoModule.LoadAsync(Sandboxes, ct));
+    internal SandboxEngine Engine { get; private set; } = null!;
 
-    public async ValueTask InitializeAsync() =>
+    private CSharpCompiler Compiler => field ??= new(Engine, new(), NullLogger.Instance);
+
+    public async ValueTask InitializeAsync()
+    {
         Host = await ScriptTestHost.StartAsync(scripts => scripts.AddCSharp());
+        Engine = await MonoModule.LoadAsync(Sandboxes, TestContext.Current.CancellationToken);
+    }
+
+    /// <summary>Returns an engine that has only a memory, so that no compiler can start in it.</summary>
+    internal Task<SandboxEngine> LoadEmptyEngineAsync() =>
+        Sandboxes.LoadEngineAsync(
+            "empty",
+            (byte[])[0, .. "asm"u8, 1, 0, 0, 0, 5, 3, 1, 0, 1, 7, 10, 1, 6, .. "memory"u8, 2, 0],
+            new(),
+            TestContext.Current.CancellationToken
+        );
 
     public ValueTask DisposeAsync() => Host.DisposeAsync();
 

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Waverless.Concurrency;
 using static Waverless.Scripts.CSharp.Compiling.CompilerFixture;
 
 namespace Waverless.Scripts.CSharp.Compiling;
@@ -139,20 +141,75 @@ public sealed class SourceTests(CompilerFixture compiler)
     }
 
     [Fact]
+    public async Task A_compiler_that_did_not_start_counts_as_failing_until_it_starts()
+    {
+        var (health, ct) = (new BackgroundHealth(), TestContext.Current.CancellationToken);
+        var empty = await compiler.LoadEmptyEngineAsync();
+
+        await new CSharpCompiler(empty, health, NullLogger.Instance, ct).WarmUpAsync();
+        Assert.StartsWith("Starting the C# compiler failed", Assert.Single(health.Failing).Text);
+
+        await new CSharpCompiler(compiler.Engine, health, NullLogger.Instance, ct).WarmUpAsync();
+        Assert.Empty(health.Failing);
+    }
+
+    [Fact]
+    public async Task Attributes_of_source_generators_are_rejected_with_their_place()
+    {
+        const string Source = """
+            public partial class A {
+            [System.Runtime.InteropServices.LibraryImport("c")] static partial void F();
+            [System.Text.RegularExpressions.GeneratedRegex("a")] static object? G() => null; }
+            """;
+
+        var error = await compiler.RejectAsync(Script.CSharp(Source));
+
+        Assert.Contains(
+            "app.cs:2:2: LibraryImportAttribute needs a source generator",
+            error.Message
+        );
+        Assert.Contains("app.cs:3:2: [GeneratedRegex] needs a partial member", error.Message);
+    }
+
+    [Fact]
+    public async Task Attributes_of_other_serializers_are_rejected_if_the_JSON_would_differ()
+    {
+        const string Source = """
+            using System.Runtime.Serialization;
+            public class A { public void F(List<B<int>[]> input) { } }
+            public class B<T> { public B<B<T>>? Next; [DataMember(Name = "kind")] public Kind Kind;
+            [IgnoreDataMember] public int Secret;
+            [DataMember(Name = "unit_price")] public int UnitPrice;
+            [IgnoreDataMember, System.Text.Json.Serialization.JsonIgnore] public C? Hidden; }
+            public class C { [IgnoreDataMember] public int Other; }
+            public enum Kind { [EnumMember(Value = "on_hold")] OnHold }
+            """;
+
+        var error = await compiler.RejectAsync(Script.CSharp(Source));
+
+        Assert.Equal(
+            [(4, 2), (5, 2), (8, 21)],
+            error.Diagnostics.Select(one => (one.Line, one.Column))
+        );
+        Assert.Contains("Add [JsonPropertyName]", error.Message);
+    }
+
+    [Fact]
     public async Task A_cached_script_needs_no_compiler_unless_its_grants_change()
     {
         var (script, ct) = (Method("return a;"), TestContext.Current.CancellationToken);
         var first = await compiler.CompileAsync(script);
         var restarted = new CSharpCompiler(
-            compiler.Sandboxes,
-            _ => throw new NotSupportedException(),
+            await compiler.LoadEmptyEngineAsync(),
+            new(),
+            NullLogger.Instance,
             ct
         );
 
         var second = await restarted.CompileAsync(Prepare(script), "", TimeSpan.Zero, ct);
 
         Assert.Equal(first.Assemblies[0].Image, second.Assemblies[0].Image);
-        await Assert.ThrowsAsync<NotSupportedException>(() =>
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
             restarted.CompileAsync(Prepare(script), "class Other;", TimeSpan.Zero, ct)
         );
     }

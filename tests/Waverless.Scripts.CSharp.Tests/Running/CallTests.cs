@@ -11,6 +11,7 @@ public sealed class CallTests(RulesFixture rules)
     [Theory]
     [InlineData(nameof(Oracle.Numbers))]
     [InlineData(nameof(Oracle.Casts))]
+    [InlineData(nameof(Oracle.Copies))]
     [InlineData(nameof(Oracle.Queries))]
     [InlineData(nameof(Oracle.Text))]
     [InlineData(nameof(Oracle.Exceptions))]
@@ -44,6 +45,8 @@ public sealed class CallTests(RulesFixture rules)
     [InlineData("product", """{"item1":2,"Item2":3}""", "6")]
     [InlineData("square", "100000000001", "10000000000200000000001")]
     [InlineData("fail", "\"string\"", "\"aaaaaa\"")]
+    [InlineData("order", """[{"sku":"a","count":2}]""", "2")]
+    [InlineData("pay", null, """{"$type":"card"}""")]
     [InlineData("csv", null, "a,b")]
     [InlineData("poll", null, "7")]
     [InlineData("format", "\"de-DE\"", "\"1.234,50\"")]
@@ -62,6 +65,14 @@ public sealed class CallTests(RulesFixture rules)
     [InlineData("echo", """{"name":"a","day":"someday"}""", "$.day")]
     [InlineData("product", """{"count":2,"price":3}""", "use a record")]
     [InlineData("instance", "1.5", "Int32")]
+    [InlineData("order", "[]", "parts: The field parts must be")]
+    [InlineData("order", """[{"count":1}]""", "[0].sku field is required")]
+    [InlineData(
+        "order",
+        """[{"sku":"a","count":1},{"sku":"b"}]""",
+        "[1].count must be between 1 and 9"
+    )]
+    [InlineData("order", """[{"sku":"old","count":1}]""", "[0]: Sold out.")]
     public async Task Input_that_does_not_fit_is_a_bad_payload(
         string function,
         string? input,
@@ -112,6 +123,7 @@ public sealed class CallTests(RulesFixture rules)
         await Host.CallAsync("rules/print");
 
         Assert.Contains(Host.Lines, line => line.Contains("one 2"));
+        Assert.Contains(Host.Lines, line => line.Contains("traced"));
         Assert.Contains(Host.Lines, line => line.Contains("no line end"));
     }
 

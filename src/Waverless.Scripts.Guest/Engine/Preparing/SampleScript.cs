@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using System.Net.Http.Json;
 using System.Numerics;
@@ -275,7 +276,11 @@ internal static class SampleScript
 
     internal readonly record struct Point(double X, double Y);
 
-    internal sealed record Line(string Sku, int Count, decimal Price);
+    internal sealed record Line(
+        [Required, StringLength(9)] string Sku,
+        [Range(0, 99)] int Count,
+        [Range(0, 99.9)] decimal Price
+    );
 
     internal sealed record Order(
         Guid Id,

@@ -26,7 +26,7 @@ internal static class ScriptLoader
             new MemoryStream(image),
             symbols.Length > 0 ? new MemoryStream(symbols) : null
         );
-        Mono.At(CallGraph.ImageOf(assembly)) |= MonoPatch.GuardBit;
+        Mono.At(CallGraph.ImageOf(assembly)) |= MonoPatch.GuardBit | MonoPatch.ScriptBit;
         Assemblies.Add(assembly);
     }
 
@@ -44,7 +44,9 @@ internal static class ScriptLoader
 
     public static void Bind(IEnumerable<MethodInfo> methods, Preparation preparation)
     {
-        Functions = [.. methods.Select(method => new BoundFunction(method))];
+        // The warm-up loads no assembly.
+        var isValidated = Assemblies is [] || Assemblies.Exists(InputValidator.IsUsedBy);
+        Functions = [.. methods.Select(method => new BoundFunction(method, isValidated))];
         if (preparation == Preparation.Load)
         {
             return;
@@ -60,6 +62,11 @@ internal static class ScriptLoader
         }
 
         graph.Contracts?.Create();
+        foreach (var function in graph.Contracts is null ? [] : Functions)
+        {
+            function.Validator?.Prepare();
+        }
+
         graph.Translate();
         graph.Release();
     }

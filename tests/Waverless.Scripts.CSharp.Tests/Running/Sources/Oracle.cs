@@ -125,8 +125,49 @@ public static class Oracle
             3e9,
             300.7,
         }.Select(real =>
-            $"{(int)real} {(uint)real} {(long)real} {(ulong)real} {(int)(float)real} {(long)(float)real}"
+            $"{(int)real} {(uint)real} {(long)real} {(ulong)real} {(int)(float)real} {(long)(float)real} "
+            + $"{(byte)real} {(ushort)real} {(byte)(float)real} {(int)(char)(float)real}"
         );
+
+    public static object Copies(int seed)
+    {
+        int? number = seed;
+        return new object[] { Overwrite(), Leave(), number.GetType().Name };
+
+        static T Opaque<T>(T value) => value;
+
+        static int Overwrite()
+        {
+            var first = Opaque(25);
+            var second = Opaque(23);
+            second = first;
+            if (Opaque(false))
+            {
+                second = 1;
+            }
+
+            return Opaque(first) + Opaque(second);
+        }
+
+        static int Leave()
+        {
+            var value = Opaque(85);
+            do
+            {
+                try
+                {
+                    int.Parse("x");
+                }
+                catch when (Opaque(true))
+                {
+                    break;
+                }
+
+                value = 6;
+            } while (false);
+            return value;
+        }
+    }
 
     public static object Queries(int seed)
     {

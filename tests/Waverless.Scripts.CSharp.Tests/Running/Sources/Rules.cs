@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.CompilerServices;
@@ -23,6 +24,8 @@ public sealed class Shapes(ScriptContext context)
 
     public static int Product((int Count, int Price) line) => line.Count * line.Price;
 
+    public static int Order([MinLength(1)] Part[] parts) => parts[0].Count;
+
     public static object Unawaited(string place) =>
         place switch
         {
@@ -32,6 +35,8 @@ public sealed class Shapes(ScriptContext context)
         };
 
     public static object Square(System.Numerics.BigInteger number) => number * number;
+
+    public static Card Pay() => new();
 
     public static object Tuple() => (1, "a");
 
@@ -70,6 +75,55 @@ public sealed class Item
     public required string Name { get; init; }
 
     public DayOfWeek Day { get; init; }
+}
+
+[System.Text.Json.Serialization.JsonDerivedType(typeof(Card), "card")]
+public class Payment;
+
+public sealed class Card : Payment;
+
+public sealed class Part : IValidatableObject
+{
+    [Range(1, 9)]
+    public int Count;
+
+    [Required]
+    public string? Sku { get; init; }
+
+    public IEnumerable<ValidationResult> Validate(ValidationContext context) =>
+        Sku == "old" ? [new("Sold out.")] : [];
+}
+
+public static partial class Locales
+{
+    [GeneratedRegex("i", RegexOptions.IgnoreCase, "az-Latn-AZ")]
+    private static partial Regex Turkic { get; }
+
+    [GeneratedRegex("i", RegexOptions.IgnoreCase)]
+    private static partial Regex Invariant { get; }
+
+    public static string Cases()
+    {
+        var text = Turkic.Replace("Iİ", "-") + CultureInfo.CurrentCulture.Name;
+        CultureInfo.CurrentCulture = new("tr-TR");
+        return $"{text} {Invariant.Replace("Iİ", "-")}";
+    }
+
+    public static string Describe(string name)
+    {
+        var culture = new CultureInfo(name);
+        var (dates, day) = (culture.DateTimeFormat, new DateTime(2024, 3, 5));
+        return $"{CultureInfo.CreateSpecificCulture(name)} {culture.NumberFormat.CurrencySymbol} "
+            + $"{dates.FirstDayOfWeek} {dates.CalendarWeekRule} "
+            + string.Format(culture, "{0:d} {0:MMMM}", day);
+    }
+
+    public static double Jump(string[] zoneAndTime)
+    {
+        var zone = TimeZoneInfo.FindSystemTimeZoneById(zoneAndTime[0]);
+        var time = DateTimeOffset.Parse(zoneAndTime[1]);
+        return (zone.GetUtcOffset(time) - zone.GetUtcOffset(time.AddSeconds(-1))).TotalHours;
+    }
 }
 
 public static class State
@@ -113,6 +167,7 @@ public static class State
     {
         Console.Write("one ");
         Console.WriteLine(2);
+        Trace.WriteLine("traced");
         Console.Write("no line end");
     }
 
@@ -189,6 +244,20 @@ public static class Faults
                 return new CultureInfo("xx-YY").Name;
             case "name":
                 return new CultureInfo("de-DE").EnglishName;
+            case "country":
+                return CultureInfo.CreateSpecificCulture("es-AR").Name;
+            case "currency":
+                return new RegionInfo("DE").CurrencyEnglishName;
+            case "pinyin":
+                return StringComparer.Create(new("zh-CN"), false).Compare("中", "啊");
+            case "strokes":
+                CultureInfo.CurrentCulture = new("zh-TW");
+                return new[] { "中", "啊" }.Min();
+            case "assert":
+                Trace.Assert(false, "stop");
+                break;
+            case "javascript":
+                return System.Runtime.InteropServices.JavaScript.JSHost.GlobalThis;
             case "zone":
                 return TimeZoneInfo.FindSystemTimeZoneById("Mars/Olympus").Id;
             case "regex":
@@ -203,7 +272,7 @@ public static class Faults
             case "divide":
                 return 1 / how.IndexOf('d');
             case "string":
-                // This method is so large that Mono optimizes it without SSA form.
+                // Unchanged Mono loses the second argument without SSA form.
                 return new string('a', how.Length);
             case "nan":
                 return double.NaN;
