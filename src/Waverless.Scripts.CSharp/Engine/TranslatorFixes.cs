@@ -37,6 +37,10 @@ internal static class TranslatorFixes
     private static ReadOnlySpan<byte> OptionTest =>
         [0x20, 1, 0x41, 0x80, 1, 0x71, 0x45, 0x04, 0x40, 0x20, 4, 0x20, 5, 0x41, 0x80, 1];
 
+    /// <summary>The test of the flag 64 that skips the combining of instructions.</summary>
+    private static ReadOnlySpan<byte> CombineTest =>
+        [0x41, 0xc0, 0, 0x71, 0x0d, 0, 0x41, 0, 0x21, 17];
+
     /// <summary>Changes the module, and returns the code for each <c>global.get</c> of a marker.</summary>
     public static Dictionary<int, WasmWriter> Apply(byte[] module, Dictionary<string, int> symbols)
     {
@@ -66,6 +70,10 @@ internal static class TranslatorFixes
         MonoModule.Follow(options, local: 4, 0, 8, 36, 0).Const(MonoPatch.ScriptBit).Op(And);
         MonoModule.Follow(options, local: 4, 0, 20).Const(MonoPatch.WrapperBits).Op(And);
         options.Op(Or).Op(Select);
+
+        // Without SSA form, combining instructions turns 'sum += step; step = 1;' into 'sum += 1'. The mask
+        // gains the flag 128, which such methods have.
+        module[Find(module, CombineTest) + 2] = 1;
 
         // GetType() of a value becomes its declared type, which is wrong for a nullable value.
         ReplaceFirst(BoxTest)

@@ -132,7 +132,7 @@ public static class Oracle
     public static object Copies(int seed)
     {
         int? number = seed;
-        return new object[] { Overwrite(), Leave(), number.GetType().Name };
+        return new object[] { Overwrite(), Leave(), Add(10, 5), number.GetType().Name };
 
         static T Opaque<T>(T value) => value;
 
@@ -147,6 +147,17 @@ public static class Oracle
             }
 
             return Opaque(first) + Opaque(second);
+        }
+
+        static int Add(int sum, int step)
+        {
+            while (sum < 15)
+            {
+                sum += step;
+                step = 7;
+            }
+
+            return sum;
         }
 
         static int Leave()
