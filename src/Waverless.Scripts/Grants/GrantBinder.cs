@@ -286,10 +286,7 @@ internal sealed class GrantBinder(IServiceProvider services, IServiceCollection 
         var open = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
         if (open == typeof(Task<>) || open == typeof(ValueTask<>))
         {
-            unwrap = typeof(GrantBinder)
-                .GetMethod(nameof(AwaitResultAsync), BindingFlags.NonPublic | BindingFlags.Static)!
-                .MakeGenericMethod(type.GenericTypeArguments)
-                .CreateDelegate<Func<object?, ValueTask<object?>>>();
+            unwrap = AwaitResult(type, isValueTask: open == typeof(ValueTask<>));
             return type.GenericTypeArguments[0];
         }
 
@@ -298,8 +295,24 @@ internal sealed class GrantBinder(IServiceProvider services, IServiceCollection 
         return isTask ? typeof(void) : type;
     }
 
-    private static async ValueTask<object?> AwaitResultAsync<T>(object? task) =>
-        task is ValueTask<T> value ? await value : await (Task<T>)task!;
+    // Uses no generic method, because a native host has no code for one with a value type.
+    private static Func<object?, ValueTask<object?>> AwaitResult(Type type, bool isValueTask)
+    {
+        static MethodInfo Close(Type closed, MethodInfo? open) =>
+            (MethodInfo)closed.GetMemberWithSameMetadataDefinitionAs(open!);
+
+        var asTask = isValueTask ? Close(type, typeof(ValueTask<>).GetMethod("AsTask")) : null;
+        var getResult = Close(
+            asTask?.ReturnType ?? type,
+            typeof(Task<>).GetProperty("Result")!.GetMethod
+        );
+        return async returned =>
+        {
+            var task = (Task)(asTask?.Invoke(returned, null) ?? returned!);
+            await task;
+            return getResult.Invoke(task, null);
+        };
+    }
 
     private static async ValueTask<object?> AwaitAsync(object? task)
     {

@@ -22,7 +22,9 @@ internal sealed class GrantJson
         {
             TypeInfoResolver = JsonTypeInfoResolver.Combine(
                 host.TypeInfoResolver,
-                new DefaultJsonTypeInfoResolver()
+                JsonSerializer.IsReflectionEnabledByDefault
+                    ? new DefaultJsonTypeInfoResolver()
+                    : new TrimmedJsonResolver()
             ),
             IncludeFields = true,
             WriteIndented = false,
