@@ -2,7 +2,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
 using Waverless.Runtime;
 
@@ -150,21 +149,19 @@ public sealed class GuestPathTests
     }
 
     [Fact]
-    public void A_method_without_call_is_rejected_in_an_upload_and_stays_closed_in_a_stored_app()
+    [ExpectsLog(LogId.DeployedWithWarning)]
+    public async Task A_method_without_call_stays_closed_and_its_deployment_warns()
     {
-        var zip = Zip.Of(
-            ("app.yaml", "fns: {web: {http.get: {answer: cgi}, rpc: }}"),
-            ("app.wasm", "")
+        await using var node = await WebNode.StartAsync(_ => { });
+
+        using var upload = await node.Client.UploadAsync(
+            "fns: {web: {http.get: {answer: cgi}, rpc: }}",
+            "command"
         );
 
-        var rejection = Assert.Throws<ManifestException>(() =>
-            AppPackageReader.FromZip(zip, "app")
-        );
-        var stored = AppPackageReader.FromZip(zip, "app", limits: null, isRestored: true);
-
-        Assert.Matches("no request starts.*call: indirect", rejection.Message);
-        Assert.Empty(Assert.Single(stored.Manifest.Functions).Http);
-        Assert.Matches("no request starts", Assert.Single(stored.Warnings));
+        Assert.True(upload.IsSuccessStatusCode);
+        Assert.Matches("no request starts", await upload.Content.ReadAsStringAsync());
+        Assert.Equal("404", await node.Client.AskAsync("GET /app/web"));
     }
 
     [Fact]

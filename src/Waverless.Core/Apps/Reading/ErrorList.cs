@@ -29,7 +29,16 @@ internal sealed class ErrorList(string file)
         {
             Add(at, message, expected);
         }
-        else if (_warnings.Count < CountMax)
+        else
+        {
+            AddWarning(at, message, expected);
+        }
+    }
+
+    /// <summary>Reports a setting without effect that a released version accepted in new apps.</summary>
+    public void AddWarning(YamlNode at, string message, string expected)
+    {
+        if (_warnings.Count < CountMax)
         {
             _warnings.Add(new ManifestError(file, at.Line, at.Column, message, expected));
         }

@@ -50,12 +50,11 @@ internal static class HttpReader
             {
                 context.Errors.Add(entry.Key, $"{what} has no 'call'", Expected);
             }
-            else if (!context.Errors.HasErrors)
+            else
             {
-                // Other errors, such as a misspelled 'call', come first. A stored app gets no trigger,
-                // which would expose a function that was unreachable in 1.0.0.
+                // A trigger would expose a function that was unreachable in 1.0.0.
                 var reason = $"{what} has no 'call', so no request starts the function";
-                context.Errors.AddIneffective(entry.Key, reason, Expected);
+                context.Errors.AddWarning(entry.Key, reason, Expected);
             }
 
             return null;
