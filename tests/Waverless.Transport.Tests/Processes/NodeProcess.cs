@@ -37,7 +37,19 @@ internal sealed class NodeProcess : IDisposable
         await _process.WaitForExitAsync();
     }
 
-    /// <summary>Sends a signal that suspends or resumes the process.</summary>
+    /// <summary>Suspends the process until it gets the signal CONT.</summary>
+    public async Task FreezeAsync()
+    {
+        await SignalAsync("STOP");
+
+        // On Linux, the other threads run on until one thread has received the signal.
+        await Eventually.HoldsAsync(() =>
+            !OperatingSystem.IsLinux()
+            || File.ReadAllText($"/proc/{_process.Id}/stat")
+                .Contains(") T ", StringComparison.Ordinal)
+        );
+    }
+
     public async Task SignalAsync(string signal)
     {
         using var kill = Process.Start("kill", [$"-{signal}", $"{_process.Id}"]);

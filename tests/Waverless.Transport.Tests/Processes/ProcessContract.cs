@@ -81,7 +81,7 @@ public abstract class ProcessContract : IAsyncLifetime
         var (process, two) = await StartAsync();
         await UntilRespondingAsync(two);
         var waiting = AskAsync(two, Waiting);
-        await process.SignalAsync("STOP");
+        await process.FreezeAsync();
         var timed = AskAsync(two, Echo, TimeSpan.FromMilliseconds(100));
         using (var reply = await timed.WaitAsync(Patience))
         {
@@ -108,7 +108,7 @@ public abstract class ProcessContract : IAsyncLifetime
         await UntilRespondingAsync(two);
         var stream = await _one.ConnectAsync(two, 3, default);
         await stream.Output.WriteAsync(new byte[100_000]);
-        await process.SignalAsync("STOP");
+        await process.FreezeAsync();
         await stream.DisposeAsync().AsTask().WaitAsync(Patience);
         await _one.DisposeAsync().AsTask().WaitAsync(Patience);
     }
