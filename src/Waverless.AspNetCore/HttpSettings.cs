@@ -2,6 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Hosting;
 
 namespace Waverless.AspNetCore;
@@ -20,7 +21,10 @@ internal static class HttpSettings
         Action<WaverlessHttpOptions>? configure
     )
     {
-        var options = new WaverlessHttpOptions();
+        var options = new WaverlessHttpOptions
+        {
+            StrictBinding = services.GetService<Behaviors>()?.StrictBinding == true,
+        };
         services.GetService<IConfiguration>()?.GetSection(Section).Bind(options);
         configure?.Invoke(options);
         ApplyNodeLimits(options, services.GetService<IOptions<WaverlessOptions>>()?.Value);

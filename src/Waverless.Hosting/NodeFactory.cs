@@ -6,6 +6,7 @@ using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Leases;
 using Waverless.Cluster.Views;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Entities.Maintenance;
@@ -86,6 +87,7 @@ internal static class NodeFactory
                 Settings = new NodeSettings
                 {
                     NodeId = cluster?.Self.Value ?? 1,
+                    Behaviors = services.GetRequiredService<Behaviors>(),
                     BacklogSoftMax = options.BacklogMax,
                     BacklogPerKeyMax = options.BacklogPerKeyMax,
                     // Functions copy their payloads, for example into strings of twice the size.

@@ -280,6 +280,15 @@ public static class WaverlessBuilderExtensions
         return builder;
     }
 
+    /// <summary>Selects the defaults of a version. See <see cref="WaverlessOptions.Defaults"/>.</summary>
+    /// <param name="builder">The node's builder.</param>
+    /// <param name="version"><c>1.2</c>. With another value, the host does not start.</param>
+    public static IWaverlessBuilder UseDefaults(this IWaverlessBuilder builder, string version)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(version);
+        return builder.Configure(options => options.Defaults = version);
+    }
+
     /// <summary>
     /// Keeps all data in memory, for tests and experiments. The data is lost when the process ends.
     /// </summary>

@@ -18,6 +18,16 @@ public sealed class WaverlessOptions
     internal const string DataFolderDefault = "waverless-data";
 
     /// <summary>
+    /// Version whose defaults apply. Set <c>1.2</c> in new applications. It selects safer behaviors that
+    /// programs for earlier versions could notice (see docs/guides/upgrade.md).
+    /// </summary>
+    /// <value>Default: null, the behavior of earlier versions.</value>
+    public string? Defaults { get; set; }
+
+    /// <summary>Single behaviors that override <see cref="Defaults"/>.</summary>
+    public WaverlessCompatibilityOptions Compatibility { get; set; } = new();
+
+    /// <summary>
     /// Folder for data, deployed packages and compiled code. A relative path starts at the host's
     /// content root. If null, everything is kept in memory and is lost when the process ends.
     /// </summary>
@@ -309,10 +319,16 @@ public sealed class WaverlessOptions
     /// </summary>
     internal IReadOnlyList<(string Found, string Meant)> Misspelled { get; private set; } = [];
 
+    /// <summary>Names of the compatibility options in the configuration.</summary>
+    internal HashSet<string> CompatibilityKeys { get; } = [];
+
     /// <summary>Reads the settings from a section of the configuration.</summary>
     internal void Read(IConfiguration section)
     {
         Misspelled = [.. MisspelledSettings.Find(section)];
+        CompatibilityKeys.UnionWith(
+            section.GetSection(nameof(Compatibility)).GetChildren().Select(one => one.Key)
+        );
         section.Bind(this);
         Packages = Read(section.GetSection(nameof(Packages)), Packages);
         var nodes = section.GetSection(NodesSection);

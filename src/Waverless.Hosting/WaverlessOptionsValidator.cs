@@ -29,7 +29,7 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
 
     public ValidateOptionsResult Validate(string? name, WaverlessOptions options)
     {
-        var defects = new List<string>();
+        var defects = BehaviorSettings.Validate(options).ToList();
         Check(defects, nameof(options.AttemptsMax), options.AttemptsMax, 100);
         Check(defects, nameof(options.GuestThreadsMax), options.GuestThreadsMax, 4_096);
         Check(

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
+using Waverless.Compatibility;
 using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Hosting.Audit;
@@ -102,7 +103,13 @@ public static class WaverlessServiceCollectionExtensions
 
         services.AddSingleton(new AppSources());
         services.AddSingleton<HostResources>();
-        services.AddSingleton<HostJson>();
+        services.AddSingleton(provider =>
+            BehaviorSettings.Resolve(Options(provider), provider.GetRequiredService<NodeLoggers>())
+        );
+        services.AddSingleton(provider => new HostJson
+        {
+            IsStrict = provider.GetRequiredService<Behaviors>().StrictBinding,
+        });
         services.AddSingleton<HostResults>();
         services.AddSingleton(provider => new RequestSettings(provider));
         AddWeb(services);

@@ -26,6 +26,7 @@ internal static class LogId
     public const int FunctionSuspended = 1111;
     public const int FunctionAwaited = 1115;
     public const int FunctionOutput = 1200;
+    public const int TrapMet = 1300;
     public const int FunctionThrew = 1400;
     public const int FunctionAbandoned = 1401;
     public const int AbandonedFunctionThrew = 1402;

@@ -50,6 +50,18 @@ public sealed partial class SettingsTests
         );
 
     [Fact]
+    public void The_upgrade_page_lists_every_compatibility_option() =>
+        Assert.Equal(
+            typeof(WaverlessCompatibilityOptions).GetProperties().Select(one => one.Name).Order(),
+            Repository
+                .Text("docs/guides/upgrade.md")
+                .Split("\n| `Waverless:Compatibility:")
+                .Skip(1)
+                .Select(row => row.Split('`')[0])
+                .Order()
+        );
+
+    [Fact]
     public void Released_settings_still_exist() =>
         Assert.Superset(
             Repository.Text($"tests/Waverless.Tidy.Tests/{Released}").Split('\n').ToHashSet(),

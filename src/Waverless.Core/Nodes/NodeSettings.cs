@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations.Idempotency;
@@ -13,6 +14,8 @@ namespace Waverless.Nodes;
 internal sealed record NodeSettings
 {
     public uint NodeId { get; init; } = 1;
+
+    public Behaviors Behaviors { get; init; } = new();
 
     public KvLimits Kv { get; init; } = new();
 

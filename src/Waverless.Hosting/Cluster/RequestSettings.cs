@@ -65,13 +65,10 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
             var http = services.GetService<IConfiguration>()?.GetSection("Waverless:Http");
             Use(
                 services.GetService<IWebFramework>(),
-                http?["StrictBinding"] is { Length: > 0 } text
-                    && (
-                        bool.TryParse(text, out var isStrict)
-                            ? isStrict
-                            : throw new ClusterSetupException(
-                                $"'Waverless:Http:StrictBinding' is '{text}'; expected true or false."
-                            )
+                http?["StrictBinding"] is not { Length: > 0 } text ? _json.IsStrict
+                    : bool.TryParse(text, out var isStrict) ? isStrict
+                    : throw new ClusterSetupException(
+                        $"'Waverless:Http:StrictBinding' is '{text}'; expected true or false."
                     ),
                 http?["BackupFolder"]
             );

@@ -1,0 +1,40 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Waverless.Compatibility;
+
+/// <summary>Logs one warning for each behavior whose trap a host meets. Thread-safe.</summary>
+/// <param name="logger">Receives the warnings.</param>
+internal sealed partial class TrapWarnings(ILogger logger)
+{
+    private readonly ConcurrentDictionary<string, bool> _silenced = new();
+
+    /// <summary>Logs nothing.</summary>
+    public static TrapWarnings None { get; } = new(NullLogger.Instance);
+
+    /// <summary>Returns whether a report would be logged, so that callers can skip their checks.</summary>
+    public bool IsWatched(string behavior) => this != None && !_silenced.ContainsKey(behavior);
+
+    /// <summary>Suppresses the warning for a behavior that the host has set explicitly.</summary>
+    public void Silence(string behavior) => _silenced.TryAdd(behavior, true);
+
+    /// <summary>Logs a warning, unless the behavior has had one.</summary>
+    /// <param name="behavior">Name of the property of <see cref="Behaviors"/> that removes the trap.</param>
+    /// <param name="trap">Sentences that say what has happened, and to which function or type.</param>
+    public void Report(string behavior, string trap)
+    {
+        if (_silenced.TryAdd(behavior, true))
+        {
+            TrapMet(logger, trap, behavior);
+        }
+    }
+
+    [LoggerMessage(
+        1300,
+        LogLevel.Warning,
+        "{Trap} To prevent this, set 'Waverless:Defaults' to '1.2'. See '{Behavior}' in "
+            + "docs/guides/upgrade.md. This warning appears only once."
+    )]
+    private static partial void TrapMet(ILogger logger, string trap, string behavior);
+}

@@ -1,0 +1,56 @@
+using Microsoft.Extensions.Logging;
+using Waverless.Apps.Reading;
+using Waverless.Compatibility;
+
+namespace Waverless.Hosting;
+
+/// <summary>
+/// Resolves <c>Waverless:Defaults</c> into named behaviors. No other code reads that setting.
+/// </summary>
+internal static class BehaviorSettings
+{
+    private const string Latest = "1.2";
+
+    public static Behaviors Resolve(WaverlessOptions options, ILoggerFactory loggers)
+    {
+        var isLatest = options.Defaults == Latest;
+        var traps = isLatest ? TrapWarnings.None : new(loggers.CreateLogger("Waverless.Defaults"));
+        return new()
+        {
+            Traps = traps,
+            StrictBinding = Choose(nameof(Behaviors.StrictBinding), null, isLatest),
+        };
+
+        bool Choose(string behavior, bool? chosen, bool otherwise)
+        {
+            if (chosen is not null)
+            {
+                traps.Silence(behavior);
+            }
+
+            return chosen ?? otherwise;
+        }
+    }
+
+    /// <summary>Returns a message for each invalid value and each unknown option.</summary>
+    public static IEnumerable<string> Validate(WaverlessOptions options)
+    {
+        if (options.Defaults is not (null or "" or Latest))
+        {
+            yield return $"Waverless:Defaults is '{options.Defaults}'; expected '{Latest}', or no value "
+                + "for the behavior of earlier versions.";
+        }
+
+        string[] known =
+        [
+            .. typeof(WaverlessCompatibilityOptions).GetProperties().Select(one => one.Name),
+        ];
+        foreach (
+            var key in options.CompatibilityKeys.Except(known, StringComparer.OrdinalIgnoreCase)
+        )
+        {
+            var expected = Suggestion.For(key, known) ?? string.Join(" or ", known);
+            yield return $"Waverless:Compatibility:{key} is not an option; expected {expected}.";
+        }
+    }
+}
