@@ -19,17 +19,14 @@ internal static class ShopHost
         builder.Logging.SetMinimumLevel(LogLevel.Warning);
         builder.Services.AddWaverless(waverless =>
             waverless
+                .UseDefaults("1.2")
                 .AddApps("apps")
                 .Configure(options => options.DataFolder = Path.GetFullPath(arguments.Data))
         );
         await using var app = builder.Build();
         // Lets you manage the sample from this machine without an API key. The default is
         // read-only.
-        app.MapWaverless(options =>
-        {
-            options.LoopbackRole = ManagementRole.Deploy;
-            options.StrictBinding = true;
-        });
+        app.MapWaverless(options => options.LoopbackRole = ManagementRole.Deploy);
         await app.StartAsync();
         Console.WriteLine(Ready + app.Urls.First());
         await app.WaitForShutdownAsync();

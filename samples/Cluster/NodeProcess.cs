@@ -25,6 +25,7 @@ internal static class NodeProcess
         using var counts = new InvocationCounts();
         builder.Services.AddWaverless(waverless =>
         {
+            waverless.UseDefaults("1.2");
             waverless
                 .AddApps("apps")
                 .AddGeneratedFunctions()
@@ -58,11 +59,7 @@ internal static class NodeProcess
         await using var app = builder.Build();
         // Lets you manage the sample from this machine without an API key. The default is
         // read-only.
-        app.MapWaverless(options =>
-        {
-            options.LoopbackRole = ManagementRole.Deploy;
-            options.StrictBinding = true;
-        });
+        app.MapWaverless(options => options.LoopbackRole = ManagementRole.Deploy);
         app.MapGet("/ran", counts.Tell);
         app.MapPost("/stock", FillStockAsync);
         app.MapGet("/stock", TellStockAsync);

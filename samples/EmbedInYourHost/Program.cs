@@ -12,6 +12,7 @@ log.Watch(builder.Logging);
 // New: AddWaverless adds a node and its functions to the application.
 builder.Services.AddWaverless(waverless =>
     waverless
+        .UseDefaults("1.2")
         .UseMemory()
         .AddFunction("pricing/quote", (QuoteRequest r) => new Quote(r.Item, 2.5m * r.Count))
 );
@@ -23,7 +24,7 @@ app.MapGet("/", () => "my own home page");
 app.MapFallback((HttpContext context) => $"my own fallback for {context.Request.Path}");
 
 // New: functions get their own routes, such as /pricing/quote, and endpoints can call them.
-app.MapWaverless(options => options.StrictBinding = true);
+app.MapWaverless();
 app.MapGet(
     "/offers/{item}",
     async (string item, int count, IFunctionInvoker functions, CancellationToken ct) =>

@@ -35,7 +35,11 @@ T Configure<T>(T builder, int node)
 {
     builder.Configuration.AddInMemoryCollection(nodes.SettingsOf(node));
     builder.Services.AddWaverless(waverless =>
-        waverless.UseMemory().AddRuntime<CalcRuntime>().AddScheduler<SizeScheduler>()
+        waverless
+            .UseDefaults("1.2")
+            .UseMemory()
+            .AddRuntime<CalcRuntime>()
+            .AddScheduler<SizeScheduler>()
     );
     log.Watch(builder.Logging.SetMinimumLevel(LogLevel.Error));
     return builder;

@@ -11,6 +11,7 @@ log.Watch(builder.Logging);
 builder.Services.AddSingleton<PriceList>();
 builder.Services.AddWaverless(waverless =>
     waverless
+        .UseDefaults("1.2")
         .UseMemory()
         // Adds the functions of Shop.cs, which are declared by attributes.
         .AddGeneratedFunctions()
@@ -26,11 +27,7 @@ builder.Services.AddWaverless(waverless =>
 await using var app = builder.Build();
 
 // Lets you manage the sample from this machine without an API key. The default is read-only.
-app.MapWaverless(options =>
-{
-    options.StrictBinding = true;
-    options.LoopbackRole = ManagementRole.Deploy;
-});
+app.MapWaverless(options => options.LoopbackRole = ManagementRole.Deploy);
 await app.StartAsync();
 
 var passed = await Tour.RunAsync(new Uri(app.Urls.First()));

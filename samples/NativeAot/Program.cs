@@ -26,6 +26,7 @@ builder.Services.ConfigureHttpJsonOptions(options =>
 );
 builder.Services.AddWaverless(waverless =>
     waverless
+        .UseDefaults("1.2")
         .Configure(options => options.DataFolder = data)
         // Adds the functions of Shop.cs, which are declared by attributes.
         .AddGeneratedFunctions()
@@ -36,7 +37,7 @@ builder.Services.AddWaverless(waverless =>
 );
 
 await using var app = builder.Build();
-app.MapWaverless(options => options.StrictBinding = true);
+app.MapWaverless();
 
 // An endpoint of the host that calls a function with a typed client.
 app.MapPost(

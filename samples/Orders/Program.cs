@@ -20,6 +20,7 @@ builder.Services.AddSingleton<PriceList>();
 builder.Services.AddSingleton(new MailFolder(Path.Combine(folder, "mails")));
 builder.Services.AddWaverless(waverless =>
     waverless
+        .UseDefaults("1.2")
         .Configure(options =>
         {
             options.DataFolder = Path.Combine(folder, "data");
@@ -31,11 +32,7 @@ builder.Services.AddWaverless(waverless =>
 await using var app = builder.Build();
 
 // Lets you manage the sample from this machine without an API key. The default is read-only.
-app.MapWaverless(options =>
-{
-    options.StrictBinding = true;
-    options.LoopbackRole = ManagementRole.Deploy;
-});
+app.MapWaverless(options => options.LoopbackRole = ManagementRole.Deploy);
 await app.StartAsync();
 
 // Host code can read and write the keys of the functions.

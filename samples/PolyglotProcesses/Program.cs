@@ -13,6 +13,7 @@ var log = new LogCheck();
 log.Watch(builder.Logging);
 builder.Services.AddWaverless(waverless =>
 {
+    waverless.UseDefaults("1.2");
     waverless.UseMemory().AddApps(AppFolder("fn2"));
     foreach (var language in languages)
     {
@@ -23,11 +24,7 @@ builder.Services.AddWaverless(waverless =>
 await using var app = builder.Build();
 
 // Lets you manage the sample from this machine without an API key. The default is read-only.
-app.MapWaverless(options =>
-{
-    options.LoopbackRole = ManagementRole.Deploy;
-    options.StrictBinding = true;
-});
+app.MapWaverless(options => options.LoopbackRole = ManagementRole.Deploy);
 await app.StartAsync();
 if (check)
 {

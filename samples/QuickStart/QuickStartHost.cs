@@ -16,6 +16,7 @@ internal static class QuickStartHost
         builder.Logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.Critical);
         builder.Services.AddWaverless(waverless =>
             waverless
+                .UseDefaults("1.2")
                 .AddApps(QuickStartSettings.AppsFolder)
                 .Configure(options => options.DataFolder = settings.DataFolder)
         );
@@ -28,7 +29,6 @@ internal static class QuickStartHost
         app.MapWaverless(options =>
         {
             options.OwnsRoot = true;
-            options.StrictBinding = true;
             // Lets you upload apps from this machine without an API key. The default is read-only.
             options.LoopbackRole = ManagementRole.Deploy;
         });

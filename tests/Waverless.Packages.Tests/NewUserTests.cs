@@ -93,8 +93,7 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
                     Directory.SetCurrentDirectory(AppContext.BaseDirectory);
                     await using var host = new WebApplicationFactory<Program>();
                     using var client = host.CreateClient();
-                    using var text = new StringContent("Ada");
-                    using var answer = await client.PostAsync("/hello/greet", text);
+                    using var answer = await client.PostAsync("/hello/greet?name=Ada", null);
                     Console.WriteLine(await answer.Content.ReadAsStringAsync());
                 }
             }

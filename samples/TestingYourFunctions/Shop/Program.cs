@@ -2,7 +2,7 @@ using Shop;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddSingleton<IMailServer, ConsoleMailServer>();
-builder.Services.AddWaverless(waverless => waverless.AddGeneratedFunctions());
+builder.Services.AddWaverless(waverless => waverless.UseDefaults("1.2").AddGeneratedFunctions());
 var app = builder.Build();
-app.MapWaverless(options => options.StrictBinding = true);
+app.MapWaverless();
 app.Run();
