@@ -4,11 +4,10 @@ namespace Waverless.Crash;
 
 /// <summary>
 /// Kills QuickStart repeatedly with SIGKILL and checks its data after each restart.
-/// WAVERLESS_CRASH_ROUNDS is the number of kills and WAVERLESS_CRASH_SEED the random seed.
+/// WAVERLESS_CRASH_ROUNDS is the number of kills and WAVERLESS_CHECK_SEED the random seed.
 /// </summary>
 public sealed class CrashTests(ITestOutputHelper output) : IDisposable
 {
-    private const int SeedDefault = 1;
     private const int RoundsThatMustHit = 24;
     private const string Left = "that an earlier run left";
 
@@ -23,7 +22,7 @@ public sealed class CrashTests(ITestOutputHelper output) : IDisposable
     public async Task Killing_the_node_loses_no_acknowledged_write_and_no_triggered_event()
     {
         var rounds = CrashSettings.Get("WAVERLESS_CRASH_ROUNDS", FullRun.Choose(2, 6));
-        var seed = CrashSettings.Get("WAVERLESS_CRASH_SEED", SeedDefault);
+        var seed = TestSeed.Value;
         output.WriteLine($"{rounds} rounds, seed {seed}");
         var random = new Random(seed);
         var words = new WordCount(new Random(random.Next()));

@@ -8,7 +8,7 @@ namespace Waverless.Crash;
 /// messages, workflows, timers, expiring keys, locks and backups, and checks its data after the restart.
 /// Environment variables: WAVERLESS_FAILPOINT_HITS is the number of kills per place (0: one kill at
 /// a few places), WAVERLESS_FAILPOINT_PLACES a comma-separated list of places, WAVERLESS_KILLS the
-/// number of random kills, and WAVERLESS_CRASH_SEED the random seed.
+/// number of random kills, and WAVERLESS_CHECK_SEED the random seed.
 /// </summary>
 [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter, LogId.WorkflowFailed)]
 public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
@@ -19,7 +19,7 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
     private static readonly TimeSpan Enough = TimeSpan.FromSeconds(4);
 
     private readonly TemporaryFolder _folder = new();
-    private readonly Random _random = new(CrashSettings.Get("WAVERLESS_CRASH_SEED", 1));
+    private readonly Random _random = new(TestSeed.Value);
     private readonly List<Load> _loads = [];
 
     public void Dispose() => _folder.Dispose();

@@ -41,10 +41,7 @@ public sealed class PayloadOracleTests
     [ExpectsLog(LogId.FunctionThrew)]
     public async Task Random_shapes_arrive_unchanged_or_are_refused()
     {
-        var seed = int.Parse(
-            Environment.GetEnvironmentVariable("WAVERLESS_TEST_SEED") ?? "1",
-            CultureInfo.InvariantCulture
-        );
+        var seed = TestSeed.Value;
         var source = new PayloadShapes(seed);
         var assembly = Load(source.Write(FullRun.Choose(12, 24)));
         var json = (JsonSerializerContext)

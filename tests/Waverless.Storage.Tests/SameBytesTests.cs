@@ -29,6 +29,7 @@ public sealed class SameBytesTests : IAsyncDisposable
         var sample = 0;
         GenCommit
             .Array[1, 30]
+            .Seeded()
             .Sample(
                 commits =>
                 {
@@ -47,6 +48,7 @@ public sealed class SameBytesTests : IAsyncDisposable
     public void A_commit_group_stores_the_same_bytes_as_separate_commits() =>
         GenCommit
             .Array[1, 30]
+            .Seeded()
             .Sample(
                 commits =>
                 {
@@ -67,6 +69,7 @@ public sealed class SameBytesTests : IAsyncDisposable
     public void Discarding_cached_partition_state_does_not_change_the_stored_bytes() =>
         GenCommit
             .Array[1, 20]
+            .Seeded()
             .Sample(
                 commits =>
                 {

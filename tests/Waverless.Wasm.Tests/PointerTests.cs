@@ -48,6 +48,7 @@ public sealed class PointerTests
                 Gen.Int[0, Functions.Length - 1].Select(index => Functions[index]),
                 Integer.Array[5]
             )
+            .Seeded()
             .Sample(
                 (function, arguments) =>
                 {

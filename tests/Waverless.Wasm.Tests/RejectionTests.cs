@@ -41,6 +41,7 @@ public sealed class RejectionTests
         var wasm = Wat.Assemble(Guests.With("(func (export \"f\"))"));
         Gen.Select(Gen.Int[8, wasm.Length - 1], Gen.Byte)
             .Array[1, 4]
+            .Seeded()
             .Sample(
                 damage =>
                 {

@@ -185,6 +185,7 @@ internal sealed class DeferredContract : StorageContract
         await GenOperation
             .Array[1, 5]
             .Array[1, 30]
+            .Seeded()
             .SampleAsync(
                 async commits =>
                 {

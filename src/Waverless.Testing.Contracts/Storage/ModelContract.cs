@@ -26,7 +26,7 @@ internal sealed class ModelContract : StorageContract
 
     [Case]
     public void Random_commits_behave_as_the_model_does() =>
-        GenCommits.Sample(Compare, iter: Samples, threads: 1);
+        GenCommits.Seeded().Sample(Compare, iter: Samples, threads: 1);
 
     private void Compare(Step[][] commits)
     {

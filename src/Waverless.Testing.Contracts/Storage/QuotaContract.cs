@@ -128,27 +128,29 @@ internal sealed class QuotaContract : StorageContract
     {
         Require<IStoreMaintenance>();
         var random = GenOperation.Array[1, 6].Array[1, 40];
-        await random.SampleAsync(
-            async commits =>
-            {
-                foreach (var operations in commits)
+        await random
+            .Seeded()
+            .SampleAsync(
+                async commits =>
                 {
-                    await CommitAsync(c =>
+                    foreach (var operations in commits)
                     {
-                        c.Quota(Unbounded, Unbounded);
-                        foreach (var (kind, key, bytes) in operations)
+                        await CommitAsync(c =>
                         {
-                            Add(c, kind, B($"k{key}"), bytes);
-                        }
-                    });
-                }
+                            c.Quota(Unbounded, Unbounded);
+                            foreach (var (kind, key, bytes) in operations)
+                            {
+                                Add(c, kind, B($"k{key}"), bytes);
+                            }
+                        });
+                    }
 
-                var report = await Require<IStoreMaintenance>().VerifyAsync(Ct);
-                Assert.Equal([], report.Defects);
-            },
-            iter: 20,
-            threads: 1
-        );
+                    var report = await Require<IStoreMaintenance>().VerifyAsync(Ct);
+                    Assert.Equal([], report.Defects);
+                },
+                iter: 20,
+                threads: 1
+            );
     }
 
     private static void Add(Commit c, int kind, byte[] key, int bytes)

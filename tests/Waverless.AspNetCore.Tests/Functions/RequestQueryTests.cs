@@ -51,6 +51,7 @@ public sealed class RequestQueryTests
         Gen.Int[0, all.Length - 1]
             .Select(index => all[index])
             .List[1, 8]
+            .Seeded()
             .Sample(parts =>
             {
                 var parsed = RequestQuery.Parse(new QueryString("?" + string.Join('&', parts)));

@@ -8,6 +8,7 @@ public sealed class BoundedStreamTests
     public void Content_within_the_limit_is_read_and_longer_content_throws()
     {
         Gen.Select(Gen.Byte.Array[0, 300], Gen.Int[0, 300], Gen.Int[1, 64])
+            .Seeded()
             .Sample(
                 (content, max, step) =>
                 {

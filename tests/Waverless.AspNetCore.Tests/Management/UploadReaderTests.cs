@@ -29,6 +29,7 @@ public sealed class UploadReaderTests
         var type = form.Headers.ContentType!.ToString();
 
         await Gen.Select(Gen.Int[0, whole.Length], Gen.Int[0, whole.Length - 1], Gen.Byte, Gen.Bool)
+            .Seeded()
             .SampleAsync(
                 async (length, position, value, cut) =>
                 {
@@ -61,6 +62,7 @@ public sealed class UploadReaderTests
         ];
         await Gen.Int[0, pieces.Length - 1]
             .List[0, 20]
+            .Seeded()
             .SampleAsync(async indexes =>
             {
                 var text = string.Concat(indexes.Select(index => pieces[index]));

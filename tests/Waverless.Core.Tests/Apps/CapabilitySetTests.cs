@@ -184,6 +184,7 @@ public sealed class CapabilitySetTests
                 Gen.Byte[0, 3].Array[0, 4],
                 Gen.Byte[0, 3].Array[0, 4]
             )
+            .Seeded()
             .Sample(
                 (prefix, from, to) =>
                 {
@@ -216,6 +217,7 @@ public sealed class CapabilitySetTests
             (pattern, allowed) => new KeyPatternGrant(pattern, allowed)
         );
         Gen.Select(grants.Array[0, 6], PatternSamples.Key, wanted)
+            .Seeded()
             .Sample(
                 (kvs, key, wants) =>
                 {

@@ -25,7 +25,7 @@ public sealed class CatalogSnapshotTests
 
     [Fact]
     public void A_snapshot_has_the_triggers_of_all_apps_after_any_sequence_of_changes() =>
-        Steps.Array[1, 12].Sample(Check, iter: 300);
+        Steps.Array[1, 12].Seeded().Sample(Check, iter: 300);
 
     private static void Check(Step[] steps)
     {

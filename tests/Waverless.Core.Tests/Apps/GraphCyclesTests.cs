@@ -15,6 +15,7 @@ public sealed class GraphCyclesTests
             .ToImmutableArray();
         Gen.Select(Gen.Int[0, Size - 1], Gen.Int[0, Size - 1])
             .Array[0, 14]
+            .Seeded()
             .Sample(
                 pairs =>
                 {

@@ -27,6 +27,7 @@ public sealed class KeyPartitionerTests
     {
         var partitioner = new KeyPartitioner(Parse("partition: 64\n" + Manifest));
         Gen.Select(Gen.Int[0, 999], Gen.Int[0, 999])
+            .Seeded()
             .Sample(
                 (user, rest) =>
                 {

@@ -53,6 +53,7 @@ public sealed class KeyPatternIndexTests
                             .Array[1, 10]
                             .Select(more => (patterns, (byte[][])[.. keys, .. more]))
             )
+            .Seeded()
             .Sample(
                 sample =>
                 {
@@ -98,6 +99,7 @@ public sealed class KeyPatternIndexTests
     {
         var kinds = Gen.OneOf(KeyTriggerKind.Set, KeyTriggerKind.New, KeyTriggerKind.Delete);
         Gen.Select(Gen.Select(PatternSamples.Legal, kinds).Array[1, 6], PatternSamples.Key)
+            .Seeded()
             .Sample(
                 (triggers, key) =>
                 {

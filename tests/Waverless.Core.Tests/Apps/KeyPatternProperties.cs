@@ -8,16 +8,18 @@ public sealed class KeyPatternProperties
     public void Matching_agrees_with_a_naive_matcher_and_is_never_ambiguous()
     {
         var matched = 0;
-        PatternSamples.WithKey.Sample(
-            sample =>
-            {
-                var readings = NaiveMatcher.CountReadings(sample.Pattern.Text, sample.Key);
-                Assert.InRange(readings, 0, 1);
-                Assert.Equal(readings == 1, sample.Pattern.Matches(sample.Key));
-                Interlocked.Add(ref matched, readings);
-            },
-            iter: 20_000
-        );
+        PatternSamples
+            .WithKey.Seeded()
+            .Sample(
+                sample =>
+                {
+                    var readings = NaiveMatcher.CountReadings(sample.Pattern.Text, sample.Key);
+                    Assert.InRange(readings, 0, 1);
+                    Assert.Equal(readings == 1, sample.Pattern.Matches(sample.Key));
+                    Interlocked.Add(ref matched, readings);
+                },
+                iter: 20_000
+            );
         Assert.True(matched > 1_000, $"only {matched} samples matched");
     }
 
@@ -26,6 +28,7 @@ public sealed class KeyPatternProperties
     {
         PatternSamples
             .Legal.SelectMany(p => PatternSamples.KeyOf(p).Select(key => (Pattern: p, Key: key)))
+            .Seeded()
             .Sample(
                 sample =>
                 {
@@ -48,6 +51,7 @@ public sealed class KeyPatternProperties
     public void Any_text_is_a_pattern_or_is_rejected_with_a_reason()
     {
         Gen.OneOf(PatternSamples.Text, Gen.String)
+            .Seeded()
             .Sample(
                 text =>
                 {
@@ -65,6 +69,7 @@ public sealed class KeyPatternProperties
         // These patterns are really ambiguous: if only 'a' and 'b' separate two placeholders, a
         // long run of these letters can be split in several ways.
         Gen.OneOf("{}{}", "{}a{}", "{}ab{}", "_{}b{}_")
+            .Seeded()
             .Sample(text =>
             {
                 Assert.False(KeyPattern.TryParse(text, out _, out _));
@@ -79,6 +84,7 @@ public sealed class KeyPatternProperties
     {
         var together = 0;
         Gen.Select(PatternSamples.WithKey, PatternSamples.Legal)
+            .Seeded()
             .Sample(
                 (left, right) =>
                 {
@@ -105,6 +111,7 @@ public sealed class KeyPatternProperties
             .Where(text => KeyPattern.TryParse(text, out _, out _))
             .Select(KeyPattern.Parse);
         Gen.Select(short_, short_)
+            .Seeded()
             .Sample(
                 (left, right) =>
                     Assert.Equal(

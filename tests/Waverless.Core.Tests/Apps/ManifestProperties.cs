@@ -89,17 +89,19 @@ public sealed class ManifestProperties
                     .Array[0, 12]
                     .Select(pieces => "a:\n  f:\n    " + string.Concat(pieces))
             )
+            .Seeded()
             .Sample(text => Read(Encoding.UTF8.GetBytes(text)), iter: 20_000);
 
     [Fact]
     public void Random_bytes_parse_or_throw_a_typed_error() =>
-        Gen.Byte.Array[0, 200].Sample(Read, iter: 10_000);
+        Gen.Byte.Array[0, 200].Seeded().Sample(Read, iter: 10_000);
 
     [Fact]
     public void A_damaged_manifest_parses_or_throws_a_typed_error()
     {
         var whole = Encoding.UTF8.GetBytes(Whole);
         Gen.Select(Gen.Int[0, whole.Length - 1], Gen.Int[0, 20], Gen.OneOf(Pieces))
+            .Seeded()
             .Sample(
                 (at, cut, put) =>
                 {

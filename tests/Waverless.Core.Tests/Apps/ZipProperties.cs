@@ -12,11 +12,12 @@ public sealed class ZipProperties
 
     [Fact]
     public void Random_bytes_throw_a_typed_error() =>
-        Gen.Byte.Array[0, 300].Sample(zip => Assert.False(IsPackage(zip)), iter: 5_000);
+        Gen.Byte.Array[0, 300].Seeded().Sample(zip => Assert.False(IsPackage(zip)), iter: 5_000);
 
     [Fact]
     public void Random_bytes_after_valid_zip_signatures_throw_a_typed_error() =>
         Gen.Select(Gen.Byte.Array[0, 200], Gen.Byte.Array[0, 60])
+            .Seeded()
             .Sample(
                 (body, directory) =>
                 {
@@ -39,6 +40,7 @@ public sealed class ZipProperties
         var original = AppPackageReader.FromZip(Whole, "app").ContentHash;
         Gen.Select(Gen.Int[0, Whole.Length - 1], Gen.Byte)
             .Array[1, 4]
+            .Seeded()
             .Sample(
                 changes =>
                 {

@@ -260,7 +260,8 @@ public sealed class ClusterDeploymentTests
         });
     }
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, FullRun.Choose(1, 3))];
+    public static TheoryData<int> Seeds =>
+        [.. Enumerable.Range(TestSeed.Value, FullRun.Choose(1, 3))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -7,6 +7,7 @@ public sealed class WarmAppsTests
     [Fact]
     public void InstancesOf_returns_the_instance_count_of_each_app() =>
         Gen.Dictionary(Gen.String.AlphaNumeric, Gen.Int[-2, 9])[0, 100]
+            .Seeded()
             .Sample(apps =>
             {
                 var warm = WarmApps.Create(apps);

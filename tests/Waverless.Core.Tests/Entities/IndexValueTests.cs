@@ -115,6 +115,7 @@ public sealed class IndexValueTests
 
     private static void Sorts<T>(Gen<T> values, Comparison<T> compare) =>
         Gen.Select(values, values, Text)
+            .Seeded()
             .Sample(
                 (left, right, rest) =>
                 {

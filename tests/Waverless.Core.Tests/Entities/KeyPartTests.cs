@@ -38,6 +38,7 @@ public sealed class KeyPartTests
             .Array[0, 5]
             .Select(string.Concat);
         Gen.Select(text, text)
+            .Seeded()
             .Sample(
                 (left, right) =>
                 {

@@ -51,47 +51,50 @@ public sealed class EventRecordTests
 
     [Fact]
     public void An_event_record_round_trips() =>
-        Records.Sample(
-            record =>
-            {
-                var bytes = new byte[record.EncodedBytes];
-                record.Encode(bytes);
-                var read = EventRecord.Decode(bytes);
+        Records
+            .Seeded()
+            .Sample(
+                record =>
+                {
+                    var bytes = new byte[record.EncodedBytes];
+                    record.Encode(bytes);
+                    var read = EventRecord.Decode(bytes);
 
-                Assert.NotNull(read);
-                Assert.Equal(
-                    (record.Kind, record.Attempt, record.Cascade, record.Trace),
-                    (read.Kind, read.Attempt, read.Cascade, read.Trace)
-                );
-                Assert.Equal(
-                    (record.CreatedMs, record.KeyRevision, record.Source),
-                    (read.CreatedMs, read.KeyRevision, read.Source)
-                );
-                Assert.Equal(record.Flags, read.Flags);
-                Assert.Equal(record.Errors.Length, read.Errors.Length);
-                Assert.Equal(
-                    record.Errors.Select(error => (error.Attempt, error.TimeMs, error.Class)),
-                    read.Errors.Select(error => (error.Attempt, error.TimeMs, error.Class))
-                );
-                Assert.Equal(
-                    record.Trace.State is not null ? 3
-                        : record is { Flags: 0, Errors: [] } ? 1
-                        : 2,
-                    bytes[0]
-                );
-                Assert.True(record.Key.Span.SequenceEqual(read.Key.Span));
-                Assert.True(record.Payload.Span.SequenceEqual(read.Payload.Span));
-                Assert.True(record.OrderingKey.Span.SequenceEqual(read.OrderingKey.Span));
-                var again = new byte[read.EncodedBytes];
-                read.Encode(again);
-                Assert.Equal(bytes.Length, again.Length);
-            },
-            iter: 1_000
-        );
+                    Assert.NotNull(read);
+                    Assert.Equal(
+                        (record.Kind, record.Attempt, record.Cascade, record.Trace),
+                        (read.Kind, read.Attempt, read.Cascade, read.Trace)
+                    );
+                    Assert.Equal(
+                        (record.CreatedMs, record.KeyRevision, record.Source),
+                        (read.CreatedMs, read.KeyRevision, read.Source)
+                    );
+                    Assert.Equal(record.Flags, read.Flags);
+                    Assert.Equal(record.Errors.Length, read.Errors.Length);
+                    Assert.Equal(
+                        record.Errors.Select(error => (error.Attempt, error.TimeMs, error.Class)),
+                        read.Errors.Select(error => (error.Attempt, error.TimeMs, error.Class))
+                    );
+                    Assert.Equal(
+                        record.Trace.State is not null ? 3
+                            : record is { Flags: 0, Errors: [] } ? 1
+                            : 2,
+                        bytes[0]
+                    );
+                    Assert.True(record.Key.Span.SequenceEqual(read.Key.Span));
+                    Assert.True(record.Payload.Span.SequenceEqual(read.Payload.Span));
+                    Assert.True(record.OrderingKey.Span.SequenceEqual(read.OrderingKey.Span));
+                    var again = new byte[read.EncodedBytes];
+                    read.Encode(again);
+                    Assert.Equal(bytes.Length, again.Length);
+                },
+                iter: 1_000
+            );
 
     [Fact]
     public void A_truncated_record_or_a_record_with_trailing_bytes_decodes_to_null() =>
         Gen.Select(Records, Gen.Int[0, 1_000_000])
+            .Seeded()
             .Sample(
                 (record, cut) =>
                 {
@@ -106,6 +109,7 @@ public sealed class EventRecordTests
     [Fact]
     public void A_record_with_a_corrupted_byte_decodes_without_throwing() =>
         Gen.Select(Records, Gen.Int[0, 1_000_000], Gen.Byte)
+            .Seeded()
             .Sample(
                 (record, at, value) =>
                 {

@@ -34,6 +34,7 @@ public sealed class TextPatternTests
     [Fact]
     public void A_pattern_matches_at_any_position_ignoring_case() =>
         Gen.Select(GenText, GenText.Where(text => text.Length > 0))
+            .Seeded()
             .Sample(
                 (text, wanted) =>
                 {

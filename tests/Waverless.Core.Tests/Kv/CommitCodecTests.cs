@@ -31,27 +31,33 @@ public sealed class CommitCodecTests
 
     [Fact]
     public void A_commit_round_trips() =>
-        Commits.Sample(
-            commit =>
-            {
-                Assert.True(Commit.TryDecode(commit.Encoded, out var read, out var error), error);
+        Commits
+            .Seeded()
+            .Sample(
+                commit =>
+                {
+                    Assert.True(
+                        Commit.TryDecode(commit.Encoded, out var read, out var error),
+                        error
+                    );
 
-                Assert.Equal(commit.OperationCount, read.OperationCount);
-                Assert.Equal(commit.ConditionCount, read.ConditionCount);
-                Assert.Equal(commit.MutationCount, read.MutationCount);
-                Assert.Equal(commit.EventCount, read.EventCount);
-                Assert.Equal(commit.CompletionCount, read.CompletionCount);
-                Assert.Equal(commit.ReadsBeforeWrite, read.ReadsBeforeWrite);
-                Assert.Equal(commit.CommandId, read.CommandId);
-                Assert.Equal(commit.StoreTimeMs, read.StoreTimeMs);
-                Assert.True(commit.Encoded.SequenceEqual(read.Encoded));
-            },
-            iter: 1_000
-        );
+                    Assert.Equal(commit.OperationCount, read.OperationCount);
+                    Assert.Equal(commit.ConditionCount, read.ConditionCount);
+                    Assert.Equal(commit.MutationCount, read.MutationCount);
+                    Assert.Equal(commit.EventCount, read.EventCount);
+                    Assert.Equal(commit.CompletionCount, read.CompletionCount);
+                    Assert.Equal(commit.ReadsBeforeWrite, read.ReadsBeforeWrite);
+                    Assert.Equal(commit.CommandId, read.CommandId);
+                    Assert.Equal(commit.StoreTimeMs, read.StoreTimeMs);
+                    Assert.True(commit.Encoded.SequenceEqual(read.Encoded));
+                },
+                iter: 1_000
+            );
 
     [Fact]
     public void Appending_and_resetting_keep_the_counts_right() =>
         Gen.Select(Commits, Commits)
+            .Seeded()
             .Sample(
                 (one, other) =>
                 {
@@ -74,6 +80,7 @@ public sealed class CommitCodecTests
     [Fact]
     public void A_truncated_commit_fails_to_decode() =>
         Gen.Select(Commits, Gen.Int[0, 1_000_000])
+            .Seeded()
             .Sample(
                 (commit, cut) =>
                 {
@@ -89,6 +96,7 @@ public sealed class CommitCodecTests
     [Fact]
     public void A_commit_with_a_corrupted_byte_decodes_or_returns_an_error() =>
         Gen.Select(Commits, Gen.Int[0, 1_000_000], Gen.Byte)
+            .Seeded()
             .Sample(
                 (commit, at, value) =>
                 {
@@ -104,6 +112,7 @@ public sealed class CommitCodecTests
     public void Random_bytes_decode_to_operations_or_an_error() =>
         Gen
             .Byte.Array[0, 200]
+            .Seeded()
             .Sample(
                 bytes =>
                 {

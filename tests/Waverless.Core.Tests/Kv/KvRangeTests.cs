@@ -12,6 +12,7 @@ public sealed class KvRangeTests
     [Fact]
     public void A_prefix_range_holds_exactly_the_keys_with_that_prefix() =>
         Gen.Select(Bytes, Bytes)
+            .Seeded()
             .Sample(
                 (prefix, key) =>
                 {

@@ -8,6 +8,7 @@ public sealed class Leb128Tests
     [Fact]
     public void Numbers_round_trip_and_have_the_predicted_length() =>
         Gen.OneOf(Gen.ULong, Gen.UInt.Select(n => (ulong)n), Gen.Byte.Select(n => (ulong)n))
+            .Seeded()
             .Sample(
                 number =>
                 {
@@ -25,14 +26,16 @@ public sealed class Leb128Tests
 
     [Fact]
     public void A_truncated_number_is_rejected() =>
-        Gen.ULong.Sample(number =>
-        {
-            var bytes = new byte[Leb128.BytesMax];
-            var length = Leb128.Write(bytes, number);
-            ReadOnlySpan<byte> rest = bytes.AsSpan(0, length - 1);
+        Gen
+            .ULong.Seeded()
+            .Sample(number =>
+            {
+                var bytes = new byte[Leb128.BytesMax];
+                var length = Leb128.Write(bytes, number);
+                ReadOnlySpan<byte> rest = bytes.AsSpan(0, length - 1);
 
-            Assert.False(Leb128.TryRead(ref rest, out _));
-        });
+                Assert.False(Leb128.TryRead(ref rest, out _));
+            });
 
     [Fact]
     public void Numbers_over_64_bits_are_rejected()

@@ -19,15 +19,17 @@ public sealed class FixedLogTests
 
     [Fact]
     public void NegativeLog_is_accurate_to_twelve_digits() =>
-        Gen.ULong.Sample(
-            x =>
-            {
-                var u = ((x >> 11) + 1) / Math.Pow(2, 53);
+        Gen
+            .ULong.Seeded()
+            .Sample(
+                x =>
+                {
+                    var u = ((x >> 11) + 1) / Math.Pow(2, 53);
 
-                Assert.Equal(-Math.Log(u), FixedLog.NegativeLog(x) * Unit, 1e-12);
-            },
-            iter: 100_000
-        );
+                    Assert.Equal(-Math.Log(u), FixedLog.NegativeLog(x) * Unit, 1e-12);
+                },
+                iter: 100_000
+            );
 
     [Fact]
     public void NegativeLog_is_never_negative_and_decreases_with_each_table_step()

@@ -23,6 +23,7 @@ public sealed class FrozenHashTests
     [Fact]
     public void An_address_in_two_parts_has_the_hash_of_its_text() =>
         Gen.Select(Gen.String, Gen.String)
+            .Seeded()
             .Sample(
                 (app, function) =>
                     Assert.Equal(FrozenHash.Of($"{app}/{function}"), FrozenHash.Of(app, function))

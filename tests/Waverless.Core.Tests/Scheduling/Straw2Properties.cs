@@ -17,47 +17,52 @@ public sealed class Straw2Properties
 
     [Fact]
     public void Nodes_win_in_proportion_to_their_weights() =>
-        GenStraws.Sample(
-            straws =>
-            {
-                var total = straws.Sum(straw => straw.Weight);
-                var wins = new int[straws.Length];
-                for (var key = 0UL; key < Keys; key++)
+        GenStraws
+            .Seeded()
+            .Sample(
+                straws =>
                 {
-                    wins[Straw2.Pick(key, straws)]++;
-                }
+                    var total = straws.Sum(straw => straw.Weight);
+                    var wins = new int[straws.Length];
+                    for (var key = 0UL; key < Keys; key++)
+                    {
+                        wins[Straw2.Pick(key, straws)]++;
+                    }
 
-                for (var i = 0; i < straws.Length; i++)
-                {
-                    // Six standard deviations of the binomial distribution.
-                    var share = straws[i].Weight / total;
-                    var bound = 6 * Math.Sqrt(Keys * share * (1 - share));
-                    Assert.Equal(Keys * share, wins[i], bound);
-                }
-            },
-            iter: 20
-        );
+                    for (var i = 0; i < straws.Length; i++)
+                    {
+                        // Six standard deviations of the binomial distribution.
+                        var share = straws[i].Weight / total;
+                        var bound = 6 * Math.Sqrt(Keys * share * (1 - share));
+                        Assert.Equal(Keys * share, wins[i], bound);
+                    }
+                },
+                iter: 20
+            );
 
     [Fact]
     public void A_node_that_leaves_moves_only_its_own_keys() =>
-        GenStraws.Sample(
-            straws =>
-            {
-                var left = straws[1..];
-                for (var key = 0UL; key < 1_000; key++)
+        GenStraws
+            .Seeded()
+            .Sample(
+                straws =>
                 {
-                    var before = straws[Straw2.Pick(key, straws)].Node;
-                    var after = left[Straw2.Pick(key, left)].Node;
+                    var left = straws[1..];
+                    for (var key = 0UL; key < 1_000; key++)
+                    {
+                        var before = straws[Straw2.Pick(key, straws)].Node;
+                        var after = left[Straw2.Pick(key, left)].Node;
 
-                    Assert.True(before == after || before == straws[0].Node);
-                }
-            },
-            iter: 100
-        );
+                        Assert.True(before == after || before == straws[0].Node);
+                    }
+                },
+                iter: 100
+            );
 
     [Fact]
     public void Raising_a_node_weight_only_gains_keys_and_lowering_the_weight_only_loses_keys() =>
         Gen.Select(GenStraws, Gen.Double[0.1, 10])
+            .Seeded()
             .Sample(
                 (straws, factor) =>
                 {
@@ -76,24 +81,27 @@ public sealed class Straw2Properties
 
     [Fact]
     public void Only_the_replica_on_a_leaving_node_moves() =>
-        GenStraws.Sample(
-            straws =>
-            {
-                var left = straws[1..];
-                for (var key = 0UL; key < 200; key++)
+        GenStraws
+            .Seeded()
+            .Sample(
+                straws =>
                 {
-                    var before = Straw2Tests.Chosen(key, straws, 3);
-                    var after = Straw2Tests.Chosen(key, left, 3);
+                    var left = straws[1..];
+                    for (var key = 0UL; key < 200; key++)
+                    {
+                        var before = Straw2Tests.Chosen(key, straws, 3);
+                        var after = Straw2Tests.Chosen(key, left, 3);
 
-                    Assert.Empty(before.Except([straws[0].Node]).Except(after));
-                }
-            },
-            iter: 100
-        );
+                        Assert.Empty(before.Except([straws[0].Node]).Except(after));
+                    }
+                },
+                iter: 100
+            );
 
     [Fact]
     public void The_order_of_the_nodes_does_not_matter() =>
         Gen.Select(GenStraws, Gen.Int)
+            .Seeded()
             .Sample(
                 (straws, seed) =>
                 {

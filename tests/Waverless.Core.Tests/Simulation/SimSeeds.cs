@@ -6,12 +6,11 @@ namespace Waverless.Simulation;
 
 /// <summary>
 /// Runs a simulation with many seeds. By default, only a few seeds run, so that the tests are fast.
-/// A <see cref="FullRun"/> runs more. WAVERLESS_SIM_FIRST and WAVERLESS_SIM_SEEDS select other
+/// A <see cref="FullRun"/> runs more. WAVERLESS_CHECK_SEED and WAVERLESS_SIM_SEEDS select other
 /// seeds, or repeat a single one.
 /// </summary>
 internal static class SimSeeds
 {
-    private const string First = "WAVERLESS_SIM_FIRST";
     private const string Count = "WAVERLESS_SIM_SEEDS";
 
     /// <summary>
@@ -24,7 +23,7 @@ internal static class SimSeeds
     /// <returns>Number of seeds that ran.</returns>
     public static int Run(int quick, int full, Action<int> run, [CallerMemberName] string test = "")
     {
-        var first = Setting(First) ?? 1;
+        var first = TestSeed.Value;
         var count = Setting(Count) ?? FullRun.Choose(quick, full);
         // Seeds take very different times, so each worker takes one seed at a time.
         Parallel.ForEach(
@@ -44,7 +43,7 @@ internal static class SimSeeds
                     throw new InvalidOperationException(
                         $"""
                         Seed {seed} failed: {failure.Message}
-                        To repeat it: {First}={seed} {Count}=1 dotnet test \
+                        To repeat it: {TestSeed.Variable}={seed} {Count}=1 dotnet test \
                           --project tests/Waverless.Core.Tests -- --filter-method '*{test}'
                         """,
                         failure

@@ -42,20 +42,23 @@ public sealed class TimerRecordTests
 
     [Fact]
     public void A_timer_record_round_trips() =>
-        Records.Sample(record =>
-        {
-            var read = TimerRecord.Decode(record.Encode());
-            return read is not null
-                && read.IsSameAs(record)
-                && read.NextMs == record.NextMs
-                && read.When == record.When
-                && read.Function == record.Function
-                && read.Payload.Span.SequenceEqual(record.Payload.Span);
-        });
+        Records
+            .Seeded()
+            .Sample(record =>
+            {
+                var read = TimerRecord.Decode(record.Encode());
+                return read is not null
+                    && read.IsSameAs(record)
+                    && read.NextMs == record.NextMs
+                    && read.When == record.When
+                    && read.Function == record.Function
+                    && read.Payload.Span.SequenceEqual(record.Payload.Span);
+            });
 
     [Fact]
     public void IsSameAs_ignores_only_the_next_due_time() =>
         Gen.Select(Records, Records)
+            .Seeded()
             .Sample(
                 (one, other) =>
                     one.IsSameAs(one with { NextMs = other.NextMs })
@@ -70,12 +73,14 @@ public sealed class TimerRecordTests
     [Fact]
     public void A_truncated_record_decodes_to_null() =>
         Gen.Select(Records, Gen.Int[1, 20])
+            .Seeded()
             .Sample((record, cut) => TimerRecord.Decode(record.Encode().AsSpan()[..^cut]) is null);
 
     [Fact]
     public void Any_bytes_give_a_record_or_null() =>
         Gen
             .Byte.Array[0, 80]
+            .Seeded()
             .Sample(bytes =>
             {
                 if (bytes.Length > 1)

@@ -9,7 +9,8 @@ namespace Waverless.Transactions;
 /// </summary>
 public sealed class BankTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, FullRun.Choose(2, 8))];
+    public static TheoryData<int> Seeds =>
+        [.. Enumerable.Range(TestSeed.Value, FullRun.Choose(2, 8))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

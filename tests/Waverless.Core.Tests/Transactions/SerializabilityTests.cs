@@ -21,26 +21,30 @@ public sealed class SerializabilityTests
 
     [Fact]
     public void Concurrent_serializable_invocations_match_some_serial_order() =>
-        Cases.Sample(
-            (seed, programs) =>
-                Assert.True(IsExplained(seed, programs, IsolationMode.Serializable)),
-            iter: 300
-        );
+        Cases
+            .Seeded()
+            .Sample(
+                (seed, programs) =>
+                    Assert.True(IsExplained(seed, programs, IsolationMode.Serializable)),
+                iter: 300
+            );
 
     [Fact]
     public void The_serializability_check_detects_anomalies_under_snapshot_isolation()
     {
         var unexplained = 0;
-        Cases.Sample(
-            (seed, programs) =>
-            {
-                if (!IsExplained(seed, programs, IsolationMode.Snapshot))
+        Cases
+            .Seeded()
+            .Sample(
+                (seed, programs) =>
                 {
-                    Interlocked.Increment(ref unexplained);
-                }
-            },
-            iter: 300
-        );
+                    if (!IsExplained(seed, programs, IsolationMode.Snapshot))
+                    {
+                        Interlocked.Increment(ref unexplained);
+                    }
+                },
+                iter: 300
+            );
         Assert.True(unexplained > 0, "the isolation level never made a difference");
     }
 

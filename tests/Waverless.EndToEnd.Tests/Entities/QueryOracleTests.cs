@@ -16,7 +16,8 @@ public sealed class QueryOracleTests
     private Random _random = null!;
     private OperatedHost _host = null!;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, FullRun.Choose(2, 3))];
+    public static TheoryData<int> Seeds =>
+        [.. Enumerable.Range(TestSeed.Value, FullRun.Choose(2, 3))];
 
     private IKvStore Store => _host.Store;
 

@@ -14,31 +14,34 @@ public sealed class PackageZipTests
         var yaml = TestPackages.Hello("1").Files["app.yaml"];
         var names = Gen.Char["abcxyz019_-/"].Array[1, 12].Select(chars => new string(chars));
         var files = Gen.Dictionary(names.Where(IsPlain), Gen.Byte.Array[0, 300])[0, 5];
-        files.Sample(
-            content =>
-            {
-                var all = content
-                    .Select(file =>
-                        KeyValuePair.Create(
-                            AppPackage.FilesFolder + file.Key + ".bin",
-                            (ReadOnlyMemory<byte>)file.Value
+        files
+            .Seeded()
+            .Sample(
+                content =>
+                {
+                    var all = content
+                        .Select(file =>
+                            KeyValuePair.Create(
+                                AppPackage.FilesFolder + file.Key + ".bin",
+                                (ReadOnlyMemory<byte>)file.Value
+                            )
                         )
-                    )
-                    .Append(KeyValuePair.Create("app.yaml", yaml));
-                var package = AppPackage.Create(Manifest, all);
-                var back = PackageZip.Unpack(PackageZip.Pack(package), "fn2");
-                Assert.Equal(package.ContentHash, back.ContentHash);
-            },
-            iter: 200
-        );
+                        .Append(KeyValuePair.Create("app.yaml", yaml));
+                    var package = AppPackage.Create(Manifest, all);
+                    var back = PackageZip.Unpack(PackageZip.Pack(package), "fn2");
+                    Assert.Equal(package.ContentHash, back.ContentHash);
+                },
+                iter: 200
+            );
     }
 
     [Fact]
     public void Parsing_an_invalid_current_version_file_returns_null()
     {
-        Gen.String.Sample(text =>
-            Assert.Null(CurrentVersion.TryParse(System.Text.Encoding.UTF8.GetBytes(text)))
-        );
+        Gen.String.Seeded()
+            .Sample(text =>
+                Assert.Null(CurrentVersion.TryParse(System.Text.Encoding.UTF8.GetBytes(text)))
+            );
         var hash = new string('a', 64);
         var written = new CurrentVersion(hash, "b").ToJson();
         Assert.Equal(new CurrentVersion(hash, "b"), CurrentVersion.TryParse(written));

@@ -21,7 +21,7 @@ public sealed class GuestThreadsStressTests
 
     [Fact]
     public void Random_workloads_finish_within_the_thread_and_permit_limits() =>
-        Cases.Sample(Run, iter: 150, threads: 1);
+        Cases.Seeded().Sample(Run, iter: 150, threads: 1);
 
     [Fact]
     public void No_work_is_lost_while_threads_constantly_exit_and_start()

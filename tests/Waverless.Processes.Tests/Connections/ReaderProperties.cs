@@ -59,6 +59,7 @@ public sealed class ReaderProperties
         > read
     ) =>
         Gen.Select(Gen.OneOf(frame, _garbage).Array[1, 5], Gen.Int[1, 100])
+            .Seeded()
             .SampleAsync(
                 async (pieces, cut) =>
                 {

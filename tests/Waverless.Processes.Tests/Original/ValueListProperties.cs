@@ -14,6 +14,7 @@ public sealed class ValueListProperties
     public void Splitting_joined_values_returns_the_same_values() =>
         _value
             .Array[0, 5]
+            .Seeded()
             .Sample(values =>
             {
                 var list = values.Select(ByteString.CopyFrom).ToList();
@@ -25,6 +26,8 @@ public sealed class ValueListProperties
     {
         var plain = ByteString.CopyFromUtf8("plain");
         Assert.Equal(plain, ValueList.Join([plain]));
-        _value.Sample(value => Assert.NotNull(ValueList.Split(ByteString.CopyFrom(value))));
+        _value
+            .Seeded()
+            .Sample(value => Assert.NotNull(ValueList.Split(ByteString.CopyFrom(value))));
     }
 }

@@ -89,6 +89,7 @@ public sealed class ConnectionStringTests
     [Fact]
     public void An_unescaped_password_appears_in_no_error_and_in_no_other_setting() =>
         Gen.Select(Gen.String[Gen.Char["ab1;='\"@/:?&#% "], 0, 5], Gen.Bool)
+            .Seeded()
             .Sample(
                 (noise, isUrl) =>
                 {
@@ -111,7 +112,6 @@ public sealed class ConnectionStringTests
 
                     Assert.DoesNotContain("s3cret", shown, StringComparison.Ordinal);
                 },
-                seed: "0000000000001",
                 iter: 2_000
             );
 }

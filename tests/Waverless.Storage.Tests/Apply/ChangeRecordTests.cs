@@ -14,6 +14,7 @@ public sealed class ChangeRecordTests
     [Fact]
     public void A_record_round_trips_through_its_encoding() =>
         Gen.Select(Gen.Long, GenChange.Array[0, 20])
+            .Seeded()
             .Sample((time, changes) => AssertReadsBack(time, changes));
 
     [Fact]
@@ -50,6 +51,7 @@ public sealed class ChangeRecordTests
     public void Random_bytes_decode_as_a_record_or_throw_a_Corrupted_error() =>
         Gen
             .Byte.Array[0, 60]
+            .Seeded()
             .Sample(bytes =>
             {
                 try

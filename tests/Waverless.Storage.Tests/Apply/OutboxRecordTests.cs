@@ -10,6 +10,7 @@ public sealed class OutboxRecordTests
     public void Random_bytes_decode_as_a_record_or_throw_a_Corrupted_error() =>
         Gen
             .Byte.Array[0, 60]
+            .Seeded()
             .Sample(bytes =>
             {
                 try
@@ -26,6 +27,7 @@ public sealed class OutboxRecordTests
     [Fact]
     public void A_record_preserves_its_deduplication_key_lifetime_and_fingerprint() =>
         Gen.Select(Gen.Byte.Array[1, 40], Gen.Long[1, long.MaxValue], Gen.Byte.Array[0, 64])
+            .Seeded()
             .Sample(
                 (key, lifetimeMs, fingerprint) =>
                 {
@@ -50,6 +52,7 @@ public sealed class OutboxRecordTests
     [Fact]
     public void A_record_round_trips_through_its_encoding() =>
         Gen.Select(Gen.Int[0, 255], Gen.Byte, Gen.Long[0, long.MaxValue], Gen.Byte.Array[0, 99])
+            .Seeded()
             .Sample(
                 (number, priority, dueMs, payload) =>
                 {

@@ -18,16 +18,19 @@ public sealed class PartitionKeysTests
 
     [Fact]
     public void Positions_round_trip_through_their_encoding() =>
-        GenPosition.Sample(position =>
-        {
-            Span<byte> bytes = stackalloc byte[PartitionKeys.PositionBytes];
-            PartitionKeys.WritePosition(bytes, position);
-            Assert.Equal(position, PartitionKeys.ReadPosition(bytes));
-        });
+        GenPosition
+            .Seeded()
+            .Sample(position =>
+            {
+                Span<byte> bytes = stackalloc byte[PartitionKeys.PositionBytes];
+                PartitionKeys.WritePosition(bytes, position);
+                Assert.Equal(position, PartitionKeys.ReadPosition(bytes));
+            });
 
     [Fact]
     public void Keys_of_due_records_sort_in_execution_order() =>
         Gen.Select(GenPosition, GenPosition)
+            .Seeded()
             .Sample(
                 (a, b) =>
                     Assert.Equal(
@@ -42,27 +45,30 @@ public sealed class PartitionKeysTests
 
     [Fact]
     public void Only_due_records_are_ordered_by_time() =>
-        GenPosition.Sample(position =>
-        {
-            var noTime = position with { DueMs = 0 };
-            Assert.Equal(
-                Event(EventState.Ready, "f", noTime),
-                Event(EventState.Ready, "f", position)
-            );
-            Assert.Equal(
-                Event(EventState.Dead, "f", noTime),
-                Event(EventState.Dead, "f", position)
-            );
-            var plain = noTime with { Priority = 0 };
-            Assert.Equal(
-                Event(EventState.Outbox, "", plain),
-                Event(EventState.Outbox, "", position)
-            );
-        });
+        GenPosition
+            .Seeded()
+            .Sample(position =>
+            {
+                var noTime = position with { DueMs = 0 };
+                Assert.Equal(
+                    Event(EventState.Ready, "f", noTime),
+                    Event(EventState.Ready, "f", position)
+                );
+                Assert.Equal(
+                    Event(EventState.Dead, "f", noTime),
+                    Event(EventState.Dead, "f", position)
+                );
+                var plain = noTime with { Priority = 0 };
+                Assert.Equal(
+                    Event(EventState.Outbox, "", plain),
+                    Event(EventState.Outbox, "", position)
+                );
+            });
 
     [Fact]
     public void Event_keys_of_different_functions_never_interleave() =>
         Gen.Select(Gen.String[1, 5], Gen.String[1, 5], GenPosition, GenPosition)
+            .Seeded()
             .Sample(
                 (f, g, a, b) =>
                 {
@@ -104,6 +110,7 @@ public sealed class PartitionKeysTests
     [Fact]
     public void Change_log_keys_are_ordered_by_revision() =>
         Gen.Select(Gen.ULong, Gen.ULong)
+            .Seeded()
             .Sample(
                 (a, b) =>
                     Assert.Equal(

@@ -10,6 +10,7 @@ public sealed class PageMemoryTests
         Gen
             .Byte.Array[0, PageMemory.SharedEntryMax + 10]
             .Array[0, 60]
+            .Seeded()
             .Sample(
                 entries =>
                 {

@@ -15,6 +15,7 @@ public sealed class RecordBatchTests
     public void Records_read_back_in_order() =>
         GenRecord
             .Array[0, 50]
+            .Seeded()
             .Sample(records =>
             {
                 var batch = Fill(records);
@@ -60,6 +61,7 @@ public sealed class RecordBatchTests
             using var memory = new MemoryKeyspace(new MemoryVolume());
             GenRecord
                 .Array[0, 40]
+                .Seeded()
                 .Sample(
                     records =>
                     {

@@ -5,11 +5,11 @@ namespace Waverless.Storage.Recovery;
 /// <summary>
 /// Damages, truncates or deletes files of a store. Then either all acknowledged writes exist, or an
 /// error reports the loss. No partition may contain a value that was not written to it. For more
-/// seeds, set WAVERLESS_FAULT_SEEDS to their number and WAVERLESS_FAULT_FIRST to the first one.
+/// seeds, set WAVERLESS_FAULT_SEEDS to their number and WAVERLESS_CHECK_SEED to the first one.
 /// </summary>
 public sealed class FileFaultTests
 {
-    private static readonly int First = Setting("WAVERLESS_FAULT_FIRST", 1);
+    private static readonly int First = TestSeed.Value;
     private static readonly int Seeds = Setting("WAVERLESS_FAULT_SEEDS", 40);
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -20,6 +20,7 @@ public sealed class FrameTests
     [Fact]
     public void Frames_are_read_correctly_from_chunks_of_any_size() =>
         Gen.Select(Frames.Array[0, 30], Gen.Int[1, 3000])
+            .Seeded()
             .Sample(
                 async (frames, piece) =>
                 {
@@ -45,7 +46,7 @@ public sealed class FrameTests
     public async Task A_frame_larger_than_the_buffer_is_read_intact_between_small_frames(int length)
     {
         var body = new byte[length];
-        Random.Shared.NextBytes(body);
+        new Random(TestSeed.Value).NextBytes(body);
         byte[] bytes =
         [
             .. Encode((FrameType.Ping, [8, 1], [])),
@@ -61,6 +62,7 @@ public sealed class FrameTests
     [Fact]
     public void Random_bytes_decode_as_frames_or_throw_a_Malformed_error() =>
         Gen.Select(Gen.Byte.Array[0, 400], Gen.Int[1, 100])
+            .Seeded()
             .Sample(
                 async (bytes, piece) =>
                 {
@@ -84,6 +86,7 @@ public sealed class FrameTests
         var options = new TransportOptions { Identity = authority.Issue("test", new(2)) };
         var node = new TransportNode(options);
         Gen.Select(Gen.Byte.Array[0, 100], Gen.Bool, Gen.Int[1, 50])
+            .Seeded()
             .Sample(
                 async (bytes, isFramed, piece) =>
                 {
@@ -103,6 +106,7 @@ public sealed class FrameTests
     public void Random_chunks_decode_as_a_body_or_throw_WireException() =>
         Gen
             .Byte.Array[0, 200]
+            .Seeded()
             .Sample(
                 async bytes =>
                 {

@@ -28,71 +28,79 @@ public sealed class HeaderTests
 
     [Fact]
     public void Protobuf_parses_written_request_headers() =>
-        Requests.Sample(header =>
-        {
-            Span<byte> bytes = stackalloc byte[FramePrefix.HeaderBytesMax];
-            var read = Proto.RequestHeader.Parser.ParseFrom(bytes[..header.Write(bytes)]);
-            Assert.Equal(header.Id, read.Id);
-            Assert.Equal(header.Kind, read.Kind);
-            Assert.Equal(header.TimeoutMs, read.TimeoutMs);
-            Assert.Equal((uint)header.Trace.TraceFlags, read.TraceFlags);
-            Assert.Equal(header.Trace.TraceState ?? "", read.TraceState);
-            Assert.Equal(
-                header.Trace.TraceId == default ? "" : header.Trace.TraceId.ToHexString(),
-                Convert.ToHexStringLower(read.TraceId.Span)
-            );
-        });
+        Requests
+            .Seeded()
+            .Sample(header =>
+            {
+                Span<byte> bytes = stackalloc byte[FramePrefix.HeaderBytesMax];
+                var read = Proto.RequestHeader.Parser.ParseFrom(bytes[..header.Write(bytes)]);
+                Assert.Equal(header.Id, read.Id);
+                Assert.Equal(header.Kind, read.Kind);
+                Assert.Equal(header.TimeoutMs, read.TimeoutMs);
+                Assert.Equal((uint)header.Trace.TraceFlags, read.TraceFlags);
+                Assert.Equal(header.Trace.TraceState ?? "", read.TraceState);
+                Assert.Equal(
+                    header.Trace.TraceId == default ? "" : header.Trace.TraceId.ToHexString(),
+                    Convert.ToHexStringLower(read.TraceId.Span)
+                );
+            });
 
     [Fact]
     public void Request_headers_written_by_protobuf_are_parsed() =>
-        Requests.Sample(header =>
-        {
-            var written = new Proto.RequestHeader
+        Requests
+            .Seeded()
+            .Sample(header =>
             {
-                Id = header.Id,
-                Kind = header.Kind,
-                TimeoutMs = header.TimeoutMs,
-            };
-            if (header.Trace.TraceId != default)
-            {
-                var trace = Convert.FromHexString(header.Trace.TraceId.ToHexString());
-                var span = Convert.FromHexString(header.Trace.SpanId.ToHexString());
-                written.TraceId = ByteString.CopyFrom(trace);
-                written.SpanId = ByteString.CopyFrom(span);
-                written.TraceFlags = (uint)header.Trace.TraceFlags;
-                written.TraceState = header.Trace.TraceState;
-            }
+                var written = new Proto.RequestHeader
+                {
+                    Id = header.Id,
+                    Kind = header.Kind,
+                    TimeoutMs = header.TimeoutMs,
+                };
+                if (header.Trace.TraceId != default)
+                {
+                    var trace = Convert.FromHexString(header.Trace.TraceId.ToHexString());
+                    var span = Convert.FromHexString(header.Trace.SpanId.ToHexString());
+                    written.TraceId = ByteString.CopyFrom(trace);
+                    written.SpanId = ByteString.CopyFrom(span);
+                    written.TraceFlags = (uint)header.Trace.TraceFlags;
+                    written.TraceState = header.Trace.TraceState;
+                }
 
-            Assert.True(RequestHeader.TryRead(written.ToByteArray(), out var read));
-            Assert.Equal(header with { Trace = default }, read with { Trace = default });
-            Assert.Equal(header.Trace.TraceId, read.Trace.TraceId);
-            Assert.Equal(header.Trace.SpanId, read.Trace.SpanId);
-        });
+                Assert.True(RequestHeader.TryRead(written.ToByteArray(), out var read));
+                Assert.Equal(header with { Trace = default }, read with { Trace = default });
+                Assert.Equal(header.Trace.TraceId, read.Trace.TraceId);
+                Assert.Equal(header.Trace.SpanId, read.Trace.SpanId);
+            });
 
     [Fact]
     public void Replies_agree_with_protobuf_both_ways() =>
-        Replies.Sample(header =>
-        {
-            Span<byte> bytes = stackalloc byte[FramePrefix.HeaderBytesMax];
-            var read = Proto.ReplyHeader.Parser.ParseFrom(bytes[..header.Write(bytes)]);
-            Assert.Equal((header.Id, header.Code, header.At), (read.Id, read.Code, read.At));
-            Assert.Equal(header.Message, read.Message);
-            Assert.True(ReplyHeader.TryRead(read.ToByteArray(), out var again));
-            Assert.Equal((header.Id, header.Code, header.At), (again.Id, again.Code, again.At));
-            Assert.Equal(header.Message, again.Message ?? "");
-        });
+        Replies
+            .Seeded()
+            .Sample(header =>
+            {
+                Span<byte> bytes = stackalloc byte[FramePrefix.HeaderBytesMax];
+                var read = Proto.ReplyHeader.Parser.ParseFrom(bytes[..header.Write(bytes)]);
+                Assert.Equal((header.Id, header.Code, header.At), (read.Id, read.Code, read.At));
+                Assert.Equal(header.Message, read.Message);
+                Assert.True(ReplyHeader.TryRead(read.ToByteArray(), out var again));
+                Assert.Equal((header.Id, header.Code, header.At), (again.Id, again.Code, again.At));
+                Assert.Equal(header.Message, again.Message ?? "");
+            });
 
     [Fact]
     public void A_number_agrees_with_protobuf_both_ways() =>
-        Gen.ULong.Sample(number =>
-        {
-            Span<byte> bytes = stackalloc byte[NumberHeader.BytesMax];
-            var length = NumberHeader.Write(bytes, number);
-            Assert.Equal(number, Proto.CancelHeader.Parser.ParseFrom(bytes[..length]).Id);
-            var written = new Proto.PingHeader { Nonce = number }.ToByteArray();
-            Assert.True(NumberHeader.TryRead(written, out var read));
-            Assert.Equal(number, read);
-        });
+        Gen
+            .ULong.Seeded()
+            .Sample(number =>
+            {
+                Span<byte> bytes = stackalloc byte[NumberHeader.BytesMax];
+                var length = NumberHeader.Write(bytes, number);
+                Assert.Equal(number, Proto.CancelHeader.Parser.ParseFrom(bytes[..length]).Id);
+                var written = new Proto.PingHeader { Nonce = number }.ToByteArray();
+                Assert.True(NumberHeader.TryRead(written, out var read));
+                Assert.Equal(number, read);
+            });
 
     [Fact]
     public void Unknown_fields_are_skipped()
@@ -109,6 +117,7 @@ public sealed class HeaderTests
     public void Parsing_random_bytes_as_a_header_never_throws() =>
         Gen
             .Byte.Array[0, 200]
+            .Seeded()
             .Sample(bytes =>
             {
                 RequestHeader.TryRead(bytes, out _);

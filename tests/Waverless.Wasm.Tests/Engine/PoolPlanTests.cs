@@ -37,6 +37,7 @@ public sealed class PoolPlanTests
     public void A_plan_uses_at_most_half_of_the_available_address_space()
     {
         Gen.Select(Gen.Int[1, 10_000], Gen.ULong[0, 1UL << 48])
+            .Seeded()
             .Sample(
                 (instancesMax, room) =>
                 {

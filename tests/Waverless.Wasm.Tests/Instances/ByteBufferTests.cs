@@ -9,6 +9,7 @@ public sealed class ByteBufferTests
     {
         Gen.Byte.Array[0, 300]
             .Array[0, 20]
+            .Seeded()
             .Sample(parts =>
             {
                 var buffer = New(8_000);

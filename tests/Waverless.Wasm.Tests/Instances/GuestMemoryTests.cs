@@ -9,6 +9,7 @@ public sealed unsafe class GuestMemoryTests
     {
         var numbers = Gen.Frequency((3, Gen.Int[-4, 70]), (1, Gen.Int));
         Gen.Select(numbers, numbers)
+            .Seeded()
             .Sample(
                 (address, count) =>
                 {

@@ -12,6 +12,7 @@ public sealed class GuestOutputTests
     {
         var part = Gen.OneOf(Gen.Const("\n"), Gen.String[Gen.Char['a', 'z'], 0, 12]);
         part.Array[0, 40]
+            .Seeded()
             .Sample(parts =>
             {
                 var (output, host) = (new GuestOutput(), new TestHost());

@@ -23,6 +23,7 @@ public sealed class WasmBinaryTests
     public void Random_bytes_are_rejected_unless_they_start_with_the_module_header()
     {
         Gen.Byte.Array[0, 16]
+            .Seeded()
             .Sample(bytes =>
             {
                 var isModule = bytes.AsSpan().StartsWith("\0asm\u0001\0\0\0"u8);

@@ -18,6 +18,7 @@ public sealed class BatchDecoderTests
     {
         Integer
             .Array[0, 64]
+            .Seeded()
             .Sample(
                 integers =>
                 {
@@ -43,6 +44,7 @@ public sealed class BatchDecoderTests
     public void Encoded_operations_decode_to_the_same_operations()
     {
         Gen.Select(Operation.Array[0, 20], Gen.Bool)
+            .Seeded()
             .Sample(
                 (operations, shortUnlock) =>
                 {

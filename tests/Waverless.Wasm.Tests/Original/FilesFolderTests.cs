@@ -34,6 +34,7 @@ public sealed class FilesFolderTests : IDisposable
         };
         Gen.Int[0, pieces.Length - 1]
             .Array[0, 9]
+            .Seeded()
             .Sample(
                 chosen =>
                 {

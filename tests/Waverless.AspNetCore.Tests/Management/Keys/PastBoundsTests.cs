@@ -75,7 +75,7 @@ public sealed class PastBoundsTests
         await using var node = await StartAsync();
         var store = Store(node);
         var bytes = new byte[3 << 20];
-        Random.Shared.NextBytes(bytes);
+        new Random(TestSeed.Value).NextBytes(bytes);
         using (var value = new ByteArrayContent(bytes))
         using (var set = await node.Client.PutAsync(Api + "value?key=key", value))
         {

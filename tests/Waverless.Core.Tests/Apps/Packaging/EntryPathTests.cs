@@ -21,6 +21,7 @@ public sealed class EntryPathTests
         Gen.OneOf("a", ".", "..", "/", "\\", "b", " ", ":", "c.", "\0")
             .Array[1, 8]
             .Select(string.Concat)
+            .Seeded()
             .Sample(
                 path =>
                 {

@@ -56,8 +56,10 @@ public sealed class SyntaxTests
     public void Sizes_and_durations_round_trip_through_their_text()
     {
         Gen.Long[0, long.MaxValue]
+            .Seeded()
             .Sample(bytes => Assert.Equal(bytes, SizeSyntax.Parse(SizeSyntax.Format(bytes))));
         Gen.Long[0, long.MaxValue / TimeSpan.TicksPerMillisecond]
+            .Seeded()
             .Sample(ms =>
             {
                 var duration = TimeSpan.FromTicks(ms * TimeSpan.TicksPerMillisecond);

@@ -6,7 +6,7 @@ namespace Waverless.Cluster.Balancing;
 /// <summary>Decisions for a model of a cluster whose measurements vary by 20 %.</summary>
 public sealed class LoadPlannerTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 8)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(TestSeed.Value, 8)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -75,6 +75,7 @@ public sealed class LoadCodecTests
     public void Random_bytes_never_throw() =>
         Gen
             .Byte.Array[0, 100]
+            .Seeded()
             .Sample(bytes =>
             {
                 ReadOnlySpan<byte> from = [1, .. bytes];

@@ -11,6 +11,7 @@ public sealed class ConvergenceTests
     [Fact]
     public void The_view_does_not_depend_on_the_order_or_repetition_of_gossip() =>
         Gen.Select(RecordGen.Claim.Array[1, 20], Gen.Int)
+            .Seeded()
             .Sample(
                 (claims, seed) =>
                 {
@@ -25,6 +26,7 @@ public sealed class ConvergenceTests
     [Fact]
     public void Random_messages_never_break_the_protocol() =>
         Gen.Select(RecordGen.Message.Array[1, 20], Gen.UShort[0, 8])
+            .Seeded()
             .Sample(
                 (messages, kind) =>
                 {

@@ -17,11 +17,13 @@ public sealed class MemberRecordTests
     [Fact]
     public void Merging_is_commutative() =>
         Gen.Select(Claim, Claim)
+            .Seeded()
             .Sample((a, b) => Same(MemberRecord.Merge(a, b), MemberRecord.Merge(b, a)));
 
     [Fact]
     public void Merging_is_associative() =>
         Gen.Select(Claim, Claim, Claim)
+            .Seeded()
             .Sample(
                 (a, b, c) =>
                     Same(
@@ -31,7 +33,8 @@ public sealed class MemberRecordTests
             );
 
     [Fact]
-    public void Merging_is_idempotent() => Claim.Sample(a => Same(MemberRecord.Merge(a, a), a));
+    public void Merging_is_idempotent() =>
+        Claim.Seeded().Sample(a => Same(MemberRecord.Merge(a, a), a));
 
     [Theory]
     [InlineData(1, 0, 3, 2, 0, 0)]

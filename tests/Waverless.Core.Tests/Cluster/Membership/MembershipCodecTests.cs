@@ -6,25 +6,28 @@ public sealed class MembershipCodecTests
 {
     [Fact]
     public void Messages_round_trip() =>
-        RecordGen.Message.Sample(
-            message =>
-            {
-                var bytes = MembershipCodec.Encode(message);
-                var read = MembershipCodec.TryDecode(bytes, out var reason);
-                Assert.True(read is not null, reason);
-                Assert.Equal(message.From, read.From);
-                Assert.Equal(message.Sequence, read.Sequence);
-                Assert.Equal(message.Boot, read.Boot);
-                Assert.Equal(message.Subject, read.Subject);
-                Assert.Equal(message.Updates, read.Updates);
-                Assert.Equal(bytes, MembershipCodec.Encode(read));
-            },
-            iter: 500
-        );
+        RecordGen
+            .Message.Seeded()
+            .Sample(
+                message =>
+                {
+                    var bytes = MembershipCodec.Encode(message);
+                    var read = MembershipCodec.TryDecode(bytes, out var reason);
+                    Assert.True(read is not null, reason);
+                    Assert.Equal(message.From, read.From);
+                    Assert.Equal(message.Sequence, read.Sequence);
+                    Assert.Equal(message.Boot, read.Boot);
+                    Assert.Equal(message.Subject, read.Subject);
+                    Assert.Equal(message.Updates, read.Updates);
+                    Assert.Equal(bytes, MembershipCodec.Encode(read));
+                },
+                iter: 500
+            );
 
     [Fact]
     public void An_encoded_message_never_exceeds_its_estimated_size() =>
         Gen.Select(RecordGen.Record, RecordGen.Load)
+            .Seeded()
             .Sample(
                 (record, load) =>
                 {
@@ -46,6 +49,7 @@ public sealed class MembershipCodecTests
     public void Decoding_random_bytes_never_throws_and_each_rejection_has_a_reason() =>
         Gen
             .Byte.Array[0, 300]
+            .Seeded()
             .Sample(
                 bytes =>
                 {
@@ -65,6 +69,7 @@ public sealed class MembershipCodecTests
     [Fact]
     public void Damaged_messages_are_rejected_or_read_and_never_throw() =>
         Gen.Select(RecordGen.Message, Gen.Int, Gen.Byte)
+            .Seeded()
             .Sample(
                 (message, place, value) =>
                 {
@@ -84,19 +89,21 @@ public sealed class MembershipCodecTests
 
     [Fact]
     public void A_truncated_message_or_a_message_with_trailing_bytes_is_rejected() =>
-        RecordGen.Message.Sample(
-            message =>
-            {
-                var bytes = MembershipCodec.Encode(message);
-                for (var length = 0; length < bytes.Length; length += 7)
+        RecordGen
+            .Message.Seeded()
+            .Sample(
+                message =>
                 {
-                    Assert.Null(MembershipCodec.TryDecode(bytes.AsSpan(0, length), out _));
-                }
+                    var bytes = MembershipCodec.Encode(message);
+                    for (var length = 0; length < bytes.Length; length += 7)
+                    {
+                        Assert.Null(MembershipCodec.TryDecode(bytes.AsSpan(0, length), out _));
+                    }
 
-                Assert.Null(MembershipCodec.TryDecode([.. bytes, 0], out _));
-            },
-            iter: 200
-        );
+                    Assert.Null(MembershipCodec.TryDecode([.. bytes, 0], out _));
+                },
+                iter: 200
+            );
 
     [Theory]
     [InlineData(0)]

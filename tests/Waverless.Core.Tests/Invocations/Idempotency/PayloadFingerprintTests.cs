@@ -31,6 +31,7 @@ public sealed class PayloadFingerprintTests
     [Fact]
     public void A_record_of_an_earlier_version_matches_the_same_bytes() =>
         Gen.OneOf(Gen.String, Gen.Const("""{ "b": 1, "a": 2 }"""))
+            .Seeded()
             .Sample(text => Of(text).Matches(SHA256.HashData(Encoding.UTF8.GetBytes(text))));
 
     [Fact]

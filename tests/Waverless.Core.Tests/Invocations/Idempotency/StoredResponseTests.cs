@@ -7,6 +7,7 @@ public sealed class StoredResponseTests
     [Fact]
     public void A_stored_response_round_trips_and_omits_an_oversized_body() =>
         Gen.Select(Gen.Byte.Array[32], Gen.String[0, 20].Null(), Gen.Byte.Array[0, 200])
+            .Seeded()
             .Sample(
                 (fingerprint, type, body) =>
                 {
@@ -24,6 +25,7 @@ public sealed class StoredResponseTests
     public void Random_bytes_decode_to_a_response_or_null() =>
         Gen
             .Byte.Array[0, 80]
+            .Seeded()
             .Sample(bytes =>
             {
                 if (StoredResponse.Decode(bytes) is { } response)

@@ -65,6 +65,7 @@ public sealed class KeyTemplateTests
     {
         var part = Gen.String[Gen.Char["abcXYZ019-"], 1, 12];
         Gen.Select(part, part, Gen.String[Gen.Char["ab/_-é"], 1, 12])
+            .Seeded()
             .Sample(
                 (a, b, rest) =>
                 {
@@ -80,6 +81,7 @@ public sealed class KeyTemplateTests
     [Fact]
     public void Any_text_is_read_or_rejected_with_a_reason() =>
         Gen.String[Gen.Char["{}*ab_1@/ "], 0, 20]
+            .Seeded()
             .Sample(text =>
                 KeyTemplate.TryParse(text, out _, out var reason)
                     ? reason is null

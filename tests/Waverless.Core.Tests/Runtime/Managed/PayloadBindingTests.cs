@@ -217,11 +217,15 @@ public sealed class PayloadBindingTests
                 .Array[0, 8]
                 .Select(parts => Encoding.UTF8.GetBytes(string.Concat(parts)))
         );
-        await bytes.SampleAsync(async payload =>
-        {
-            var result = await bench.InvokeAsync(Payload.From(payload));
-            Assert.True(result.Status is InvocationStatus.Completed or InvocationStatus.BadPayload);
-        });
+        await bytes
+            .Seeded()
+            .SampleAsync(async payload =>
+            {
+                var result = await bench.InvokeAsync(Payload.From(payload));
+                Assert.True(
+                    result.Status is InvocationStatus.Completed or InvocationStatus.BadPayload
+                );
+            });
         Assert.Empty(bench.Log.Entries);
     }
 

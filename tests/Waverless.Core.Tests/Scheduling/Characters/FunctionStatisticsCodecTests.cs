@@ -153,6 +153,7 @@ public sealed class FunctionStatisticsCodecTests
     public void Random_bytes_are_rejected_or_harmless() =>
         Gen
             .Byte.Array[0, 200]
+            .Seeded()
             .Sample(bytes =>
             {
                 var table = new FunctionStatisticsTable(_time);

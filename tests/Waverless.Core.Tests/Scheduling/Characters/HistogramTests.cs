@@ -17,6 +17,7 @@ public sealed class HistogramTests
     public void Mean_and_quantiles_are_accurate_to_about_an_eighth() =>
         Gen.Int[1, 10_000_000]
             .Array[1, 200]
+            .Seeded()
             .Sample(values =>
             {
                 var histogram = Of(values);
@@ -31,6 +32,7 @@ public sealed class HistogramTests
     [Fact]
     public void Merging_buckets_equals_recording_all_values() =>
         Gen.Select(Gen.Int[0, 1_000_000].Array, Gen.Int[0, 1_000_000].Array)
+            .Seeded()
             .Sample(
                 (here, there) =>
                 {

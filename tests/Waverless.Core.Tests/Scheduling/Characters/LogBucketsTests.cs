@@ -30,6 +30,7 @@ public sealed class LogBucketsTests
     [Fact]
     public void The_middle_of_a_bucket_differs_from_its_values_by_at_most_an_eighth() =>
         Gen.Long[1, int.MaxValue]
+            .Seeded()
             .Sample(value =>
             {
                 var taken = LogBuckets.Middle(LogBuckets.Of(value));
@@ -39,6 +40,7 @@ public sealed class LogBucketsTests
     [Fact]
     public void A_larger_value_never_maps_to_a_lower_bucket() =>
         Gen.Select(Gen.Long[0, int.MaxValue], Gen.Long[0, int.MaxValue])
+            .Seeded()
             .Sample((a, b) => LogBuckets.Of(Math.Min(a, b)) <= LogBuckets.Of(Math.Max(a, b)));
 
     [Fact]
