@@ -15,14 +15,15 @@ public sealed class JoinCrashTests
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Step after which a joining host is killed.</summary>
-    private static readonly string[] FirstStep = ["JoinSeen"];
-
-    /// <summary>Additional steps of a full run.</summary>
-    private static readonly string[] FullSteps = ["JoinCertificateKept", "JoinShardsArrived"];
-
-    /// <summary>Additional steps, which only .ci/deep tests.</summary>
-    private static readonly string[] MoreSteps = ["JoinCertified", "JoinNodesKept"];
+    /// <summary>Steps after which a joining host is killed.</summary>
+    private static readonly string[] Steps =
+    [
+        "JoinCertified",
+        "JoinCertificateKept",
+        "JoinNodesKept",
+        "JoinSeen",
+        "JoinShardsArrived",
+    ];
 
     [FullRunFact]
     public async Task A_host_that_crashes_at_any_step_of_a_join_joins_on_its_next_start()
@@ -33,7 +34,7 @@ public sealed class JoinCrashTests
         var book = new LedgerBook(tally);
         var writing = Traffic.Start([.. cluster.Nodes], tally, book.AddAsync, callers: 1, Pause);
         var ids = cluster.Nodes.Select(node => node.Id).ToHashSet();
-        foreach (var step in Steps())
+        foreach (var step in Steps)
         {
             var node = await cluster.InviteAsync();
             Assert.True(ids.Add(node.Id), $"the id {node.Id} was assigned twice");
@@ -76,11 +77,6 @@ public sealed class JoinCrashTests
         await node.StartAsync();
         await ServesAsync(cluster, node);
     }
-
-    private static string[] Steps() =>
-        Settings.Rounds > 1 ? [.. FirstStep, .. FullSteps, .. MoreSteps]
-        : FullRun.IsSelected ? [.. FirstStep, .. FullSteps]
-        : FirstStep;
 
     private static Task<ProcessCluster> StartAsync() =>
         ProcessCluster.StartAsync("Tcp", NodePlace.OnLoopback(2));

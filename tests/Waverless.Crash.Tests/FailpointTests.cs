@@ -6,17 +6,31 @@ namespace Waverless.Crash;
 /// <summary>
 /// Kills a node at named places in the code and at random moments, while it processes transfers,
 /// messages, workflows, timers, expiring keys, locks and backups, and checks its data after the restart.
-/// Environment variables: WAVERLESS_FAILPOINT_HITS is the number of kills per place (0: one kill at
-/// a few places), WAVERLESS_FAILPOINT_PLACES a comma-separated list of places, WAVERLESS_KILLS the
+/// Environment variables: WAVERLESS_FAILPOINT_HITS is the number of kills per place, each followed
+/// by a check, WAVERLESS_FAILPOINT_PLACES a comma-separated list of places, WAVERLESS_KILLS the
 /// number of random kills, and WAVERLESS_CHECK_SEED the random seed.
 /// </summary>
 [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter, LogId.WorkflowFailed)]
 public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
 {
     private const StringComparison Ordinal = StringComparison.Ordinal;
-    private const int TriesPerHit = 4;
+    private const int CrashesPerCheck = 5;
     private const int CountMax = 12;
     private static readonly TimeSpan Enough = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    /// <summary>
+    /// Prefixes of the places that other tests visit. Those of joins are in JoinCrashTests, and those of
+    /// staged commits in the CrashTests of PostgreSQL.
+    /// </summary>
+    private static readonly string[] Elsewhere =
+    [
+        RestoreTests.Places,
+        RepartitionCrashTests.Places,
+        RemovalCrashTests.Places,
+        "Join",
+        "Staged",
+    ];
 
     private readonly TemporaryFolder _folder = new();
     private readonly Random _random = new(TestSeed.Value);
@@ -31,40 +45,39 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
         var all = await CrashNodeProcess.FailpointsAsync();
         Assert.True(all.Length >= 20, $"{all.Length} failpoints");
 
-        // Other tests cover the places in restores and joins: RestoreTests and JoinCrashTests.
-        var places = all.Where(place =>
-                !place.StartsWith(RestoreTests.Places, Ordinal)
-                && !place.StartsWith("Join", Ordinal)
-            )
-            .ToArray();
+        var places = Array.FindAll(
+            all,
+            place => !Elsewhere.Any(other => place.StartsWith(other, Ordinal))
+        );
         _random.Shuffle(places);
         if (CrashSettings.List("WAVERLESS_FAILPOINT_PLACES") is { Length: > 0 } chosen)
         {
             Assert.Subset(all.ToHashSet(), chosen.ToHashSet());
             places = chosen;
         }
-        else if (hits == 0)
+        else if (!FullRun.IsSelected)
         {
-            places = places[..FullRun.Choose(1, 5)];
+            places = places[..1];
         }
 
         Begin();
-        foreach (var place in places)
-        {
-            var done = 0;
-            for (var tries = 0; done < Math.Max(1, hits); tries++)
-            {
-                Assert.True(
-                    tries < TriesPerHit * Math.Max(1, hits),
-                    $"{place} was hit {done} times in {tries} tries"
-                );
 
-                // Later tries use smaller counts, so that rarely used places are hit too.
-                var count = tries < TriesPerHit ? _random.Next(1, CountMax) : 1;
-                done += await RoundAsync($"{place}:{count}") ? 1 : 0;
+        // The checks cover all calls so far, so several crashes can share one.
+        var crashes = places.SelectMany(place => Enumerable.Repeat(place, Math.Max(1, hits)));
+        foreach (var group in crashes.Chunk(hits == 0 ? CrashesPerCheck : 1))
+        {
+            foreach (var place in group)
+            {
+                // A rarely used place does not reach a higher count.
+                Assert.True(
+                    await LiveAsync($"{place}:{_random.Next(1, CountMax)}", Enough)
+                        || await LiveAsync(place, Patience),
+                    $"{place} was not reached"
+                );
+                output.WriteLine($"{place}: exited");
             }
 
-            output.WriteLine($"{place}: {done} exits");
+            await VerifyAsync();
         }
     }
 
@@ -75,14 +88,18 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
         Begin();
         for (var kill = 0; kill < kills; kill++)
         {
-            await RoundAsync(failpoint: null);
+            await LiveAsync(failpoint: null, TimeSpan.FromMilliseconds(_random.Next(20, 1_500)));
+            await VerifyAsync();
         }
 
         output.WriteLine($"{kills} kills");
     }
 
     /// <summary>Group commits exist only with Disk, and single commits only with Process.</summary>
-    private string Durability() => _random.Next(2) == 0 ? "Process" : "Disk";
+    private string Durability(string failpoint) =>
+        failpoint.StartsWith("Group", Ordinal) ? "Disk"
+        : failpoint.StartsWith("Commit", Ordinal) || _random.Next(2) == 0 ? "Process"
+        : "Disk";
 
     private void Begin() =>
         _loads.AddRange([
@@ -97,13 +114,8 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
             new FlowLoad(),
         ]);
 
-    /// <summary>
-    /// Runs a node until it is killed, and then checks its data. Returns whether it hit the
-    /// failpoint.
-    /// </summary>
-    private async Task<bool> RoundAsync(string? failpoint)
+    private async Task VerifyAsync()
     {
-        var ended = await LiveAsync(failpoint);
         await using var node = await CrashNodeProcess.StartAsync(_folder.Path, null, "Process");
         Assert.NotNull(node);
         try
@@ -115,19 +127,18 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
         }
         catch
         {
-            output.WriteLine($"after {failpoint ?? "a kill"}:\n{node.Child.Output}");
+            output.WriteLine(node.Child.Output);
             throw;
         }
-
-        return ended;
     }
 
-    private async Task<bool> LiveAsync(string? failpoint)
+    /// <summary>Runs a node under load, at most for a time. Returns whether it hit the failpoint.</summary>
+    private async Task<bool> LiveAsync(string? failpoint, TimeSpan moment)
     {
         await using var node = await CrashNodeProcess.StartAsync(
             _folder.Path,
             failpoint,
-            Durability()
+            Durability(failpoint ?? "")
         );
         if (node is null)
         {
@@ -136,9 +147,6 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
 
         using var enough = new CancellationTokenSource();
         var calls = Task.WhenAll(_loads.Select(load => load.RunAsync(node.Http, enough.Token)));
-        var moment = failpoint is null
-            ? TimeSpan.FromMilliseconds(_random.Next(20, 1_500))
-            : Enough;
         await Task.WhenAny(calls, Task.Delay(moment));
         var ended = node.Child.HasExited || calls.IsCompleted;
         await enough.CancelAsync();

@@ -29,7 +29,12 @@ internal sealed class Ledger
 
     public async Task VerifyAsync(HttpClient http)
     {
-        await UploadAsync(http);
+        if (!_uploaded)
+        {
+            await DeployAsync(http);
+            _uploaded = true;
+        }
+
         for (var from = 0; from < _ids; from += IdsPerAudit)
         {
             var first = from;
@@ -71,13 +76,8 @@ internal sealed class Ledger
         return without < 0 ? null : $"note {from + without} never set off its echo";
     }
 
-    private async Task UploadAsync(HttpClient http)
+    public static async Task DeployAsync(HttpClient http)
     {
-        if (_uploaded)
-        {
-            return;
-        }
-
         using var zip = new MemoryStream();
         await ZipFile.CreateFromDirectoryAsync(
             Path.Combine(AppContext.BaseDirectory, "ledger"),
@@ -88,7 +88,6 @@ internal sealed class Ledger
             { new ByteArrayContent(zip.ToArray()), "ledger", "ledger.zip" },
         };
         Assert.NotNull(await Requests.TryAsync(() => http.PostAsync("/appmgmt/upload_app", form)));
-        _uploaded = true;
     }
 
     private static Task<HttpResponseMessage> PostAsync(HttpClient http, string path, string body) =>

@@ -24,10 +24,7 @@ public sealed class RestoreTests(ITestOutputHelper output) : IDisposable
     {
         var hits = Math.Max(1, CrashSettings.Get("WAVERLESS_FAILPOINT_HITS", 1));
         await LiveAsync(backs: true);
-        var all = await CrashNodeProcess.FailpointsAsync();
-        var places = all.Where(place => place.StartsWith(Places, StringComparison.Ordinal))
-            .ToArray();
-        foreach (var place in places)
+        foreach (var place in await CrashNodeProcess.FailpointsAsync(Places))
         {
             for (var hit = 0; hit < hits; hit++)
             {

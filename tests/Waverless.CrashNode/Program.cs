@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.AspNetCore;
 using Waverless.CrashNode;
 using Waverless.Diagnostics;
@@ -49,10 +50,20 @@ builder.Services.AddWaverless(waverless =>
     Album.AddTo(waverless);
     Flows.AddTo(waverless);
     Trip.AddTo(waverless);
+    if (builder.Configuration.GetValue<int?>("partitions") is { } partitions)
+    {
+        Desk.AddTo(waverless, partitions, builder.Configuration.GetValue<bool>("hold"));
+    }
 });
 
 await using var app = builder.Build();
 app.MapWaverless(options => options.LoopbackRole = ManagementRole.Deploy);
+app.MapGet(
+    "/keys",
+    (string name, int partitions = 1) =>
+        Desk.ListAsync(app.Services.GetRequiredKeyedService<IKvStore>(name), partitions)
+);
+app.MapPost("/remove", (string name, IApps apps) => apps.RemoveAsync(name, AppDataPolicy.Delete));
 app.MapPost(
     "/backup",
     async (string name, IStoreMaintenance store) =>

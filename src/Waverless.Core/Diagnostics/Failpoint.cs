@@ -162,4 +162,49 @@ internal enum Failpoint
     /// yet.
     /// </summary>
     JoinShardsArrived,
+
+    /// <summary>The keys of a commit are reserved, but its SQL transaction has not committed.</summary>
+    StagedReserved,
+
+    /// <summary>An SQL transaction has committed with its staged commit, which is not in the log.</summary>
+    StagedCommitted,
+
+    /// <summary>A new owner has moved staged commits to the log, but does not serve yet.</summary>
+    StagedRecovered,
+
+    /// <summary>Staged commits were moved to the log, but no caller has a result yet.</summary>
+    StagedLogged,
+
+    /// <summary>A partition has finished a step of a repartitioning, but has not reported it.</summary>
+    RepartitionStepDone,
+
+    /// <summary>Records were copied to new partitions, but the source has not recorded the copy.</summary>
+    RepartitionCopied,
+
+    /// <summary>A partition rejects writes, but its last changes were not copied.</summary>
+    RepartitionFrozen,
+
+    /// <summary>Events were moved to the outbox for their new partitions.</summary>
+    RepartitionForwarded,
+
+    /// <summary>A partition accepts no events, but does not show its copies yet.</summary>
+    RepartitionClosed,
+
+    /// <summary>A partition shows its copies, but other partitions may not.</summary>
+    RepartitionSwitched,
+
+    /// <summary>Originals were deleted, but the partition is not stable yet.</summary>
+    RepartitionCleaning,
+
+    /// <summary>The removal of an app was stored, but the app's packages still exist.</summary>
+    RemovalRecorded,
+
+    /// <summary>The packages of a removed app were deleted, but not its data.</summary>
+    RemovalUnloaded,
+
+    /// <summary>A part of a removed app's data was deleted.</summary>
+    RemovalErasing,
+
+    /// <summary>A removed app's data was deleted, but the end of the deletion was not stored.</summary>
+    RemovalErased,
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -66,6 +67,7 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
                 if (commit.EventCount > 0)
                 {
                     await store.CommitAsync(at, commit);
+                    Failpoints.Hit(Failpoint.RepartitionForwarded);
                 }
 
                 await Task.Yield();

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
@@ -84,6 +85,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
                 break;
         }
 
+        Failpoints.Hit(Failpoint.RepartitionStepDone);
         await store.ReportAsync(at, plan, report);
         _reported = plan.Revision;
         return hasMore;
@@ -121,6 +123,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
         parts.Handover.Drop(Id);
         await parts.Locks.RevokeAsync(Id);
         revision = await store.SetFenceAsync(at, revision, new(plan.Epoch, FencePhase.Frozen));
+        Failpoints.Hit(Failpoint.RepartitionFrozen);
         parts.Queues.OutboxOf(Id).Signal();
         while (await CopyNextAsync(plan))
         {
@@ -135,6 +138,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
     {
         // No event may arrive while the lanes are replaced.
         revision = await store.SetFenceAsync(at, revision, new(plan.Epoch, FencePhase.Closed));
+        Failpoints.Hit(Failpoint.RepartitionClosed);
         parts.Handover.Drop(Id);
         await parts.Handover.RunAsync(
             Id,
@@ -150,6 +154,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
         }
 
         await store.SetFenceAsync(at, revision, new(plan.NextEpoch, FencePhase.Cleaning), commit);
+        Failpoints.Hit(Failpoint.RepartitionSwitched);
     }
 
     /// <summary>Deletes the hidden records and all marks.</summary>
@@ -177,6 +182,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
             }
 
             await store.CommitAsync(at, commit);
+            Failpoints.Hit(Failpoint.RepartitionCleaning);
             range = range with { To = last.Key };
             await Task.Yield();
         }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Concurrency;
+using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Workflows;
@@ -205,6 +206,7 @@ internal sealed class RecordCopier(
         _batchBytes = 0;
         await CommitChangesAsync(at, before);
         await commits.Select(one => CommitAsync(one.Key, one.Value)).AllEndedAsync();
+        Failpoints.Hit(Failpoint.RepartitionCopied);
         await CommitChangesAsync(at, after);
 
         Commit To(int partition) =>

@@ -178,11 +178,13 @@ internal sealed class AppInstaller(
             if (first != known)
             {
                 folders.Removals.Save(app, first);
+                Failpoints.Hit(Failpoint.RemovalRecorded);
             }
 
             await node.Remover.UnloadAsync(app, first);
             problems.Remove(app);
             folders.Delete(app, withFiles: deletes);
+            Failpoints.Hit(Failpoint.RemovalUnloaded);
             if (first != removal)
             {
                 folders.Removals.Save(app, removal);

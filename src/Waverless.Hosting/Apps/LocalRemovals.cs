@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Nodes;
 
@@ -123,6 +124,7 @@ internal sealed class LocalRemovals(Node node, AppInstaller installer, AppProble
                     await EraseAsync(app);
                 }
 
+                Failpoints.Hit(Failpoint.RemovalErased);
                 await installer.RemoveLocalAsync(
                     app,
                     removal with

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Waverless.Concurrency;
+using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Apply;
@@ -133,6 +134,7 @@ internal sealed class LoggedPartitions(
                 batch.Memory,
                 [.. tickets]
             );
+            Failpoints.Hit(Failpoint.StagedRecovered);
             head = Advance(head, state.LastRevision, batch, outcome);
         }
 

@@ -1,4 +1,5 @@
 using Waverless.Concurrency;
+using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Apply;
@@ -88,6 +89,10 @@ internal sealed class PartitionLog
                     tickets
                 );
             outcome = await appending.ConfigureAwait(KeepsScheduler);
+            if (tickets is not null)
+            {
+                Failpoints.Hit(Failpoint.StagedLogged);
+            }
         }
         catch (StorageException)
         {

@@ -1,3 +1,4 @@
+using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Apply;
@@ -184,6 +185,7 @@ internal sealed class Reservations(
         var earlier = await (confirmed ?? Task.FromResult(WriteOutcome.Written)).ConfigureAwait(
             ConfigureAwaitOptions.ForceYielding
         );
+        Failpoints.Hit(Failpoint.StagedReserved);
         var outcome =
             earlier.IsWritten && !Log.IsLost
                 ? await Log.StageAsync(
@@ -193,7 +195,11 @@ internal sealed class Reservations(
                     .ConfigureAwait(false)
                 : Log.Unavailable();
         pending.IsStaged = outcome.IsWritten;
-        if (!outcome.IsWritten)
+        if (outcome.IsWritten)
+        {
+            Failpoints.Hit(Failpoint.StagedCommitted);
+        }
+        else
         {
             pending.Complete(
                 new CommitResult(outcome.Status, default, -1, outcome.Rejection, outcome.Reason)

@@ -21,12 +21,17 @@ internal sealed class CrashNodeProcess : IAsyncDisposable
 
     public HttpClient Http { get; }
 
-    /// <summary>Returns the names of all failpoints.</summary>
-    public static async Task<string[]> FailpointsAsync()
+    /// <summary>Returns the failpoints whose names have a prefix, in their declared order.</summary>
+    public static async Task<string[]> FailpointsAsync(string prefix = "")
     {
         await using var child = ChildProcess.Start(Program, ["--failpoints"]);
         Assert.Equal(0, await child.WaitForExitAsync());
-        return child.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var names = Array.FindAll(
+            child.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries),
+            name => name.StartsWith(prefix, StringComparison.Ordinal)
+        );
+        Assert.NotEmpty(names);
+        return names;
     }
 
     /// <summary>
@@ -48,10 +53,12 @@ internal sealed class CrashNodeProcess : IAsyncDisposable
     /// <param name="folder">Folder for the data and the backups.</param>
     /// <param name="durability">Process or Disk.</param>
     /// <param name="failpoint">Failpoint in the form <c>Name:N</c>. Null for none.</param>
+    /// <param name="arguments">Further arguments of the program.</param>
     public static async Task<CrashNodeProcess?> StartAsync(
         string folder,
         string? failpoint,
-        string durability
+        string durability,
+        params string[] arguments
     )
     {
         var environment = new Dictionary<string, string>();
@@ -66,6 +73,7 @@ internal sealed class CrashNodeProcess : IAsyncDisposable
                 .. new[] { "--data", DataOf(folder) },
                 .. new[] { "--backups", Path.Combine(folder, "backups") },
                 .. new[] { "--durability", durability },
+                .. arguments,
             ],
             environment
         );
@@ -78,6 +86,7 @@ internal sealed class CrashNodeProcess : IAsyncDisposable
         }
         catch (InvalidOperationException) when (failpoint is not null && child.HasExited)
         {
+            Assert.True(await child.WaitForExitAsync() == KilledExitCode, child.Output);
             await child.DisposeAsync();
             return null;
         }
@@ -85,6 +94,20 @@ internal sealed class CrashNodeProcess : IAsyncDisposable
         {
             await child.DisposeAsync();
             throw;
+        }
+    }
+
+    /// <summary>Runs a node until the work that it resumes at its start reaches a failpoint.</summary>
+    public static async Task CrashAsync(string folder, string failpoint, params string[] arguments)
+    {
+        await using var node = await StartAsync(folder, failpoint, "Process", arguments);
+        if (node is not null)
+        {
+            await Eventually.HoldsAsync(
+                () => node.Child.HasExited,
+                () => $"{failpoint}: {node.Child.Output}"
+            );
+            Assert.Equal(KilledExitCode, await node.Child.WaitForExitAsync());
         }
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Json;
+using Waverless.Diagnostics;
 using Waverless.SampleProcesses;
 
 namespace Waverless.Storage.Postgres.Sql;
@@ -48,6 +49,39 @@ public sealed class CrashTests : IDisposable
             await clients;
         }
 
+        await VerifyAsync();
+    }
+
+    [FullRunFact]
+    [ExpectsLog(Faults.Peers, LogId.RemovingNode)]
+    public async Task Rows_and_messages_stay_consistent_after_a_crash_at_each_step_of_a_staged_commit()
+    {
+        const int Killed = 128 + 9;
+        var random = new Random(TestSeed.Value);
+        foreach (
+            var place in Enum.GetValues<Failpoint>()
+                .Where(one => $"{one}".StartsWith("Staged", StringComparison.Ordinal))
+        )
+        {
+            if (place == Failpoint.StagedRecovered)
+            {
+                // The previous crash has left a staged commit, which the host finds without a request.
+                await using var next = Launch($"{place}");
+                Assert.Equal(Killed, await next.WaitForExitAsync());
+                continue;
+            }
+
+            await using var host = await StartAsync($"{place}:{random.Next(50, 100)}");
+            await PlaceOrdersAsync(host, _last + (100 * OrdersPerRound));
+            Assert.True(host.Host.HasExited, $"{place} was not reached");
+            Assert.Equal(Killed, await host.Host.WaitForExitAsync());
+        }
+
+        await VerifyAsync();
+    }
+
+    private async Task VerifyAsync()
+    {
         // The requests without an answer are sent again with the same idempotency key.
         await using var last = await StartAsync();
         await PlaceOrdersAsync(last, _last);
@@ -73,15 +107,16 @@ public sealed class CrashTests : IDisposable
         return PostgresServer.Start("fsync=off");
     }
 
-    private async Task<RunningHost> StartAsync()
-    {
-        var host = ChildProcess.Start(
+    private ChildProcess Launch(string failpoint) =>
+        ChildProcess.Start(
             "OrdersInSql",
-            "--database",
-            _server.ConnectionString,
-            "--url",
-            "http://127.0.0.1:0"
+            ["--database", _server.ConnectionString, "--url", "http://127.0.0.1:0"],
+            new Dictionary<string, string> { [Failpoints.Variable] = failpoint }
         );
+
+    private async Task<RunningHost> StartAsync(string failpoint = "")
+    {
+        var host = Launch(failpoint);
         var line = await host.WaitForLineAsync("Listening on ");
         return new RunningHost(host, new Uri(line.Split(' ', ';')[2]));
     }

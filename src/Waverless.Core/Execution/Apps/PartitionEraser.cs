@@ -1,4 +1,5 @@
 using System.Text;
+using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -170,6 +171,7 @@ internal sealed class PartitionEraser(
         {
             await confirm();
             await store.CommitAsync(at, commit);
+            Failpoints.Hit(Failpoint.RemovalErasing);
             await Task.Yield();
         }
     }
