@@ -4,26 +4,40 @@ using System.Runtime.CompilerServices;
 namespace Waverless.Shared;
 
 /// <summary>
-/// Selects how long the tests take. By default, long tests run fewer repetitions, rounds and seeds.
-/// WAVERLESS_TEST_FULL=1 runs everything, as .ci/run does.
+/// The run of .ci/run, with WAVERLESS_TEST_FULL=1. It adds the tests that take more than about a second.
 /// </summary>
 internal static class FullRun
 {
-    private const string Variable = "WAVERLESS_TEST_FULL";
-
     /// <summary>Reason why a test is skipped by default.</summary>
-    public const string Only = $"Runs only with {Variable}=1, as in .ci/run.";
+    public const string Only = "Runs only with WAVERLESS_TEST_FULL=1, as in .ci/run.";
 
-    /// <summary>Whether everything runs.</summary>
-    public static bool IsSelected { get; } =
-        Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } text
-        && int.Parse(text, CultureInfo.InvariantCulture) > 0;
+    /// <summary>0 by default, 1 in a full run, and 2 in a deep run.</summary>
+    public static int Level { get; } =
+        Environment.GetEnvironmentVariable("WAVERLESS_TEST_FULL") is { Length: > 0 } text
+            ? int.Parse(text, CultureInfo.InvariantCulture)
+            : 0;
+
+    public static bool IsSelected => Level >= 1;
 
     /// <summary>Returns the number of repetitions, rounds or seeds.</summary>
     public static int Choose(int quick, int full) => IsSelected ? full : quick;
 }
 
-/// <summary>A test that runs only if everything runs, because a shorter one tests the same.</summary>
+/// <summary>
+/// The run of .ci/deep, with WAVERLESS_TEST_FULL=2. It adds long repetitions and rarely needed toolchains.
+/// </summary>
+internal static class DeepRun
+{
+    /// <summary>Reason why a test is skipped in other runs.</summary>
+    public const string Only = "Runs only with WAVERLESS_TEST_FULL=2, as in .ci/deep.";
+
+    public static bool IsSelected => FullRun.Level >= 2;
+
+    /// <summary>Returns the number of repetitions, rounds or seeds.</summary>
+    public static int Choose(int quick, int full) => IsSelected ? full : quick;
+}
+
+/// <summary>A test that runs only in a <see cref="FullRun"/>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class FullRunFactAttribute : FactAttribute
 {
@@ -31,17 +45,11 @@ internal sealed class FullRunFactAttribute : FactAttribute
         [CallerFilePath] string? file = null,
         [CallerLineNumber] int line = -1
     )
-        : base(file, line)
-    {
-        Skip = FullRun.Only;
-        SkipType = typeof(FullRun);
-        SkipUnless = nameof(FullRun.IsSelected);
-    }
+        : base(file, line) =>
+        (Skip, SkipType, SkipUnless) = (FullRun.Only, typeof(FullRun), nameof(FullRun.IsSelected));
 }
 
-/// <summary>
-/// Does the same as <see cref="FullRunFactAttribute"/> for a test with parameters.
-/// </summary>
+/// <summary>A test with parameters that runs only in a <see cref="FullRun"/>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class FullRunTheoryAttribute : TheoryAttribute
 {
@@ -49,10 +57,30 @@ internal sealed class FullRunTheoryAttribute : TheoryAttribute
         [CallerFilePath] string? file = null,
         [CallerLineNumber] int line = -1
     )
-        : base(file, line)
-    {
-        Skip = FullRun.Only;
-        SkipType = typeof(FullRun);
-        SkipUnless = nameof(FullRun.IsSelected);
-    }
+        : base(file, line) =>
+        (Skip, SkipType, SkipUnless) = (FullRun.Only, typeof(FullRun), nameof(FullRun.IsSelected));
+}
+
+/// <summary>A test that runs only in a <see cref="DeepRun"/>.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class DeepRunFactAttribute : FactAttribute
+{
+    public DeepRunFactAttribute(
+        [CallerFilePath] string? file = null,
+        [CallerLineNumber] int line = -1
+    )
+        : base(file, line) =>
+        (Skip, SkipType, SkipUnless) = (DeepRun.Only, typeof(DeepRun), nameof(DeepRun.IsSelected));
+}
+
+/// <summary>A test with parameters that runs only in a <see cref="DeepRun"/>.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class DeepRunTheoryAttribute : TheoryAttribute
+{
+    public DeepRunTheoryAttribute(
+        [CallerFilePath] string? file = null,
+        [CallerLineNumber] int line = -1
+    )
+        : base(file, line) =>
+        (Skip, SkipType, SkipUnless) = (DeepRun.Only, typeof(DeepRun), nameof(DeepRun.IsSelected));
 }

@@ -19,7 +19,7 @@ public sealed class RoleTests
 {
     private const string Api = "/_waverless/api/v1/";
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_worker_applies_the_JSON_options_and_strict_binding(bool hasWebPackage)
@@ -44,7 +44,7 @@ public sealed class RoleTests
         Assert.Equal("utf-8", response.Content.Headers.ContentType?.CharSet);
     }
 
-    [Theory, ExpectsLog(LogId.RequestSettingsDiffer)]
+    [FullRunTheory, ExpectsLog(LogId.RequestSettingsDiffer)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_worker_with_other_JSON_options_warns(bool isOnMaster)
@@ -65,7 +65,7 @@ public sealed class RoleTests
         );
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_worker_runs_results_of_AspNetCore_without_a_server()
     {
         await using var cluster = await HeadlessCluster.StartAsync(
@@ -84,7 +84,7 @@ public sealed class RoleTests
         Assert.Equal(new Person("Ada"), await response.Content.ReadFromJsonAsync<Person>());
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_master_passes_on_events_at_once_and_cancels_the_function_of_a_client_that_left()
     {
         var ended = new TaskCompletionSource();
@@ -119,7 +119,7 @@ public sealed class RoleTests
         await Eventually.HoldsAsync(() => ended.Task.IsCompleted);
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(10)]
     [InlineData(900_000)]
     public async Task A_master_passes_on_a_whole_stream(int bytes)
@@ -137,7 +137,7 @@ public sealed class RoleTests
         Assert.Equal(data, await response.Content.ReadAsByteArrayAsync());
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_result_on_a_worker_includes_the_path_base()
     {
         await using var cluster = await HeadlessCluster.StartAsync(
@@ -155,7 +155,7 @@ public sealed class RoleTests
         Assert.Equal("/base/next", response.RequestMessage!.RequestUri!.AbsolutePath);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_quiet_direct_response_ends_when_the_client_leaves_the_master()
     {
         var ended = new TaskCompletionSource();
@@ -201,7 +201,7 @@ public sealed class RoleTests
         await Eventually.HoldsAsync(() => ended.Task.IsCompleted);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_master_backs_up_a_worker_and_publishes_its_load()
     {
         await using var cluster = await HeadlessCluster.StartAsync((_, _) => { });
@@ -228,7 +228,7 @@ public sealed class RoleTests
         );
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("adaptive", 2, "2")]
     [InlineData("adaptive", 3, "3")]
     [InlineData("random", 1, "2 3")]

@@ -4,7 +4,7 @@ namespace Waverless.Cli;
 
 public sealed class ClusterCommandTests(ToolCluster cluster) : IClassFixture<ToolCluster>
 {
-    [Fact]
+    [FullRunFact]
     public async Task Commands_list_the_nodes_create_a_join_token_and_drain_a_node()
     {
         var nodes = (await cluster.Tool.RunAsync("nodes", "--json")).Ends(ExitCode.Ok).Json;

@@ -30,7 +30,7 @@ public sealed class GuestSdkTests : IAsyncLifetime
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData("c", "hello.c")]
     [InlineData("rust", "src/lib.rs")]
     [InlineData("go", "main.go")]

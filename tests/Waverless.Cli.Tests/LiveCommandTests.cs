@@ -54,7 +54,7 @@ public sealed class LiveCommandTests(ToolNode node) : IClassFixture<ToolNode>
         Assert.Contains("deploy", response.Out, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.FunctionThrew)]
     public async Task The_events_command_prints_failures_live()
     {

@@ -14,6 +14,10 @@ public sealed class NewCommandTests(ToolNode node) : IClassFixture<ToolNode>
     [MemberData(nameof(Languages))]
     public async Task A_new_app_runs_with_the_suggested_commands(string language)
     {
+        Assert.SkipWhen(
+            language is "rust" or "go" or "assemblyscript" or "javascript" && !DeepRun.IsSelected,
+            DeepRun.Only
+        );
         await Toolchain.RequireAsync(language);
 
         var made = await node.Tool.RunAsync("new", language, $"my_{language}", "--json");

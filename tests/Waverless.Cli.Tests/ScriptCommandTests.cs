@@ -7,7 +7,7 @@ public sealed class ScriptCommandTests
 {
     private const StringComparison Ordinal = StringComparison.Ordinal;
 
-    [Fact]
+    [FullRunFact]
     public async Task Scripts_are_checked_and_deployed_from_files_and_folders()
     {
         await using var node = new ToolNode { Configure = JavaScriptEngine.AddOrSkip() };

@@ -14,7 +14,7 @@ public sealed class SilentNodeTests : IDisposable
 
     public void Dispose() => _listener.Dispose();
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("ready")]
     [InlineData("quiet")]
     public async Task Wait_times_out_and_reports_an_unresponsive_node(string until)

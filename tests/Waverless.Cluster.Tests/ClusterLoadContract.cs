@@ -8,7 +8,7 @@ namespace Waverless.ClusterProcesses;
 public abstract class ClusterLoadContract
 {
     /// <summary>Number of nodes. With one round, only two workers are disturbed.</summary>
-    private static readonly int Nodes = FullRun.Choose(3, ProcessCluster.Count);
+    private static readonly int Nodes = DeepRun.Choose(3, ProcessCluster.Count);
 
     /// <summary>Transport between the nodes.</summary>
     protected abstract string Transport { get; }
@@ -31,7 +31,7 @@ public abstract class ClusterLoadContract
         }
 
         // Few deployments are over before there were enough requests.
-        await asking.MoreAsync(FullRun.Choose(500, 100));
+        await asking.MoreAsync(DeepRun.Choose(500, 100));
         await Task.WhenAll(asking.StopAsync(), writing.StopAsync());
         Tell($"{Settings.Redeploys} redeploys over {Transport}: {tally}");
         tally.CheckAllResponded();

@@ -9,13 +9,13 @@ internal static class Settings
     public static int Rounds => Get("WAVERLESS_CLUSTER_ROUNDS", 1);
 
     /// <summary>Number of times that a host with its data in PostgreSQL is killed.</summary>
-    public static int Kills => Get("WAVERLESS_CLUSTER_KILLS", 5);
+    public static int Kills => Get("WAVERLESS_CLUSTER_KILLS", DeepRun.Choose(2, 5));
 
     /// <summary>Number of deployments under load.</summary>
-    public static int Redeploys => Get("WAVERLESS_CLUSTER_REDEPLOYS", FullRun.Choose(10, 50));
+    public static int Redeploys => Get("WAVERLESS_CLUSTER_REDEPLOYS", DeepRun.Choose(10, 50));
 
     /// <summary>Duration of the overload in seconds.</summary>
-    public static int OverloadSeconds => Get("WAVERLESS_CLUSTER_OVERLOAD", FullRun.Choose(1, 3));
+    public static int OverloadSeconds => Get("WAVERLESS_CLUSTER_OVERLOAD", DeepRun.Choose(1, 3));
 
     private static int Get(string name, int otherwise) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } text

@@ -9,7 +9,7 @@ internal sealed class Traffic
 
     // Leaves processor time for the nodes, and by default also for other tests.
     private static readonly TimeSpan PauseDefault = TimeSpan.FromMilliseconds(
-        FullRun.Choose(20, 5)
+        DeepRun.Choose(20, 5)
     );
 
     private readonly Tally _tally;

@@ -48,7 +48,7 @@ public sealed class EntityShapeTests
         "Migration",
     ];
 
-    [Fact]
+    [FullRunFact]
     public void Random_types_are_written_and_read_as_by_System_Text_Json()
     {
         var random = new Random(1);

@@ -47,7 +47,6 @@ internal sealed class Commands(params (string Name, string Value)[] environment)
             Environment =
             {
                 ["MSBUILDDISABLENODEREUSE"] = "1",
-                ["UseSharedCompilation"] = "false",
                 ["DOTNET_CLI_TELEMETRY_OPTOUT"] = "1",
                 ["DOTNET_NOLOGO"] = "1",
             },

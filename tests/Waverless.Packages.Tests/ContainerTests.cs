@@ -9,7 +9,7 @@ public sealed class ContainerTests(Containers containers, Templates templates)
 {
     private static readonly string Files = Path.Combine(Feed.Repository, "deploy", "container");
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Hosts_in_containers_share_their_data()
     {
         Assert.SkipWhen(Containers.MissingReason is not null, Containers.MissingReason ?? "");

@@ -25,7 +25,7 @@ public sealed class Containers(Feed feed) : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        if (MissingReason is not null || !FullRun.IsSelected)
+        if (MissingReason is not null || !DeepRun.IsSelected)
         {
             return;
         }

@@ -7,7 +7,7 @@ namespace Waverless.Packages;
 public sealed partial class DeploymentFileTests(Feed feed)
 {
     /// <summary>Omits the commands that wait for pods, because the server has no nodes.</summary>
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Kubernetes_accepts_the_manifests_and_the_commands_of_their_page()
     {
         var page = await File.ReadAllTextAsync(
@@ -39,7 +39,7 @@ public sealed partial class DeploymentFileTests(Feed feed)
         );
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Docker_compose_accepts_the_compose_file()
     {
         var output = await RunAsync(

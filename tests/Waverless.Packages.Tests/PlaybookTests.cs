@@ -3,7 +3,7 @@ namespace Waverless.Packages;
 /// <summary>Runs the playbooks of <c>deploy/ansible</c> on machines with systemd.</summary>
 public sealed class PlaybookTests(Templates templates) : IClassFixture<Templates>
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Hosts_are_installed_updated_without_a_failed_request_and_removed()
     {
         Assert.SkipWhen(

@@ -9,7 +9,7 @@ public sealed class ClassArchiveTests : IDisposable
 
     public void Dispose() => Directory.Delete(_data, recursive: true);
 
-    [Fact]
+    [FullRunFact]
     public async Task An_archive_is_created_during_the_first_run_and_mapped_by_later_processes()
     {
         ProcessPackage.RequireProgram("java");

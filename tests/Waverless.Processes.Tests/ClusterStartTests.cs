@@ -51,7 +51,7 @@ public sealed class ClusterStartTests
         Assert.NotEqual(record.Number, (await OfferedAsync(cluster)).Number);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_node_compiles_its_own_bytecode_when_the_node_with_the_shared_files_is_down()
     {
         ProcessPackage.RequireProgram("python3");

@@ -22,7 +22,7 @@ public sealed class CracTests : IDisposable
 
     public void Dispose() => _jdk.Dispose();
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.ProcessEnded)]
     public async Task A_process_is_checkpointed_once_and_later_processes_are_restored()
     {

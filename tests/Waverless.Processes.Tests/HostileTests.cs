@@ -126,7 +126,7 @@ public sealed class HostileTests
         Assert.Equal(InvocationStatus.Failed, (await calling).Status);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_process_that_exceeds_UnreadBytesMax_fails_its_call_as_Trapped()
     {
         await using var raw = await RawProcess.StartAsync(options =>

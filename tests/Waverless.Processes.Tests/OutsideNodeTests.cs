@@ -7,7 +7,7 @@ namespace Waverless.Processes;
 /// <summary>Apps on a node in a separate process.</summary>
 public sealed class OutsideNodeTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_node_that_is_killed_leaves_no_process(bool withItsGroup)

@@ -23,7 +23,7 @@ public sealed class OverdueTests : IDisposable
 
     private string Written => Path.Combine(_folder, "written");
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.EventFailed, LogId.FunctionOverdue)]
     public async Task An_overdue_event_is_retried_after_the_function_has_ended()
     {
@@ -36,7 +36,7 @@ public sealed class OverdueTests : IDisposable
         await Eventually.HoldsAsync(() => Task.FromResult(!Overdue(node).Any()));
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.EventFailed, LogId.FunctionOverdue, LogId.ProcessEnded)]
     public async Task An_overdue_event_is_retried_after_the_process_has_exited()
     {
@@ -45,7 +45,7 @@ public sealed class OverdueTests : IDisposable
         await WritesAsync("begin begin end ");
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.EventFailed, LogId.FunctionOverdue, LogId.ProcessEnded)]
     public async Task Deploying_a_new_version_stops_the_overdue_process_and_retries_the_event()
     {

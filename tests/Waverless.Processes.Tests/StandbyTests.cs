@@ -11,7 +11,7 @@ public sealed class StandbyTests : IDisposable
 
     private string Starts => Path.Combine(_folder, "starts");
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.ProcessEnded)]
     public async Task A_standby_process_takes_over_and_a_new_standby_is_started()
     {
@@ -26,7 +26,7 @@ public sealed class StandbyTests : IDisposable
     }
 
     // A child of a killed shell can still write an error.
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.ProcessEnded, LogId.StandbyFailed, LogId.ProcessOutput)]
     public async Task A_killed_standby_process_is_replaced()
     {
@@ -45,7 +45,7 @@ public sealed class StandbyTests : IDisposable
         Assert.Equal("5", await node.TextAsync("variable", "NUMBER"));
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.ProcessEnded)]
     public async Task An_app_without_standby_starts_no_extra_process()
     {

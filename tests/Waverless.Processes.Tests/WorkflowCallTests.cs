@@ -104,7 +104,7 @@ public sealed class WorkflowCallTests : IDisposable
         Assert.Equal("\"3 3\"", workflow.Result?.Text);
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("faults/fail", "", "this is why")]
     [InlineData("faults/divide", "0", "divide by zero")]
     [InlineData("faults/spin", "", "TimedOut")]

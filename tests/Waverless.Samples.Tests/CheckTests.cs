@@ -56,7 +56,7 @@ public sealed class CheckTests
         Assert.Contains("All 8 steps passed.", child.Output);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task HelloDelegates_shows_json_services_keys_and_cancellation()
     {
         var output = await CheckAsync("HelloDelegates");
@@ -66,7 +66,7 @@ public sealed class CheckTests
         Assert.Contains("504", output);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task EmbedInYourHost_shows_own_endpoints_beside_functions()
     {
         var output = await CheckAsync("EmbedInYourHost");
@@ -76,7 +76,7 @@ public sealed class CheckTests
         Assert.Contains("my own fallback for /unknown/page", output);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task WorkerService_runs_key_triggers_without_a_web_server()
     {
         var output = await CheckAsync("WorkerService");
@@ -85,7 +85,7 @@ public sealed class CheckTests
         Assert.Contains("warning: sauna has 85 degrees", output);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Tenants_shows_fairness_a_limit_a_pause_and_a_debounce()
     {
         var output = await CheckAsync("Tenants");
@@ -96,7 +96,7 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", output);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Extending_runs_its_own_runtime_and_scheduler_on_workers_without_a_web_server()
     {
         var output = await CheckAsync("Extending");
@@ -107,7 +107,7 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", output);
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task The_orders_sample_processes_payments_and_replays_dead_letters()
     {

@@ -240,7 +240,7 @@ public sealed class ClusterTests
         await WriteAsync(first, "1");
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_data_of_a_removed_app_is_kept_or_stays_deleted_when_hosts_are_replaced()
     {
         var database = SharedServer.NewSchema();

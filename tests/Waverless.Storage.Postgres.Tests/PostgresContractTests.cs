@@ -20,7 +20,7 @@ public sealed class PostgresContractTests
                 .Where(name => !name.Contains("token_secret", StringComparison.Ordinal)),
         ];
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Cases))]
     public Task The_contract_holds(string name)
     {

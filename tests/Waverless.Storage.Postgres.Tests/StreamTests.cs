@@ -18,7 +18,7 @@ public sealed class StreamTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [FullRunFact]
     public async Task The_first_event_arrives_before_the_function_ends_and_its_writes_are_committed()
     {
         var database = SharedServer.NewSchema();

@@ -26,7 +26,7 @@ public sealed class WorkflowTransferTests : IDisposable
         await WaitingWorkflows.ContinueAsync(waverless => waverless.UsePostgres(database));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Workflows_continue_after_detach()
     {
         var database = SharedServer.NewSchema();

@@ -15,7 +15,7 @@ public sealed class DiskFullTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(StorageDurability.Process, 16 << 20, 0)]
     [InlineData(StorageDurability.Disk, 16 << 20, 0)]
     [InlineData(StorageDurability.Process, 2 << 20, null)]

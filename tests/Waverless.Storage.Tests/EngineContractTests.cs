@@ -13,7 +13,7 @@ public sealed class MemoryContractTests
 
     public static TheoryData<string> Cases => [.. Contract.Cases];
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Cases))]
     public Task The_contract_holds(string name) => Contract.PassAsync(name);
 
@@ -38,7 +38,7 @@ public sealed class RocksDbContractTests
 
     public static TheoryData<string> Cases => [.. Contract.Cases];
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Cases))]
     public Task The_contract_holds(string name) => Contract.PassAsync(name);
 }
@@ -64,7 +64,7 @@ public sealed class DiskDurabilityContractTests
             ),
         ];
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Cases))]
     public Task The_contract_holds(string name) => Contract.PassAsync(name);
 }

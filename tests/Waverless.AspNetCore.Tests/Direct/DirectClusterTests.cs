@@ -7,7 +7,7 @@ namespace Waverless.AspNetCore.Direct;
 /// <summary>Requests with <c>call: direct</c> that are forwarded to another node.</summary>
 public sealed class DirectClusterTests
 {
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.ProcessEnded)]
     public async Task A_node_without_the_worker_role_forwards_direct_requests_to_a_worker()
     {

@@ -9,7 +9,7 @@ namespace Waverless.AspNetCore.Direct;
 /// </summary>
 public sealed class DirectFailureTests
 {
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.ProcessEnded)]
     public async Task A_crashed_process_aborts_its_open_responses_and_is_restarted()
     {
@@ -66,7 +66,7 @@ public sealed class DirectFailureTests
         Assert.Contains("expected 'http://127.0.0.1:PORT'", detail, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_timeout_applies_only_until_the_response_starts()
     {
         var time = new FakeTimeProvider();
@@ -88,7 +88,7 @@ public sealed class DirectFailureTests
         Assert.Equal("data: 1", await events.ReadLineAsync());
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_call_above_the_concurrency_limit_gets_429_while_a_response_is_streaming()
     {
         const string Manifest = """
@@ -106,7 +106,7 @@ public sealed class DirectFailureTests
         await second.ProblemAsync(429, "queue_full");
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_response_that_is_idle_for_too_long_is_aborted()
     {
         const string Manifest = """

@@ -6,7 +6,7 @@ namespace Waverless.AspNetCore.Direct;
 /// <summary>Redeployment of an app that handles HTTP requests itself.</summary>
 public sealed class DirectRedeployTests
 {
-    [Fact]
+    [FullRunFact]
     public async Task Redeploying_under_traffic_fails_no_request()
     {
         await using var node = await DirectNode.StartAsync();
@@ -25,7 +25,7 @@ public sealed class DirectRedeployTests
         }
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.DrainTimedOut)]
     public async Task An_endless_response_is_aborted_at_the_drain_timeout_after_a_redeployment()
     {

@@ -50,7 +50,7 @@ public sealed class FaultyRuntimeTests
         Assert.Null(await node.Services.GetRequiredKeyedService<IKvStore>("app").GetTextAsync("k"));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false, GuardedApp.AbandonedMax)]
     [InlineData(true, GuardedApp.BlockedMax)]
     [ExpectsLog(LogId.FunctionAbandoned)]
@@ -98,7 +98,7 @@ public sealed class FaultyRuntimeTests
         }
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.FunctionAbandoned, LogId.FunctionOverdue, LogId.EventFailed)]
     public async Task A_direct_request_that_hangs_times_out_and_an_event_is_overdue()
     {

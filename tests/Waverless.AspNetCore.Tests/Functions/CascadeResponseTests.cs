@@ -123,7 +123,7 @@ public sealed class CascadeResponseTests
         Assert.Equal("tea", (await response.JsonAsync()).GetProperty("result").GetString());
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.FunctionThrew)]
     public async Task A_failed_call_returns_problem_details_instead_of_a_cascade_report()
     {

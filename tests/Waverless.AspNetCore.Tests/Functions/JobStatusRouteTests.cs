@@ -13,7 +13,7 @@ namespace Waverless.AspNetCore.Functions;
 /// <summary>Callers follow and cancel the jobs that <c>Prefer: respond-async</c> creates.</summary>
 public sealed class JobStatusRouteTests
 {
-    [Fact]
+    [FullRunFact]
     public async Task The_location_of_an_accepted_request_returns_the_job_state_and_result()
     {
         await using var node = await WebNode.StartAsync(Add);

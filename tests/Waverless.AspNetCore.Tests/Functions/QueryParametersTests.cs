@@ -43,7 +43,7 @@ public sealed class QueryParametersTests
             { "moment", "2026-02-28T10:00:00%2B02:00" },
         };
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Values))]
     public async Task A_query_parameter_binds_as_in_an_endpoint_of_the_host(
         string name,

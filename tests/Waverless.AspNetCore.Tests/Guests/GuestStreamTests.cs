@@ -79,7 +79,7 @@ public sealed class GuestStreamTests
         await ConverseAsync(node.Address, target);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Paths_and_streams_reach_a_function_on_another_node()
     {
         await using var cluster = await WebCluster.StartAsync(2);
@@ -119,7 +119,7 @@ public sealed class GuestStreamTests
         Assert.Equal("Cancelled", await OutcomeAsync(node));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("echo")]
     [InlineData("fill=2000000000")]
     public async Task A_stalled_client_holds_the_guest_only_until_the_deadline(string step)

@@ -7,7 +7,7 @@ namespace Waverless.AspNetCore.Guests;
 
 public sealed class StoppedUploadTests
 {
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.UploadRejected)]
     public async Task A_stopping_node_ends_an_upload_that_is_still_compiling()
     {

@@ -7,7 +7,7 @@ public sealed class JoinRouteTests
 {
     private const string Api = "/_waverless/api/v1/cluster";
 
-    [Fact]
+    [FullRunFact]
     public async Task A_joined_node_gets_apps_and_partitions_and_restarts_without_a_token()
     {
         await using var cluster = await StartAsync(2);
@@ -37,7 +37,7 @@ public sealed class JoinRouteTests
         await UntilOwnersAsync(cluster.Clients[0], [2]);
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.JoinRefused)]
     public async Task A_token_survives_a_restart_of_the_issuing_node_and_works_only_once()
     {
@@ -62,7 +62,7 @@ public sealed class JoinRouteTests
         await RefusedAsync(cluster, address, token, "UsedToken", "was already used");
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.JoinRefused)]
     public async Task An_invalid_token_or_join_setting_is_rejected_with_a_specific_reason()
     {
@@ -122,7 +122,7 @@ public sealed class JoinRouteTests
         Assert.Contains("up to 7 days", problem.Detail(), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Requesting_a_token_from_a_node_without_the_authority_key_returns_409()
     {
         await using var cluster = await StartAsync(2);

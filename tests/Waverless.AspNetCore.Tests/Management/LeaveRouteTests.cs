@@ -8,7 +8,7 @@ public sealed class LeaveRouteTests
 {
     private const string Api = "/_waverless/api/v1/cluster";
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(0, "?node=3")]
     [InlineData(2, "")]
     public async Task A_leaving_node_hands_over_its_partitions_and_all_apps_stay_available(
@@ -45,7 +45,7 @@ public sealed class LeaveRouteTests
         await PostAsync(cluster.Clients[0], "leave?node=3");
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_last_worker_and_the_metadata_owner_cannot_leave()
     {
         await using var cluster = await WebCluster.StartAsync(2);
@@ -65,7 +65,7 @@ public sealed class LeaveRouteTests
         Assert.Equal<int[]>([2, 3], await OwnersAsync(cluster.Clients[0]));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_rolling_restart_moves_no_partitions()
     {
         await using var cluster = await WebCluster.StartAsync(3, (WebCluster.KeepsData, "yes"));
@@ -82,7 +82,7 @@ public sealed class LeaveRouteTests
         }
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_node_that_has_left_gets_partitions_again_after_a_restart()
     {
         await using var cluster = await WebCluster.StartAsync(3, (WebCluster.KeepsData, "yes"));
@@ -91,7 +91,7 @@ public sealed class LeaveRouteTests
         await Eventually.HoldsAsync(async () => await OwnersAsync(cluster.Clients[0]) is [2, 3]);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task When_the_last_two_workers_leave_concurrently_only_one_request_succeeds()
     {
         await using var cluster = await WebCluster.StartAsync(3);

@@ -70,7 +70,7 @@ public sealed class MaintenanceRoutesTests : IDisposable
         Assert.True(Directory.Exists(Path.Combine(BackupFolder, name)));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("..")]
     [InlineData("../other")]
     [InlineData("a/b")]

@@ -34,7 +34,7 @@ public sealed class SignInTests
         Assert.Equal(status, await StatusAsync(node, path, key: key));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_user_that_meets_the_fallback_policy_can_call_functions_and_view_on_loopback()
     {
         await using var node = await StartAsync(options =>

@@ -55,7 +55,7 @@ public sealed class CallKeyTests
         ("a.a/calls", null, null, 200, "a.a none --b-2Ec d --e f g"),
     ];
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1, true)]
     [InlineData(1, false)]
     [InlineData(3, true)]

@@ -43,7 +43,7 @@ public sealed class LokiTests
         Assert.Equal(trace, line.GetProperty("trace_id").GetString());
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.FunctionOutput)]
     public async Task Lines_are_retried_after_a_429_from_Loki_and_arrive_once()
     {

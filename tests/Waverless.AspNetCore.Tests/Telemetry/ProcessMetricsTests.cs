@@ -4,7 +4,7 @@ namespace Waverless.AspNetCore.Telemetry;
 
 public sealed class ProcessMetricsTests
 {
-    [Fact]
+    [FullRunFact]
     public async Task Process_starts_are_measured_and_count_as_cold_when_a_call_waits()
     {
         var idle = TimeSpan.FromMilliseconds(200);

@@ -34,7 +34,7 @@ public sealed class ZipProperties
                 iter: 5_000
             );
 
-    [Fact]
+    [FullRunFact]
     public void A_zip_with_changed_bytes_is_the_same_package_or_a_typed_error()
     {
         var original = AppPackageReader.FromZip(Whole, "app").ContentHash;

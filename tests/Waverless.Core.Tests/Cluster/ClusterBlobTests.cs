@@ -24,7 +24,7 @@ public sealed class ClusterBlobTests
 
     private ClusterSimNode Other => _sim.Nodes.Values.Last(node => node != Home);
 
-    [Fact]
+    [FullRunFact]
     public void A_slow_blob_write_from_another_node_survives_orphan_cleanup_on_the_owner() =>
         Run(async () =>
         {
@@ -66,7 +66,7 @@ public sealed class ClusterBlobTests
             Assert.Equal(0, await RecordsAsync());
         });
 
-    [Fact]
+    [FullRunFact]
     public void An_unfinished_blob_of_a_crashed_node_is_deleted_when_its_lease_expires() =>
         Run(async () =>
         {
@@ -83,7 +83,7 @@ public sealed class ClusterBlobTests
             Assert.Equal(0, await RecordsAsync());
         });
 
-    [Fact]
+    [FullRunFact]
     public void A_restarted_owner_keeps_a_blob_that_another_node_is_still_writing() =>
         Run(async () =>
         {

@@ -261,7 +261,7 @@ public sealed class ClusterDeploymentTests
     }
 
     public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(TestSeed.Value, FullRun.Choose(1, 3))];
+        [.. Enumerable.Range(TestSeed.Value, DeepRun.Choose(1, 3))];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -315,7 +315,7 @@ public sealed class ClusterDeploymentTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.SuspicionRefuted)]
     public void The_upload_of_a_crashed_deployment_is_removed_even_if_deployments_are_rare()
     {
@@ -335,7 +335,7 @@ public sealed class ClusterDeploymentTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void Calls_during_many_deployments_never_fail_or_return_to_an_older_version()
     {
         var sim = new ClusterSim { Depots = true };
@@ -400,7 +400,7 @@ public sealed class ClusterDeploymentTests
         return (await sim.Nodes[1].On(() => deployer.FindAsync("app", default)))!;
     }
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Seeds))]
     public void No_request_sees_two_versions_of_an_app(int seed)
     {

@@ -79,7 +79,7 @@ public sealed class ClusterRemovalTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(Faults.Peers | Faults.Store)]
     public void A_deletion_waits_visibly_for_a_node_that_is_down_and_blocks_deployments()
     {
@@ -106,7 +106,7 @@ public sealed class ClusterRemovalTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     [ExpectsLog(Faults.Peers | Faults.Store | Faults.Database)]
@@ -177,7 +177,7 @@ public sealed class ClusterRemovalTests
             }
         );
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(AppDataPolicy.Keep)]
     [InlineData(AppDataPolicy.Delete)]
     public void An_app_can_be_removed_in_each_step_of_a_repartitioning(AppDataPolicy data)

@@ -267,7 +267,7 @@ public sealed class ClusterTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.BookkeepingRefused)]
     public void Events_in_transit_between_nodes_survive_a_crash_of_either_node()
     {

@@ -241,7 +241,7 @@ public sealed class EventPlacementTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void Effects_happen_once_when_nodes_crash_while_running_events()
     {
         for (var seed = 1; seed <= 25; seed++)
@@ -289,7 +289,7 @@ public sealed class EventPlacementTests
         }
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.SuspicionRefuted)]
     public void An_event_on_an_isolated_node_runs_elsewhere_and_the_late_commit_has_no_effect()
     {

@@ -9,7 +9,7 @@ namespace Waverless.Cluster;
 /// <summary>Calls with real threads do not deadlock.</summary>
 public sealed class RealThreadsTests
 {
-    [Fact]
+    [FullRunFact]
     public async Task Thousands_of_short_cascades_on_real_threads_all_end()
     {
         var apps = new Sim();

@@ -198,7 +198,7 @@ public sealed class CascadeTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.DeadLetter)]
     public void An_endless_cycle_ends_at_the_depth_limit_with_a_dead_letter()
     {
@@ -239,7 +239,7 @@ public sealed class CascadeTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

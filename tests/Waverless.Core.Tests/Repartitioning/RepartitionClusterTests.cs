@@ -101,7 +101,7 @@ public sealed class RepartitionClusterTests
         }
     }
 
-    [Fact]
+    [FullRunFact]
     public void All_work_takes_effect_once_and_in_order_when_hosts_fail_during_repartitionings() =>
         SimSeeds.Run(
             quick: 1,
@@ -109,7 +109,7 @@ public sealed class RepartitionClusterTests
             seed => new RepartitionSimulation(seed, hasDatabase: true).Run()
         );
 
-    [Fact]
+    [FullRunFact]
     public void All_work_follows_its_key_when_a_single_node_restarts_with_other_layouts() =>
         SimSeeds.Run(
             quick: 2,

@@ -28,7 +28,7 @@ public sealed class DeterminismTests
     [Fact]
     public void No_event_is_lost_with_any_of_many_seeds()
     {
-        for (var seed = 100; seed < 100 + FullRun.Choose(5, 30); seed++)
+        for (var seed = 100; seed < 100 + DeepRun.Choose(5, 30); seed++)
         {
             Tell(seed);
         }

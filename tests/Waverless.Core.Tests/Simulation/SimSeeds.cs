@@ -6,7 +6,7 @@ namespace Waverless.Simulation;
 
 /// <summary>
 /// Runs a simulation with many seeds. By default, only a few seeds run, so that the tests are fast.
-/// A <see cref="FullRun"/> runs more. WAVERLESS_CHECK_SEED and WAVERLESS_SIM_SEEDS select other
+/// A <see cref="DeepRun"/> runs more. WAVERLESS_CHECK_SEED and WAVERLESS_SIM_SEEDS select other
 /// seeds, or repeat a single one.
 /// </summary>
 internal static class SimSeeds
@@ -24,7 +24,7 @@ internal static class SimSeeds
     public static int Run(int quick, int full, Action<int> run, [CallerMemberName] string test = "")
     {
         var first = TestSeed.Value;
-        var count = Setting(Count) ?? FullRun.Choose(quick, full);
+        var count = Setting(Count) ?? DeepRun.Choose(quick, full);
         // Seeds take very different times, so each worker takes one seed at a time.
         Parallel.ForEach(
             Partitioner.Create(

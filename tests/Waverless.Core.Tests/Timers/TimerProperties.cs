@@ -21,7 +21,7 @@ public sealed class TimerProperties
     [InlineData(200)]
     public void Each_timer_occurrence_takes_effect_once(int firstSeed)
     {
-        for (var seed = firstSeed; seed < firstSeed + FullRun.Choose(4, 12); seed++)
+        for (var seed = firstSeed; seed < firstSeed + DeepRun.Choose(4, 12); seed++)
         {
             Tell(seed);
         }

@@ -10,7 +10,7 @@ namespace Waverless.Transactions;
 public sealed class BankTests
 {
     public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(TestSeed.Value, FullRun.Choose(2, 8))];
+        [.. Enumerable.Range(TestSeed.Value, DeepRun.Choose(2, 8))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

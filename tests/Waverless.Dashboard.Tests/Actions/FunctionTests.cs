@@ -5,7 +5,7 @@ namespace Waverless.Dashboard.Actions;
 /// <summary>Actions for functions and their invocations.</summary>
 public sealed class FunctionTests(Site site)
 {
-    [Fact]
+    [FullRunFact]
     public async Task A_function_can_be_called_and_its_trace_stepped_through_in_the_graph()
     {
         await using var tab = await site.OpenAsync("apps/shop/order");

@@ -7,7 +7,7 @@ namespace Waverless.EndToEnd.Deploying;
 /// </summary>
 public sealed class BadPackageTests(SharedNode shared)
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData(
         "malformed yaml",
         422,

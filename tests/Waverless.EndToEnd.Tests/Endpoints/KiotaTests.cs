@@ -41,7 +41,7 @@ public sealed class KiotaTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("waverless-kiota-").FullName;
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_client_sends_bodies_and_parameters_and_reads_problems()
     {
         var ct = TestContext.Current.CancellationToken;

@@ -77,7 +77,7 @@ public sealed class OracleTests
         select new Handler(method),
     ];
 
-    [Fact]
+    [FullRunFact]
     public async Task Generated_functions_and_delegates_respond_as_minimal_apis_do()
     {
         await using var host = await WebHost.StartAsync(
@@ -117,7 +117,7 @@ public sealed class OracleTests
         foreach (var handler in Handlers)
         {
             var successes = 0;
-            for (var seed = 0; seed < FullRun.Choose(2, 6) * Values.Length; seed++)
+            for (var seed = 0; seed < DeepRun.Choose(2, 6) * Values.Length; seed++)
             {
                 var (request, expected) = await SendAsync(host, "minimal", handler, seed);
                 successes += expected[0] is '2' or '3' ? 1 : 0;

@@ -18,7 +18,7 @@ public sealed class IndexEncodingTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _host.DisposeAsync();
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

@@ -14,7 +14,7 @@ public sealed class IndexTests
     [Fact]
     public async Task Concurrent_writers_leave_the_indexes_consistent_with_the_data()
     {
-        var rounds = FullRun.Choose(1, 20);
+        var rounds = DeepRun.Choose(1, 20);
         var changes = new ConcurrentBag<string>();
         await using var host = await GuideHost.StartAsync(waverless =>
             waverless.AddFunction(

@@ -55,7 +55,7 @@ public sealed class FaultTests(SharedNode shared)
         await shared.Node.AssertAliveAsync();
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("exit 3", 500, "failed", "3")]
     [InlineData("abort", 500, "trapped", "command_faults/main")]
     [InlineData("spin", 504, "timed_out", "command_faults/main")]

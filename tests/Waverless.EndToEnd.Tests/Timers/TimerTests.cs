@@ -17,7 +17,7 @@ public sealed class TimerTests : IDisposable
     private readonly ConcurrentQueue<TimerFiring> _fired = new();
     private readonly ConcurrentQueue<string> _expired = new();
 
-    [Fact]
+    [FullRunFact]
     public async Task Timers_fire_and_keys_expire_before_and_after_a_restart()
     {
         var later = DateTimeOffset.UtcNow.AddSeconds(3);

@@ -8,7 +8,7 @@ namespace Waverless.Hosting.Entities;
 /// <summary>Queries of partitioned entities, compared with LINQ.</summary>
 public sealed class PartitionedQueryTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData(1, 2_500, CommitMode.Atomic)]
     [InlineData(2, 60, CommitMode.Immediate)]
     public async Task Queries_in_host_code_and_functions_match_linq(

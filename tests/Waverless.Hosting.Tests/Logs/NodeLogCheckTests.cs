@@ -44,7 +44,7 @@ public sealed class NodeLogCheckTests
             logger.Log(level, text.Length + (int)level * 100, text, null, (state, _) => state);
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(nameof(Failing.InTest))]
     [InlineData(nameof(Failing.InDispose))]
     [InlineData(nameof(Failing.InClassFixture))]

@@ -15,7 +15,7 @@ public sealed class BlockingEventsTests
     private readonly TaskCompletionSource _release = new();
     private int _started;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("first")]
     [InlineData("await")]
     [InlineData("configure")]

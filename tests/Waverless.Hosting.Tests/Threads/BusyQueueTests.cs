@@ -16,7 +16,7 @@ public sealed class BusyQueueTests
     private const int OrderingKeys = 5;
     private const int PerTenant = 4_000;
 
-    [Fact]
+    [FullRunFact]
     public async Task Messages_run_once_in_order_and_within_their_limit_while_keys_pause_and_resume()
     {
         var (done, running, total) = (new int[Tenants * OrderingKeys], new int[Tenants], 0);

@@ -40,7 +40,7 @@ public sealed class EventThreadsTests
         await Eventually.HoldsAsync(() => threads.Reserved == 0);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task An_endless_computation_does_not_keep_other_events_from_starting()
     {
         using var threads = new EventThreads(1_024, processors: 1, NullLogger.Instance);

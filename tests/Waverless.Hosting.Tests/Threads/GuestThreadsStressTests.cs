@@ -19,11 +19,11 @@ public sealed class GuestThreadsStressTests
             new Case(permits, threads, idleMs, producers, waits)
     );
 
-    [Fact]
+    [FullRunFact]
     public void Random_workloads_finish_within_the_thread_and_permit_limits() =>
         Cases.Seeded().Sample(Run, iter: 150, threads: 1);
 
-    [Fact]
+    [FullRunFact]
     public void No_work_is_lost_while_threads_constantly_exit_and_start()
     {
         // The pauses between jobs are about as long as the idle timeout of threads, and threads

@@ -19,7 +19,7 @@ public sealed class SharedInstanceTests
         }
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Trimming_does_not_stop_a_process_during_startup_optimization()
     {
         var source = new Source { IsCurious = true };

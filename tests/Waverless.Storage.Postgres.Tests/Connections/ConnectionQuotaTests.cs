@@ -10,7 +10,7 @@ public sealed class ConnectionQuotaTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [FullRunFact]
     public async Task Commits_that_wait_for_a_standby_fail_and_do_not_pile_up()
     {
         Assert.SkipWhen(

@@ -23,7 +23,7 @@ public sealed class DataSourceTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("argument")]
     [InlineData("service")]
     [InlineData("service with the same connection string")]
@@ -142,7 +142,7 @@ public sealed class DataSourceTests
         }
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_node_commits_and_renews_its_lease_while_the_application_exhausts_the_pool()
     {
         await using var source = NpgsqlDataSource.Create($"{_database};Maximum Pool Size=8");

@@ -15,7 +15,7 @@ public sealed class PoolerTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Behind_a_pooler_rows_are_written_once_and_no_session_state_leaks(

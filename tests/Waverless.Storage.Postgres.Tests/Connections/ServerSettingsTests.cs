@@ -25,7 +25,7 @@ public sealed class ServerSettingsTests
         Assert.Equal(24, await SqlDatabase.CountAsync(database, "orders"));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("SET LOCAL ROLE pg_monitor")]
     [InlineData("SET ROLE pg_monitor")]
     [InlineData("SET LOCAL search_path = ''")]
@@ -64,7 +64,7 @@ public sealed class ServerSettingsTests
         Assert.True((await host.Store("shop").SetTextAsync("tea", "3", Ct)).IsCommitted);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_timeouts_of_a_role_apply_to_functions_but_not_to_the_node()
     {
         var database = SharedServer.NewSchema();

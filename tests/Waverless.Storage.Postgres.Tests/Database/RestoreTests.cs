@@ -16,7 +16,7 @@ public sealed class RestoreTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_restored_dump_rejects_old_revisions_and_pauses_triggers(bool isInPlace)
@@ -103,7 +103,7 @@ public sealed class RestoreTests
         Assert.True(next.Node.Triggers.ArePaused);
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.Evicted, LogId.DatabaseUnreachable, LogId.CatalogUnreachable)]
     public async Task A_host_running_during_a_restore_fails_liveness_and_a_new_host_can_start()
     {

@@ -73,7 +73,7 @@ public sealed class SchemaTests
         Assert.Equal("3", await host.Store("shop").GetTextAsync("tea", Ct));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_new_schema_with_the_name_of_the_role_does_not_hide_the_cluster()
     {
         var (_, database) = await SharedServer.NewDatabaseAsync();

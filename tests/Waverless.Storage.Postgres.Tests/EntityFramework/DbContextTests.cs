@@ -199,7 +199,7 @@ public sealed class DbContextTests : IAsyncDisposable
         }
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("commit", "Do not commit or roll back")]
     [InlineData("rollback", "Do not commit or roll back")]
     [InlineData("isolation", "isolation level Serializable cannot begin")]

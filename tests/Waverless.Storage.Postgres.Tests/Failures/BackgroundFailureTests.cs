@@ -15,7 +15,7 @@ public sealed class BackgroundFailureTests
 
     private static readonly string Value = new('x', 256 * 1024);
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.CheckpointFailed)]
     public async Task A_host_truncates_a_long_log_in_several_checkpoints_without_new_commits()
     {

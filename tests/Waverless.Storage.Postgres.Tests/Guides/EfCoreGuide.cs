@@ -11,7 +11,7 @@ namespace Waverless.Storage.Postgres.Guides;
 /// <summary>The code of docs/guides/ef-core.md.</summary>
 public sealed class EfCoreGuide
 {
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.FunctionThrew, EfLogId.SaveFailed, EfLogId.CommandFailed)]
     public async Task A_function_commits_its_entities_and_messages_together()
     {

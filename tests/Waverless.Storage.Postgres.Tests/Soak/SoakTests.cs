@@ -47,7 +47,7 @@ public sealed class SoakTests
         );
 
     // These entries occur if a busy machine delays a node for longer than its lease.
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(
         LogId.DatabaseUnreachable,
         LogId.RemovingNode,

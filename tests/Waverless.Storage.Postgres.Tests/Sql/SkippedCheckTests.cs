@@ -17,7 +17,7 @@ public sealed class SkippedCheckTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(Insert, 1, null)]
     [InlineData(Insert + "; SET LOCAL search_path = ''", 1, null)]
     [InlineData(Insert + "; CREATE TEMPORARY TABLE wv_log (x integer) ON COMMIT DROP", 1, null)]
@@ -53,7 +53,7 @@ public sealed class SkippedCheckTests
         Assert.Equal(1, await SqlDatabase.CountAsync(_database, "lines"));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("pg_terminate_backend(pg_backend_pid()), pg_sleep(1)", 2)]
     [InlineData("pg_sleep(3.3)", 1)]
     public async Task A_commit_without_a_response_takes_effect_once(string fault, int runs)

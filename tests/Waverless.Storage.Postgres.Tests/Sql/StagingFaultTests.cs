@@ -22,9 +22,9 @@ public sealed class StagingFaultTests
 
     [Fact]
     public async Task Rows_keys_and_messages_stay_together_under_random_takeovers() =>
-        Assert.Null(await FindViolationAsync(StagingDefect.None, FullRun.Choose(10, 50)));
+        Assert.Null(await FindViolationAsync(StagingDefect.None, DeepRun.Choose(10, 50)));
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(StagingDefect.NoEpochCheck)]
     [InlineData(StagingDefect.RollbackIgnored)]
     [InlineData(StagingDefect.StagedRowsKept)]

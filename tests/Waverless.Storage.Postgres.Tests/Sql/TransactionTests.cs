@@ -96,7 +96,7 @@ public sealed class TransactionTests : IAsyncDisposable
         Assert.Equal("71", await _host!.Store("shop").GetTextAsync("last"));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Functions_on_a_hot_key_keep_rows_and_keys_together(bool locksInEitherOrder)
@@ -123,7 +123,7 @@ public sealed class TransactionTests : IAsyncDisposable
         Assert.Equal(new string('x', 60), await _host!.Store("shop").GetTextAsync("last"));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("40001")]
     [InlineData("40P01")]
     [InlineData("57P05")]
@@ -146,7 +146,7 @@ public sealed class TransactionTests : IAsyncDisposable
         Assert.Equal("3", await _host!.Store("shop").GetTextAsync("last"));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Functions_that_change_the_same_row_and_key_do_not_block_each_other()
     {
         // More than there are connections for functions.
@@ -169,7 +169,7 @@ public sealed class TransactionTests : IAsyncDisposable
         Assert.Equal(Calls, await SqlDatabase.RunAsync(_database, "SELECT id FROM orders"));
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(Faults.Peers)]
     public async Task Calls_follow_their_partitions_to_another_node()
     {

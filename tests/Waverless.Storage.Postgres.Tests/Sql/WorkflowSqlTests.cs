@@ -94,7 +94,7 @@ public sealed class WorkflowSqlTests : IAsyncDisposable
         Assert.Equal(("2", null), (workflow!.Result?.Text, workflow.Error));
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.WorkflowFailed)]
     public async Task Code_outside_of_steps_gets_no_transaction()
     {

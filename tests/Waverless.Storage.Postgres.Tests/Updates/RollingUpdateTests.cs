@@ -101,7 +101,7 @@ public sealed class RollingUpdateTests : IAsyncDisposable
         }
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_function_whose_partition_moves_between_its_reads_runs_again()
     {
         var (reading, moved) = (new TaskCompletionSource(), new TaskCompletionSource());
@@ -130,7 +130,7 @@ public sealed class RollingUpdateTests : IAsyncDisposable
         Assert.Equal("3", await read);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_first_call_of_a_function_with_SQL_follows_its_partition()
     {
         var (running, moved) = (new TaskCompletionSource(), new TaskCompletionSource());
@@ -165,7 +165,7 @@ public sealed class RollingUpdateTests : IAsyncDisposable
                 );
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_new_function_with_SQL_works_as_soon_as_its_host_has_started()
     {
         await SqlDatabase.RunAsync(_database, "CREATE TABLE payments (id serial)");
@@ -182,7 +182,7 @@ public sealed class RollingUpdateTests : IAsyncDisposable
         Assert.Equal(3, await SqlDatabase.CountAsync(_database, "payments"));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_workflow_and_its_data_move_to_a_host_that_differs_only_in_its_code()
     {
         var old = await StartAsync(waverless => Add(waverless, "a"));
@@ -229,7 +229,7 @@ public sealed class RollingUpdateTests : IAsyncDisposable
                 );
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Entities_are_migrated_only_after_their_partition_has_left_the_old_code()
     {
         var old = await StartAsync(waverless =>

@@ -18,7 +18,7 @@ public sealed class RestoreCrashTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _place.DisposeAsync();
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Steps))]
     public async Task An_exception_at_any_restore_step_leaves_the_old_or_the_restored_store(
         string stepName,
@@ -35,7 +35,7 @@ public sealed class RestoreCrashTests : IAsyncDisposable
         await AssertOldOrNewAsync(RestoreStep.Moved, withPackages);
     }
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Steps))]
     public async Task A_crash_at_any_restore_step_leaves_the_old_or_the_restored_store(
         string stepName,

@@ -14,7 +14,7 @@ public sealed class PartitionLoadTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
+    [FullRunFact]
     public async Task The_entries_of_the_log_replace_records_of_the_checkpoint()
     {
         var partition = await LoadedPartition.CreateAsync();
@@ -65,7 +65,7 @@ public sealed class PartitionLoadTests : IDisposable
         AssertNoFilesLeft();
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(300, false)]
     [InlineData(int.MaxValue, true)]
     public async Task An_interrupted_load_leaves_nothing_behind(int records, bool hasEntry)

@@ -19,14 +19,19 @@ public sealed class RocksDatabaseTests : IDisposable
             var readers = Enumerable
                 .Range(0, 4)
                 .Select(_ =>
-                    Task.Run(() =>
-                    {
-                        var buffer = new byte[10];
-                        while (true)
+                    Task.Factory.StartNew(
+                        () =>
                         {
-                            database.Get("k"u8, buffer);
-                        }
-                    })
+                            var buffer = new byte[10];
+                            while (true)
+                            {
+                                database.Get("k"u8, buffer);
+                            }
+                        },
+                        CancellationToken.None,
+                        TaskCreationOptions.LongRunning,
+                        TaskScheduler.Default
+                    )
                 )
                 .ToArray();
             Assert.Equal(-1, database.Get("k"u8, new byte[1]));

@@ -14,7 +14,7 @@ public sealed class FileFaultTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [FullRunFact]
     public async Task Random_file_faults_never_cause_silent_data_loss()
     {
         for (var seed = First; seed < First + Seeds; seed++)

@@ -306,7 +306,7 @@ public sealed class CustomEngineNodeTests : IDisposable
         Assert.Equal("v", await node.Store.GetTextAsync("k"));
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(Faults.Peers)]
     public async Task Partitions_move_between_nodes_with_decorators()
     {

@@ -136,7 +136,7 @@ public sealed class WaitingWorkTests
         );
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_first_page_has_the_events_of_a_small_key_behind_a_large_backlog()
     {
         await using var host = await WaverlessTestHost.StartAsync(w =>

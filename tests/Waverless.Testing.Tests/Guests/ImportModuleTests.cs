@@ -132,7 +132,7 @@ public sealed class ImportModuleTests : GuestContract
         Assert.Contains("event_next", failure.Message);
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1_500_000_000, InvocationStatus.Completed)]
     [InlineData(long.MaxValue, InvocationStatus.TimedOut)]
     public async Task A_sleep_lasts_at_most_until_the_deadline(
@@ -227,7 +227,7 @@ public sealed class ImportModuleTests : GuestContract
     )
     {
         await using var node = await StartAsync($"commit: {commit}");
-        for (var seed = 0; seed < FunctionCount * FullRun.Choose(quick: 8, full: 100); seed++)
+        for (var seed = 0; seed < FunctionCount * DeepRun.Choose(quick: 8, full: 100); seed++)
         {
             var function = seed % FunctionCount;
             var result = await node.TryAsync(

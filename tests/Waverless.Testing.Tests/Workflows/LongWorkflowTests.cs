@@ -85,7 +85,7 @@ public sealed class LongWorkflowTests
         Assert.Equal([true, true], used.Distinct().Select(service => service.IsDisposed));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1_001, 0)]
     [InlineData(5, 200_000)]
     public async Task The_oldest_workflow_is_evicted_from_memory_and_resumes_from_the_store(

@@ -267,7 +267,7 @@ public sealed class FallbackTests : IAsyncDisposable
         Assert.Empty(one.Connections);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_protocol_does_not_change_while_too_many_replaced_links_have_streams()
     {
         var (one, two) = await StartOnTcpAsync();

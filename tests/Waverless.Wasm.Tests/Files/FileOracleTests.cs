@@ -11,7 +11,7 @@ public sealed class FileOracleTests
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Other systems have other error numbers.");
         using var guest = Seeded(folder);
         await using var app = await guest.LoadAsync(new() { HasWritableFiles = folder != "tmp" });
-        for (var seed = 0; seed < FullRun.Choose(15, 200); seed++)
+        for (var seed = 0; seed < DeepRun.Choose(15, 200); seed++)
         {
             using var copy = Seeded(folder);
             using var real = new LinuxFiles(copy.Folder);

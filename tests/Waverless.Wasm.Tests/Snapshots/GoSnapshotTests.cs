@@ -45,7 +45,7 @@ public sealed class GoSnapshotTests
 
         """;
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(
         "c-shared",
         "//go:wasmexport f\nfunc f() { respond() }",

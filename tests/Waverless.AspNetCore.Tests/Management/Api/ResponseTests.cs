@@ -27,7 +27,7 @@ public sealed class ResponseTests
 
     private readonly ResponseShapes _shapes = new();
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task Every_json_response_matches_the_api_description()
     {

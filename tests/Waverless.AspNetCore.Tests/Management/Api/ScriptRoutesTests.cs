@@ -23,7 +23,7 @@ public sealed class ScriptRoutesTests
 
     private readonly ResponseShapes _shapes = new();
 
-    [Fact]
+    [FullRunFact]
     public async Task A_script_is_edited_through_any_node_of_a_cluster()
     {
         await using var cluster = await WebCluster.StartAsync(2, JavaScriptEngine.AddOrSkip());

@@ -43,7 +43,7 @@ public sealed class KeyRoutesTests
         await gone.ProblemAsync(404, "unknown_key");
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("GET", "value?key=map")]
     [InlineData("GET", "value?key=map&asOf=1")]
     [InlineData("GET", "history?key=map")]
@@ -215,7 +215,7 @@ public sealed class KeyRoutesTests
         Assert.Contains("the change log of app#", data.ToString(), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_watch_ends_with_an_error_event_when_a_partition_owner_is_down()
     {
         await using var cluster = await WebCluster.StartAsync(3);

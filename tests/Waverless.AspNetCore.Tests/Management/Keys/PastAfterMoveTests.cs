@@ -7,7 +7,7 @@ public sealed class PastAfterMoveTests
 {
     private const string Api = "/_waverless/api/v1/";
 
-    [Fact]
+    [FullRunFact]
     public async Task Key_history_can_be_read_and_undone_after_the_partition_moves()
     {
         await using var cluster = await WebCluster.StartAsync(3);

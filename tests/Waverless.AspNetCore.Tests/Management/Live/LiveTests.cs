@@ -86,7 +86,7 @@ public sealed class LiveTests
         Assert.Equal(["one", "two", "one", "two"], texts);
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.FunctionThrew)]
     public async Task The_event_stream_delivers_the_overview_deployments_and_failures()
     {
@@ -135,7 +135,7 @@ public sealed class LiveTests
         await node.DisposeAsync();
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_listener_limit_holds_for_a_thousand_concurrent_connections()
     {
         await using var node = await StartAsync();

@@ -53,7 +53,7 @@ public sealed class LoadPlannerTests
         Assert.InRange(model.LoadOf(model.Owners[0]), 100, 106);
     }
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Seeds))]
     public void Pairs_that_exchange_messages_are_united_and_stay_balanced(int seed)
     {
@@ -71,7 +71,7 @@ public sealed class LoadPlannerTests
         Assert.Equal(0, model.Run(minutes: 10));
     }
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Seeds))]
     public void Random_loads_and_links_settle_and_the_same_input_gives_the_same_moves(int seed)
     {

@@ -11,11 +11,11 @@ public sealed class RollingUpdateTests
 {
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(60);
 
-    [Fact]
+    [FullRunFact]
     public void An_update_and_a_rollback_under_load_fail_no_call_and_run_each_message_once() =>
         SimSeeds.Run(quick: 2, full: 12, UpdateAndRollBack);
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.DeadLetter, LogId.FunctionAwaited, LogId.FunctionMissing)]
     public void An_event_whose_function_no_host_has_waits_and_then_becomes_a_dead_letter()
     {
@@ -36,7 +36,7 @@ public sealed class RollingUpdateTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.FunctionAwaited, LogId.FunctionMissing)]
     public void A_waiting_event_runs_when_a_host_with_its_function_starts()
     {

@@ -10,7 +10,7 @@ namespace Waverless.Events;
 [ExpectsLog(Faults.Functions | Faults.Store)]
 public sealed class KeySetSimulationTests
 {
-    [Fact]
+    [FullRunFact]
     public void Each_completion_of_a_set_takes_effect_once_despite_crashes_and_failed_commits() =>
         SimSeeds.Run(quick: 6, full: 24, seed => new Story(seed).Run());
 

@@ -55,7 +55,7 @@ public sealed class KeySetTests
             Assert.Throws<ArgumentException>(() => FunctionDeclaration.Of("app/f", declare));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1, 3_000, 3_000)]
     [InlineData(10_000, 20_000, 100_000)]
     public void The_number_of_reads_grows_linearly_with_the_parts(
@@ -65,7 +65,7 @@ public sealed class KeySetTests
     ) =>
         _sim.Run(async () =>
         {
-            var count = FullRun.Choose(quick, full);
+            var count = DeepRun.Choose(quick, full);
             await BootAsync(f => f.OnAllParts("p_{}", count));
             foreach (var parts in Enumerable.Range(0, count).Chunk(perCommit))
             {

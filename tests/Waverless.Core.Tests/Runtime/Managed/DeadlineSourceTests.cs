@@ -44,7 +44,7 @@ public sealed class DeadlineSourceTests
         Assert.True(source.Token.IsCancellationRequested);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task No_deadline_is_missed_while_timers_of_earlier_uses_fire()
     {
         using var pool = new DeadlineSourcePool(TimeProvider.System, log);

@@ -208,7 +208,7 @@ public sealed class PrewarmTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void Idle_times_unload_early_and_warm_in_time_unless_a_timeout_is_set(bool isFixed)

@@ -11,7 +11,7 @@ public sealed class DiskStormTests
 {
     private const int Rounds = 6;
 
-    [Fact]
+    [FullRunFact]
     public void No_data_is_lost_when_the_metadata_or_the_disk_of_a_node_is_lost_or_old()
     {
         SimSeeds.Run(

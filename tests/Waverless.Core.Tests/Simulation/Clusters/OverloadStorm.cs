@@ -37,7 +37,7 @@ internal sealed class OverloadStorm(int seed, int queue, TimeSpan patience, bool
     private int _open;
 
     /// <summary>Duration of the overload.</summary>
-    public static int OverloadSeconds { get; } = FullRun.Choose(15, 60);
+    public static int OverloadSeconds { get; } = DeepRun.Choose(15, 60);
 
     /// <summary>Number of requests that the cluster can handle per second.</summary>
     public static double Capacity => Nodes * Concurrency / Work.TotalSeconds;

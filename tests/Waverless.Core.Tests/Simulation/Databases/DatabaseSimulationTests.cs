@@ -11,7 +11,7 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
 {
     private const int DefectSeedsMax = 200;
 
-    [Fact]
+    [FullRunFact]
     public void Stored_items_match_the_client_responses_under_random_faults()
     {
         var (items, added) = (0, 0);
@@ -29,7 +29,7 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
         Assert.True(added > items / 2, $"{added} of {items} were added");
     }
 
-    [Fact]
+    [FullRunFact]
     public void Functions_that_continue_before_their_commits_are_stored_leave_no_gaps()
     {
         var begun = 0;

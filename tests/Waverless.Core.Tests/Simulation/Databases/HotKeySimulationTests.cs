@@ -9,7 +9,7 @@ namespace Waverless.Simulation.Databases;
 [ExpectsLog(LogId.DrainTimedOut, LogId.DeploymentFailed)]
 public sealed class HotKeySimulationTests
 {
-    [Fact]
+    [FullRunFact]
     public void Every_response_is_a_prefix_of_the_stored_value_under_random_faults() =>
         SimSeeds.Run(quick: 2, full: 8, Run);
 

@@ -14,12 +14,12 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
 {
     private const int DefectSeedsMax = 100;
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(Faults.Clock | Faults.Peers | Faults.Store)]
     public void Moves_crashes_and_wrong_clocks_change_neither_results_nor_effects() =>
         Compare(quick: 1, full: 12, hasDatabase: false);
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(Faults.Clock | Faults.Database | Faults.Peers | Faults.Store, LogId.NotAdmitted)]
     public void Failovers_with_a_database_change_neither_results_nor_effects() =>
         Compare(quick: 1, full: 12, hasDatabase: true);
@@ -31,7 +31,7 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
         Assert.Null(Difference(34, Disturbed(34, hasDatabase: true).Run()));
 
     /// <summary>With this seed, a node replies to a workflow before it has read that app's layout.</summary>
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(Faults.Clock | Faults.Peers | Faults.Store)]
     public void A_reply_from_a_starting_node_reaches_its_workflow() =>
         Assert.Null(Difference(4, Disturbed(4, hasDatabase: false).Run()));
