@@ -233,9 +233,20 @@ internal static class Rules
 
     public static readonly DiagnosticDescriptor SkippedCleanup = Warning(
         "WVL034",
-        "A cancellation can skip a step that cleans up",
-        "A lost race, or a cancellation during the previous step, skips this step; run it after the 'try' "
-            + "block or the race, and in '{0}.OnFailure'"
+        "A lost race can skip a step that cleans up",
+        "A lost race skips this step; run it after the race, and in '{0}.OnFailure'"
+    );
+
+    public static readonly DiagnosticDescriptor UnstableHash = Warning(
+        "WVL035",
+        "Workflow code computes a hash that differs between processes",
+        "'{0}' can have a different value on each replay of the workflow; {1}"
+    );
+
+    public static readonly DiagnosticDescriptor ResumesElsewhere = Warning(
+        "WVL036",
+        "Workflow code can continue on another thread",
+        "'{0}' can resume the code outside of the workflow; {1}"
     );
 
     public static readonly DiagnosticDescriptor BadWorkflow = Error(

@@ -81,9 +81,9 @@ public static class WorkflowMistakes
                 "http.GetAsync(id)",
                 "flow.Step"
             },
-            { "WVL023", "_ = id.GetHashCode();", "id.GetHashCode()", "SHA256" },
+            { "WVL035", "_ = id.GetHashCode();", "id.GetHashCode()", "SHA256" },
             {
-                "WVL024",
+                "WVL036",
                 "var g = new SemaphoreSlim(1); await g.WaitAsync().ConfigureAwait(false);",
                 "g.WaitAsync().ConfigureAwait(false)",
                 "remove it"
@@ -118,12 +118,6 @@ public static class WorkflowMistakes
                 "flow.Call(id)",
                 "OnFailure"
             },
-            {
-                "WVL034",
-                "try { await flow.Step(id, Pay); } finally { await flow.Call(id); }",
-                "flow.Call(id)",
-                "OnFailure"
-            },
             { "WVL030", "s_runs++;", "s_runs", "flow.Step" },
             {
                 "WVL031",
@@ -138,25 +132,25 @@ public static class WorkflowMistakes
                 "flow.Race"
             },
             {
-                "WVL024",
+                "WVL036",
                 "_ = Task.WhenEach(flow.Call(id));",
                 "Task.WhenEach(flow.Call(id))",
                 "WhenAny"
             },
             {
-                "WVL024",
+                "WVL036",
                 "var s = new CancellationTokenSource(); await s.CancelAsync();",
                 "s.CancelAsync()",
                 "'Cancel'"
             },
             {
-                "WVL024",
+                "WVL036",
                 "var g = new SemaphoreSlim(1); await g.WaitAsync(flow.CancellationToken);",
                 "g.WaitAsync(flow.CancellationToken)",
                 "without a token"
             },
             {
-                "WVL024",
+                "WVL036",
                 "await Ask().ConfigureAwait(false); async Task Ask() => await flow.Call(id);",
                 "Ask().ConfigureAwait(false)",
                 "remove it"

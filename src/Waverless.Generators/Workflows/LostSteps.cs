@@ -57,15 +57,6 @@ internal static class LostSteps
             .Any(one =>
                 one.Parent is ITryOperation block
                 && block.Finally == one
-                && (step.ReceiverOfLambda().CallsContext("Race") || EndsWithStep(block.Body))
+                && step.ReceiverOfLambda().CallsContext("Race")
             );
-
-    // A running step may finish, so the next step receives the cancellation.
-    private static bool EndsWithStep(IOperation block) =>
-        block
-            .OwnOperations()
-            .LastOrDefault(one =>
-                one.Type.IsAwaitable() && MemberUse.Of(one) is { IsRecorded: true }
-            )
-            .CallsContext("Step", "Call");
 }

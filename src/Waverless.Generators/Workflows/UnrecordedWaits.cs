@@ -14,6 +14,7 @@ internal static class UnrecordedWaits
     public static Diagnostic? Check(IOperation operation, string flow, WorkflowCode code) =>
         MemberUse.Of(operation) is not { } use ? null
         : FixOfThread(use, flow) is { } fix ? use.Report(Rules.WorkflowThread, fix)
+        : FixOfContinuation(use) is { } advice ? use.Report(Rules.ResumesElsewhere, advice)
         : FixOfBlocking(use, code) is { } instead ? use.Report(Rules.WorkflowBlocks, instead)
         : null;
 
@@ -45,6 +46,12 @@ internal static class UnrecordedWaits
             or "System.Threading.CancellationTokenSource.CancelAfter"
                 when use.Parameters.Any(IsTimeout) =>
                 $"for a timeout, use '{flow}.Race' or 'Task.WhenAny' with '{flow}.Sleep(time)'",
+            _ => null,
+        };
+
+    private static string? FixOfContinuation(MemberUse use) =>
+        $"{use.Type}.{use.Member.Name}" switch
+        {
             "System.Threading.SemaphoreSlim.WaitAsync" when use.Parameters.Any() =>
                 "call it without a token",
             "System.Threading.CancellationTokenSource.CancelAsync" => "use 'Cancel'",

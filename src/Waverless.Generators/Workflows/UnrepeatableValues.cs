@@ -23,9 +23,18 @@ internal static class UnrepeatableValues
         var finding =
             ReadsClock(use, code) ? use.Report(Rules.WorkflowClock, flow)
             : FixOfRandom(use, flow, code) is { } fix ? use.Report(Rules.WorkflowRandom, fix)
+            : IsUnstableHash(use)
+                ? use.Report(Rules.UnstableHash, "use a stable hash, such as SHA256")
             : null;
         return finding is null || operation.Ancestors().Any(IsLogging) ? null : finding;
     }
+
+    private static bool IsUnstableHash(MemberUse use) =>
+        (use.Type, use.Member.Name)
+            is
+                ("System.String", "GetHashCode")
+                or
+                ("System.HashCode", "Combine" or "ToHashCode");
 
     private static bool ReadsClock(MemberUse use, WorkflowCode code) =>
         (use.Type, use.Member.Name) switch
@@ -53,8 +62,6 @@ internal static class UnrepeatableValues
         (use.Type, use.Member.Name) switch
         {
             ("System.Guid", "NewGuid" or "CreateVersion7") => $"use '{flow}.NewGuid()'",
-            ("System.String", "GetHashCode") or ("System.HashCode", "Combine" or "ToHashCode") =>
-                "use a hash that is the same in each process, such as SHA256",
             ("System.Random", MemberUse.New) when use.Arguments.Count > 0 => null,
             ("System.Random", var name)
                 when name is MemberUse.New or "Shared" || code.IsShared(use.Receiver) =>

@@ -24,7 +24,9 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             Rules.WaitInWhenAny,
             Rules.HiddenCancellation,
             Rules.LoopVariableInStep,
-            Rules.SkippedCleanup
+            Rules.SkippedCleanup,
+            Rules.UnstableHash,
+            Rules.ResumesElsewhere
         );
 
     public override void Initialize(AnalysisContext context)
