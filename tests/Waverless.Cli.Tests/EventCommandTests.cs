@@ -84,6 +84,7 @@ public sealed class EventCommandTests(ToolNode node) : IClassFixture<ToolNode>
         Assert.Equal("terminated", (await RunAsync("terminate", Approve, other)).Trim());
         (await node.Tool.RunAsync("workflows", "show", Approve, "none")).Ends(ExitCode.NotFound);
         (await node.Tool.RunAsync("workflows", "show", "approve", "none")).Ends(ExitCode.Usage);
+        (await node.Tool.RunAsync("workflows", "cancel", Approve, "..")).Ends(ExitCode.Usage);
     }
 
     [Fact]

@@ -266,7 +266,11 @@ internal static class WorkflowsCommand
     }
 
     private static string PathOf(CommandRun run) =>
-        $"{PathOfFunction(run)}/{Uri.EscapeDataString(run.Get(Id))}";
+        run.Get(Id) is "." or ".."
+            ? throw ToolException.Usage(
+                $"The workflow id '{run.Get(Id)}' cannot be part of a URL. Use IWorkflows in host code."
+            )
+            : $"{PathOfFunction(run)}/{Uri.EscapeDataString(run.Get(Id))}";
 
     private static string PathOfFunction(CommandRun run) =>
         run.Get(Function).Split('/') is [{ Length: > 0 } app, { Length: > 0 } function]

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Waverless.Apps;
 using Waverless.Cluster.Messages.Wire;
+using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -129,9 +130,13 @@ internal static class EventCodec
     }
 
     /// <summary>Encodes the settings that apply to a failure of a function.</summary>
-    public static FailureRule RuleOf(FunctionManifest function, InvocationStatus failure)
+    public static FailureRule RuleOf(
+        FunctionManifest function,
+        InvocationStatus failure,
+        Behaviors behaviors
+    )
     {
-        var rule = function.Retry.Of(ErrorClasses.Of(failure));
+        var rule = function.Retry.Of(ErrorClasses.Of(failure), behaviors.FailFastOnTooLarge);
         var wire = new FailureRule { Parks = function.OnPoison == PoisonPolicy.Park };
         if (rule.Attempts is { } attempts)
         {

@@ -184,7 +184,7 @@ internal sealed class EventRequests(
             var reply = EventCodec.Encode(outcome with { Result = result }, pending);
             if (!result.IsCompleted)
             {
-                reply.Rule = EventCodec.RuleOf(function.Manifest, result.Status);
+                reply.Rule = EventCodec.RuleOf(function.Manifest, result.Status, runner.Behaviors);
             }
 
             if (value is not null)

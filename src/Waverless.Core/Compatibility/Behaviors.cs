@@ -11,4 +11,30 @@ internal sealed record Behaviors
 
     /// <summary>Default of <c>Waverless:Http:StrictBinding</c>.</summary>
     public bool StrictBinding { get; init; }
+
+    /// <summary>
+    /// Whether a workflow that ends cancels its running steps, and a termination ends its children.
+    /// </summary>
+    public bool StopAbandonedWork { get; init; }
+
+    /// <summary>Whether a job fails if its function responds with status 400 or higher.</summary>
+    public bool FailJobsOnErrorStatus { get; init; }
+
+    /// <summary>Whether an event or step that exceeds a limit on sizes or reads fails at once.</summary>
+    public bool FailFastOnTooLarge { get; init; }
+
+    /// <summary>Whether all messages and jobs pass their priority on to the work that they start.</summary>
+    public bool InheritPriority { get; init; }
+
+    /// <summary>Whether the unfiltered list of timers omits the waits of workflows.</summary>
+    public bool HideWorkflowTimers { get; init; }
+
+    /// <summary>Whether cancelling a workflow cancels the tokens of its running steps.</summary>
+    public bool InterruptCancelledSteps { get; init; }
+
+    /// <summary>Whether a cancelled workflow runs all steps and calls up to its next wait.</summary>
+    public bool CancelOnlyAtWaits { get; init; }
+
+    /// <summary>Whether the events of all keys count toward one backlog limit of their app.</summary>
+    public bool SharedBacklog { get; init; }
 }

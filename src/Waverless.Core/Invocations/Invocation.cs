@@ -140,13 +140,16 @@ public sealed class Invocation
         init => _trace = value;
     }
 
+    /// <summary>Whether the event's priority applies only to this invocation.</summary>
+    internal bool HasOwnPriority { get; init; }
+
     /// <summary>The key and priority of work that the invocation starts, without a trace context.</summary>
     internal TraceRef Inherited =>
         new()
         {
             FairnessKey = FairnessKey,
             IsKeyImplied = !_trace.HasNamedKey && FairnessKey is not null,
-            Priority = _trace.Priority,
+            Priority = HasOwnPriority ? EventPosition.NormalPriority : _trace.Priority,
             FollowsEvent = _trace.FollowsEvent || Event is not null,
         };
 

@@ -5,6 +5,8 @@ namespace Waverless.Jobs;
 /// <summary>Options of a job, such as its delay, priority and follow-up functions. Immutable.</summary>
 public sealed record JobOptions
 {
+    private readonly OptionalPriority _priority;
+
     /// <summary>Minimum time before the function runs.</summary>
     /// <value>Default: no delay. At most <see cref="MessageLimits.DelayMax"/>.</value>
     public TimeSpan Delay { get; init; }
@@ -55,7 +57,11 @@ public sealed record JobOptions
     public string? FairnessKey { get; init; }
 
     /// <summary>Priority that the sender has set. Null to inherit the priority.</summary>
-    internal MessagePriority? NamedPriority { get; init; }
+    internal MessagePriority? NamedPriority
+    {
+        get => _priority.Named;
+        init => _priority = new(value);
+    }
 
     /// <inheritdoc cref="MessageOptions.IsJson"/>
     internal bool IsJson { get; init; }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -16,11 +17,13 @@ namespace Waverless.Jobs;
 /// <param name="time">Clock of the node.</param>
 /// <param name="retention">Time for which the status is kept after the job has ended.</param>
 /// <param name="catalog">Deployed apps.</param>
+/// <param name="behaviors">Behaviors of the host.</param>
 internal sealed class JobRecords(
     Random random,
     TimeProvider time,
     TimeSpan retention,
-    AppCatalog catalog
+    AppCatalog catalog,
+    Behaviors behaviors
 )
 {
     private readonly byte[] _secret = SecretOf(random);
@@ -33,6 +36,8 @@ internal sealed class JobRecords(
 
     /// <summary>Time for which the status is kept after the job ends.</summary>
     public TimeSpan Retention => retention;
+
+    public Behaviors Behaviors => behaviors;
 
     public DateTimeOffset Now => time.GetUtcNow();
 
@@ -222,7 +227,7 @@ internal sealed class JobRecords(
     /// <summary>
     /// Records in a commit that a job's function has returned. Writes the new status and queues the
     /// continuation job, if any. If a workflow called the job, only replies to the workflow instead. A
-    /// response with a status of 400 or higher fails the job without a retry or a continuation.
+    /// response with a status of 400 or higher can fail the job without a retry or a continuation.
     /// </summary>
     public void Succeeded(
         Commit commit,
@@ -245,7 +250,15 @@ internal sealed class JobRecords(
 
         var now = Now;
         var isKept = result.Body.Length <= JobLimits.ResultBytesMax;
-        var isRefused = result.HttpStatus >= 400;
+        var isRefused = result.HttpStatus >= 400 && behaviors.FailJobsOnErrorStatus;
+        if (result.HttpStatus >= 400 && !isRefused)
+        {
+            behaviors.Traps.Report(
+                nameof(Behaviors.FailJobsOnErrorStatus),
+                $"A job of '{home.App}/{function}' counts as succeeded despite status {result.HttpStatus}."
+            );
+        }
+
         Put(
             commit,
             tag,

@@ -11,13 +11,22 @@ internal sealed class NodeEvents
         var parts = node.Parts;
         var (engine, settings) = (parts.Engine, parts.Settings);
         var logger = parts.Loggers.CreateLogger("Waverless.Events");
-        Jobs = new JobRecords(parts.Random, parts.Time, settings.JobRetention, node.Catalog);
+        Jobs = new JobRecords(
+            parts.Random,
+            parts.Time,
+            settings.JobRetention,
+            node.Catalog,
+            settings.Behaviors
+        );
         Retries = new RetryPolicy(
             settings.AttemptsMax,
             settings.FirstRetryDelay,
             settings.MaxRetryDelay,
             new Random(parts.Random.Next())
-        );
+        )
+        {
+            Behaviors = settings.Behaviors,
+        };
         Parts = new EventParts
         {
             Engine = engine,
@@ -57,7 +66,7 @@ internal sealed class NodeEvents
         node.Catalog.Changed += _ => Parts.Functions.Reconsider();
         Queues = new EventQueues(Parts, new DeadLetterKeeper(Parts));
         Quotas = new BacklogQuotas(Parts, settings.BacklogPerKeyMax ?? settings.BacklogSoftMax);
-        node.Backlog.CountShared = Quotas.CountShared;
+        node.Backlog.CountShared = settings.Behaviors.SharedBacklog ? null : Quotas.CountShared;
         new QueueMetrics(Parts, parts.Labels).Observe(parts.Meters);
         Handover = new PartitionHandover(Parts, Queues);
         DeadLetters = new DeadLetters(Parts, Queues.Keeper, node.Readiness);

@@ -39,6 +39,7 @@ internal sealed class NodeExecution
                 new(node.Limiter, node.Limits, node.Rules, node.Tasks, events.Parts.Functions.Steps)
             ),
             Retries = events.Retries,
+            Behaviors = parts.Settings.Behaviors,
             Transactions = new TransactionMetrics(parts.Meters, parts.Labels),
             Listeners = CreateListeners(node),
             Budget = new PayloadBudget(parts.Settings.BufferedBytesMax, parts.Meters),

@@ -112,8 +112,8 @@ public sealed class WorkflowContext
     /// <typeparam name="T">Type of the result.</typeparam>
     /// <param name="name">Name of the step, up to 200 characters.</param>
     /// <param name="run">
-    /// Code of the step. Its token is cancelled at its timeout, when the workflow is cancelled or no longer
-    /// waits for the step, and when the node stops.
+    /// Code of the step. Its token is cancelled at its timeout, when the workflow no longer waits for the
+    /// step, and when the node stops. A cancellation of the workflow lets the step finish.
     /// </param>
     /// <param name="type">JSON metadata of the result.</param>
     /// <param name="options">Settings for retries. Null to use the function's settings.</param>
@@ -413,7 +413,7 @@ public sealed class WorkflowContext
     public bool Changed(string change)
     {
         WorkflowOperations.EnsureValidName(change, nameof(change));
-        return Turn.Run.HasChanged(change);
+        return Turn.Run.Changes.HasChanged(change);
     }
 
     /// <summary>
@@ -433,7 +433,7 @@ public sealed class WorkflowContext
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(oldest, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(oldest, current);
-        return Turn.Run.VersionOf(current, oldest);
+        return Turn.Run.Changes.VersionOf(current, oldest);
     }
 
     /// <summary>

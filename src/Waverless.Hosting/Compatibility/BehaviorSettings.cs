@@ -18,6 +18,34 @@ internal static class BehaviorSettings
         return new()
         {
             Traps = traps,
+            StopAbandonedWork = Choose(
+                nameof(Behaviors.StopAbandonedWork),
+                options.Compatibility.StopAbandonedWork,
+                isLatest
+            ),
+            FailJobsOnErrorStatus = Choose(
+                nameof(Behaviors.FailJobsOnErrorStatus),
+                options.Compatibility.FailJobsOnErrorStatus,
+                isLatest
+            ),
+            FailFastOnTooLarge = Choose(
+                nameof(Behaviors.FailFastOnTooLarge),
+                options.Compatibility.FailFastOnTooLarge,
+                isLatest
+            ),
+            InheritPriority = Choose(
+                nameof(Behaviors.InheritPriority),
+                options.Compatibility.InheritPriority,
+                isLatest
+            ),
+            HideWorkflowTimers = Choose(
+                nameof(Behaviors.HideWorkflowTimers),
+                options.Compatibility.HideWorkflowTimers,
+                isLatest
+            ),
+            InterruptCancelledSteps = options.Compatibility.InterruptCancelledSteps ?? false,
+            CancelOnlyAtWaits = options.Compatibility.CancelOnlyAtWaits ?? false,
+            SharedBacklog = options.Compatibility.SharedBacklog ?? false,
             StrictBinding = Choose(nameof(Behaviors.StrictBinding), null, isLatest),
         };
 

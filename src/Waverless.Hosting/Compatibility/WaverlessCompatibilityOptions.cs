@@ -4,4 +4,39 @@ namespace Waverless.Hosting;
 /// Selects single behaviors, regardless of <see cref="WaverlessOptions.Defaults"/>. Null keeps the behavior
 /// of those defaults. The options are read from the section <c>Waverless:Compatibility</c>.
 /// </summary>
-public sealed class WaverlessCompatibilityOptions { }
+public sealed class WaverlessCompatibilityOptions
+{
+    /// <summary>
+    /// Whether a workflow that ends cancels its running steps, and a termination ends its children.
+    /// </summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? StopAbandonedWork { get; set; }
+
+    /// <summary>Whether a job fails if its function responds with status 400 or higher.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? FailJobsOnErrorStatus { get; set; }
+
+    /// <summary>Whether an event or step that exceeds a limit on sizes or reads fails at once.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? FailFastOnTooLarge { get; set; }
+
+    /// <summary>Whether all messages and jobs pass their priority on to the work that they start.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? InheritPriority { get; set; }
+
+    /// <summary>Whether the unfiltered list of timers omits the waits of workflows.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? HideWorkflowTimers { get; set; }
+
+    /// <summary>Whether cancelling a workflow cancels the tokens of its running steps.</summary>
+    /// <value>Default: false.</value>
+    public bool? InterruptCancelledSteps { get; set; }
+
+    /// <summary>Whether a cancelled workflow runs all steps and calls up to its next wait.</summary>
+    /// <value>Default: false.</value>
+    public bool? CancelOnlyAtWaits { get; set; }
+
+    /// <summary>Whether the events of all keys count toward one backlog limit of their app.</summary>
+    /// <value>Default: false.</value>
+    public bool? SharedBacklog { get; set; }
+}

@@ -12,7 +12,8 @@ public sealed class JobErrorStatusTests
     public async Task A_job_whose_response_is_an_error_has_failed()
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.AddFunction(
+            w.UseDefaults("1.2")
+                .AddFunction(
                     "app/find",
                     () => FunctionResponse.Problem(404, "no tea"),
                     f => f.OnMessage()

@@ -149,7 +149,8 @@ public sealed class LongWorkflowTests
             {
                 await context.Sleep(TimeSpan.FromDays(1));
                 return "";
-            }
+            },
+            waverless => waverless.UseDefaults("1.2")
         );
         var id = await flow.BeginAsync();
 

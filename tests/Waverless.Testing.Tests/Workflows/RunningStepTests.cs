@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Hosting;
 using Waverless.Workflows;
 
 namespace Waverless.Testing.Workflows;
@@ -27,7 +29,8 @@ public sealed class RunningStepTests
                 context.OnFailure(() => context.Step("undo", () => Note("undo")));
                 await context.Step("charge", () => Note("charge"));
                 return "";
-            }
+            },
+            Interrupt
         );
         var id = await BeginAsync(flow);
 
@@ -48,7 +51,8 @@ public sealed class RunningStepTests
             {
                 await context.Step("reserve", async ct => await HoldAsync(ct).WaitAsync(ct));
                 return "";
-            }
+            },
+            Interrupt
         );
         var id = await BeginAsync(flow);
 
@@ -60,11 +64,12 @@ public sealed class RunningStepTests
     }
 
     [Theory]
-    [InlineData(true, "held finally undo")]
-    [InlineData(false, "held undo")]
-    public async Task A_step_in_finally_runs_only_if_the_cancelled_step_throws(
+    [InlineData(true, "held finally undo", WorkflowState.Cancelled)]
+    [InlineData(false, "held finally", WorkflowState.Succeeded)]
+    public async Task A_step_in_finally_runs_whether_or_not_the_interrupted_step_throws(
         bool throws,
-        string expected
+        string expected,
+        WorkflowState state
     )
     {
         await using var flow = await FlowHost.StartAsync(
@@ -87,13 +92,12 @@ public sealed class RunningStepTests
                 }
                 finally
                 {
-#pragma warning disable WVL034 // The test shows the case that the analyzer reports.
                     await context.Step("finally", () => Note("finally"));
-#pragma warning restore WVL034
                 }
 
                 return "";
-            }
+            },
+            Interrupt
         );
         var id = await BeginAsync(flow);
 
@@ -102,7 +106,7 @@ public sealed class RunningStepTests
         _release.SetResult();
         await flow.Host.RunUntilIdleAsync(Ct);
 
-        Assert.Equal(WorkflowState.Cancelled, (await flow.FindAsync(id)).State);
+        Assert.Equal(state, (await flow.FindAsync(id)).State);
         Assert.Equal(expected, string.Join(' ', _log));
     }
 
@@ -115,7 +119,8 @@ public sealed class RunningStepTests
                 await context.Step("reserve", HoldAsync);
                 await context.Step("charge", () => Note("charge"));
                 return "";
-            }
+            },
+            waverless => waverless.UseDefaults("1.2")
         );
         var id = await BeginAsync(flow);
 
@@ -146,7 +151,8 @@ public sealed class RunningStepTests
                 return await Task.WhenAny(step, context.Sleep(TimeSpan.FromSeconds(2))) == step
                     ? "step"
                     : "pause";
-            }
+            },
+            waverless => waverless.UseDefaults("1.2")
         );
         var id = await flow.Workflows.StartAsync(FlowHost.Function, "", null, Ct);
 
@@ -197,7 +203,8 @@ public sealed class RunningStepTests
                 }
 
                 return seen;
-            }
+            },
+            waverless => waverless.UseDefaults("1.2")
         );
         var id = await BeginAsync(flow);
 
@@ -263,6 +270,9 @@ public sealed class RunningStepTests
 
         Assert.Equal(["mail"], _log);
     }
+
+    private static void Interrupt(IWaverlessBuilder waverless) =>
+        waverless.Configure(options => options.Compatibility.InterruptCancelledSteps = true);
 
     private async Task<string> BeginAsync(FlowHost flow)
     {

@@ -86,7 +86,6 @@ public sealed class WorkflowLimitTests
             flow.BeginAsync("", new string('x', 201))
         );
         await Assert.ThrowsAsync<ArgumentException>(() => flow.BeginAsync("", "a/b"));
-        await Assert.ThrowsAsync<ArgumentException>(() => flow.BeginAsync("", ".."));
         await Assert.ThrowsAsync<ArgumentException>(async () =>
             await flow.Workflows.StartAsync("app/upper", ct: Ct)
         );

@@ -131,24 +131,26 @@ public sealed class WorkflowReportTests : IDisposable
     public async Task An_exceeded_read_limit_is_retried_only_by_a_rule(bool hasRule, int attempts)
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless.AddFunction(
-                "app/read",
-                async (FunctionContext context) =>
-                {
-                    for (var key = 0; key < 100_000; key++)
+            waverless
+                .UseDefaults("1.2")
+                .AddFunction(
+                    "app/read",
+                    async (FunctionContext context) =>
                     {
-                        await context.GetAsync($"row_{key}");
-                    }
-                },
-                f =>
-                {
-                    f.OnMessage().Reads("row_{}").Writes("row_{}");
-                    if (hasRule)
+                        for (var key = 0; key < 100_000; key++)
+                        {
+                            await context.GetAsync($"row_{key}");
+                        }
+                    },
+                    f =>
                     {
-                        f.RetryOn(Events.ErrorClass.TooLarge, attempts: 3);
+                        f.OnMessage().Reads("row_{}").Writes("row_{}");
+                        if (hasRule)
+                        {
+                            f.RetryOn(Events.ErrorClass.TooLarge, attempts: 3);
+                        }
                     }
-                }
-            )
+                )
         );
         var jobs = host.Services.GetRequiredService<IJobs>();
 

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Compatibility;
 
 namespace Waverless.Events;
 
@@ -21,6 +22,8 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
     /// <summary>Default maximum delay before any attempt.</summary>
     public static readonly TimeSpan DefaultMaxDelay = TimeSpan.FromSeconds(30);
 
+    public Behaviors Behaviors { get; init; } = new();
+
     /// <summary>
     /// Returns the delay after the given number of failed attempts, based on the class of the last
     /// error. Null if the event has no attempts left.
@@ -36,10 +39,18 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
         int? attempts = null
     )
     {
-        var rule = retry.Of(error);
+        var rule = retry.Of(error, Behaviors.FailFastOnTooLarge);
         if (failedAttempts >= (attempts ?? rule.Attempts ?? attemptsMax))
         {
             return null;
+        }
+
+        if (error == ErrorClass.TooLarge && attempts is null && !retry.On.ContainsKey(error))
+        {
+            Behaviors.Traps.Report(
+                nameof(Behaviors.FailFastOnTooLarge),
+                "An event or step has exceeded a limit on sizes or reads, and each retry repeats its effects."
+            );
         }
 
         // Computed as a double, because a TimeSpan could overflow.

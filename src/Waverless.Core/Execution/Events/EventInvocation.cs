@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
@@ -53,6 +54,9 @@ internal static class EventInvocation
                     Depth = batch.Pending.Max(e => e.Record.Cascade.Depth),
                 },
             Trace = TraceOf(pending, batch),
+            HasOwnPriority =
+                record.Trace.Priority != pending.Position.Priority
+                && WorkflowInput.Of(record) is null,
         };
     }
 

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;
@@ -66,6 +67,8 @@ internal sealed class FunctionRunner
 
     /// <summary>Computes the delay before a failed step of a workflow runs again.</summary>
     public required RetryPolicy Retries { get; init; }
+
+    public required Behaviors Behaviors { get; init; }
 
     /// <summary>Clock for the delays before an attempt is repeated.</summary>
     public required TimeProvider DelayClock { get; init; }

@@ -3,6 +3,8 @@ namespace Waverless.Kv;
 /// <summary>Delay, priority and keys of a message. Immutable.</summary>
 public sealed record MessageOptions
 {
+    private readonly OptionalPriority _priority;
+
     /// <summary>Options that set no priority, delay or keys.</summary>
     public static MessageOptions Default { get; } = new();
 
@@ -65,7 +67,11 @@ public sealed record MessageOptions
     public string? FairnessKey { get; init; }
 
     /// <summary>Priority that the sender has set. Null to inherit the priority.</summary>
-    internal MessagePriority? NamedPriority { get; init; }
+    internal MessagePriority? NamedPriority
+    {
+        get => _priority.Named;
+        init => _priority = new(value);
+    }
 
     /// <summary>
     /// Whether the payload is JSON. A function with a <c>string</c> parameter then gets a JSON string
@@ -85,4 +91,14 @@ public sealed record MessageOptions
         {
             IsJson = true,
         };
+}
+
+/// <summary>A priority that may be unset. Unset equals normal, as the public property shows it.</summary>
+internal readonly record struct OptionalPriority(MessagePriority? Named)
+{
+    private MessagePriority Shown => Named ?? MessagePriority.Normal;
+
+    public bool Equals(OptionalPriority other) => Shown == other.Shown;
+
+    public override int GetHashCode() => (int)Shown;
 }

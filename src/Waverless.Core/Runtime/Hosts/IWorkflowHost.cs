@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Flow;
@@ -16,6 +17,8 @@ internal interface IWorkflowHost
 {
     /// <summary>Deployed apps.</summary>
     CatalogSnapshot Catalog { get; }
+
+    Behaviors Behaviors { get; }
 
     /// <summary>Clock of the node.</summary>
     TimeProvider Time { get; }

@@ -113,6 +113,10 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Whether the item is the error of an attempt of a step, or of a call.</summary>
     public bool IsError => Kind is HistoryKind.Failed or HistoryKind.Retrying;
 
+    public bool IsCleanupMarker =>
+        Kind == HistoryKind.Change
+        && Name.StartsWith(CleanupSteps.Marker, StringComparison.Ordinal);
+
     public bool IsDeferral => Kind == HistoryKind.Retrying && Name == Deferral;
 
     /// <summary>Stack trace of an error. Null if there is none.</summary>

@@ -22,7 +22,7 @@ internal sealed class WorkflowTimeline
     public static IReadOnlyList<WorkflowStep> Of(IEnumerable<HistoryItem> history)
     {
         var timeline = new WorkflowTimeline();
-        foreach (var item in history)
+        foreach (var item in history.Where(item => !item.IsCleanupMarker))
         {
             timeline.Add(item);
         }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Waverless.Invocations;
 
 namespace Waverless.Workflows;
@@ -18,31 +17,41 @@ internal sealed class WorkflowRun
         "A token of a wait was cancelled outside of the workflow's code. Pass only tokens that the "
         + "workflow's own code cancels.";
 
-    private readonly Func<ReadOnlyMemory<byte>, Task<InvocationResult>> _code;
-    private readonly TurnScheduler _scheduler = new();
+    private readonly WorkflowContext _flow;
     private readonly UnreadEvents _events = new();
-    private Dictionary<string, bool>? _changes;
     private RunFailures? _failures;
-    private int? _version;
     private bool _readsToken;
 
     /// <param name="history">Steps and inputs so far. This class appends new ones to the list.</param>
     /// <param name="lastStep">Highest step number that earlier histories of the workflow used.</param>
-    /// <param name="code">Starts the code with its input.</param>
+    /// <param name="code">Code of the workflow.</param>
+    /// <param name="flow">Context that the code receives.</param>
     public WorkflowRun(
         List<HistoryItem> history,
         long lastStep,
-        Func<ReadOnlyMemory<byte>, Task<InvocationResult>> code
+        WorkflowCode code,
+        WorkflowContext flow
     )
     {
-        (History, _code) = (history, code);
+        (History, Code, _flow) = (history, code, flow);
         Cursor = new(history, lastStep);
         Compensations = new(Cursor);
         Cancellation = new(Open);
-        Branches = new(_scheduler, Cancellation.Token);
+        Branches = new(Scheduler, Cancellation.Token);
     }
 
     public List<HistoryItem> History { get; }
+
+    public WorkflowCode Code { get; }
+
+    public TurnScheduler Scheduler { get; } = new();
+
+    public CodeChanges Changes => field ??= new(this);
+
+    public CleanupSteps Cleanup => field ??= new(this, _flow);
+
+    /// <summary>Null unless this run is a trial, which has no effects.</summary>
+    public TrialRun? Trial { get; init; }
 
     public ReplayCursor Cursor { get; }
 
@@ -62,7 +71,7 @@ internal sealed class WorkflowRun
     public long EarliestMs { get; set; }
 
     /// <summary>Whether the calling code is the workflow's own code, and not a step.</summary>
-    public bool IsCurrent => _scheduler.IsCurrent;
+    public bool IsCurrent => Scheduler.IsCurrent;
 
     /// <summary>Time of the last input in Unix milliseconds.</summary>
     public long NowMs { get; private set; }
@@ -120,7 +129,7 @@ internal sealed class WorkflowRun
     /// token decides for itself, and histories of earlier releases contain the steps that followed.
     /// </summary>
     private bool HasMissedCancellation =>
-        _scheduler.HasMissedCancellation
+        Scheduler.HasMissedCancellation
         && !_readsToken
         && !Serializer.IsPlain
         && Compensations.Cause is null;
@@ -137,7 +146,7 @@ internal sealed class WorkflowRun
     }
 
     /// <summary>Throws if the calling code is not the workflow's own code.</summary>
-    public void EnsureCurrent() => _scheduler.EnsureCurrent();
+    public void EnsureCurrent() => Scheduler.EnsureCurrent();
 
     /// <summary>
     /// Passes all remaining history items to the workflow's code, and resumes the code after each
@@ -154,13 +163,13 @@ internal sealed class WorkflowRun
             }
 
             Cursor.MoveNext();
-            _scheduler.Run(() => Receive(item));
-            if (Cancellation.IsPending && Open.IsEmpty && !HasEnded)
+            Scheduler.Run(() => Receive(item));
+            if (Cancellation.IsPending && Open.IsEmpty && !HasEnded && Trial?.HasBegun != true)
             {
-                _scheduler.RunCancellation(Cancellation.Deliver);
+                Scheduler.RunCancellation(Cancellation.Deliver);
             }
 
-            if (_scheduler.WasResumedExternally)
+            if (Scheduler.WasResumedExternally)
             {
                 BlockedReason ??= ForeignTaskMessage;
             }
@@ -206,16 +215,25 @@ internal sealed class WorkflowRun
             RequestCancellation(abandonsCalls: true);
         }
 
+        if (Trial?.Intercept(this, kind, name) is { } tried)
+        {
+            return tried;
+        }
+
         var token = Branches.Current;
+        var isCleanup =
+            (Cancellation.IsPending || HasMissedCancellation)
+            && !token.IsCancellationRequested
+            && Cleanup.Admit(kind, name);
         if (
-            (token.IsCancellationRequested || HasMissedCancellation)
+            (token.IsCancellationRequested || (HasMissedCancellation && !isCleanup))
             && kind is HistoryKind.Step or HistoryKind.Call or HistoryKind.Sleep or HistoryKind.Wait
         )
         {
             return Branches.Skip(kind, Cursor.Position, token);
         }
 
-        if (Cancellation.Intercept(kind) is { } stopped)
+        if (!isCleanup && Cancellation.Intercept(kind) is { } stopped)
         {
             return stopped;
         }
@@ -230,7 +248,7 @@ internal sealed class WorkflowRun
             {
                 Name = name,
             };
-            item = create?.Invoke(item) ?? item;
+            item = create is null || Trial is not null ? item : create(item);
             Cursor.Append(item);
         }
         else if (item.Kind != kind || item.Name != name)
@@ -251,7 +269,8 @@ internal sealed class WorkflowRun
         }
         else
         {
-            step.InputsAtStart = Cursor.Inputs;
+            (step.InputsAtStart, step.IsCleanup) = (Cursor.Inputs, isCleanup);
+            (step.Position, step.Continuation) = (Cursor.Position - 1, Scheduler.Continuations);
             Open.Add(step);
             DropOnCancellation(step, token);
         }
@@ -259,62 +278,11 @@ internal sealed class WorkflowRun
         return step;
     }
 
-    /// <summary>
-    /// Returns whether this workflow uses the new code path for the change with the given name.
-    /// </summary>
-    public bool HasChanged(string name)
+    /// <summary>Stops the workflow at the current item, which its code does not support.</summary>
+    public void Block(string reason)
     {
-        EnsureCurrent();
-        _changes ??= [];
-        if (_changes.TryGetValue(name, out var isChanged))
-        {
-            return isChanged;
-        }
-
-        isChanged = Cursor.TrySeekChange(name);
-        if (isChanged)
-        {
-            Begin(HistoryKind.Change, name);
-        }
-
-        _changes.Add(name, isChanged);
-        return isChanged;
-    }
-
-    /// <summary>
-    /// Returns the code version with which the workflow began. Stops the workflow if the current code
-    /// does not support that version.
-    /// </summary>
-    public int VersionOf(int current, int oldest)
-    {
-        EnsureCurrent();
-        if (_version is { } known)
-        {
-            return known;
-        }
-
-        var next = Cursor.Next;
-        var version = next switch
-        {
-            null or { Kind: HistoryKind.Abandoned } => current,
-            { Kind: HistoryKind.Version } => int.Parse(next.Name, CultureInfo.InvariantCulture),
-            _ => 1,
-        };
-        if (version < oldest || version > current)
-        {
-            DivergedAt ??= Cursor.Position;
-            BlockedReason ??=
-                $"The workflow began with version {version}, but the code supports only versions {oldest} "
-                + $"to {current}.";
-            version = current;
-        }
-        else if (next is null or { Kind: HistoryKind.Version })
-        {
-            Begin(HistoryKind.Version, version.ToString(CultureInfo.InvariantCulture));
-        }
-
-        _version = version;
-        return version;
+        DivergedAt ??= Cursor.Position;
+        BlockedReason ??= reason;
     }
 
     private void Receive(HistoryItem item)
@@ -369,7 +337,7 @@ internal sealed class WorkflowRun
             case HistoryKind.Fired:
                 End(step, null);
                 break;
-            case HistoryKind.Failed when Cancellation.IsPending:
+            case HistoryKind.Failed when Cancellation.IsPending && !step.IsCleanup:
                 // The workflow is being cancelled, so treat the failed step as cancelled. Such a step
                 // usually failed because its child workflow was cancelled too.
                 Cancellation.Stop(step);
@@ -383,6 +351,17 @@ internal sealed class WorkflowRun
     private void End(OpenStep step, HistoryItem? result)
     {
         Open.Close(step);
+        if (
+            step.IsCleanup
+            && !Cancellation.IsPending
+            && Compensations.Cause is null
+            && Open.IsEmpty
+        )
+        {
+            // The code has missed the cancellation, and receives it after its cleanup.
+            Cancellation.Request();
+        }
+
         TurnScheduler.Continue(() => step.End(result));
     }
 
@@ -392,7 +371,7 @@ internal sealed class WorkflowRun
         string? error = null;
         try
         {
-            var returned = await _code(input);
+            var returned = await Code(_flow, input);
             if (Open.HasReadySteps)
             {
                 await Open.FinishNewStepsAsync(Cursor.Inputs);
@@ -411,7 +390,7 @@ internal sealed class WorkflowRun
         }
 
         // Awaited here, because another asynchronous method would change the order of a replay.
-        foreach (var undo in error is null ? [] : Compensations.Unwind(error))
+        foreach (var undo in error is null || Trial is not null ? [] : Compensations.Unwind(error))
         {
             try
             {

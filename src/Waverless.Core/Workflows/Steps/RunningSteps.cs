@@ -24,6 +24,26 @@ internal sealed class RunningSteps
 
     public void Add(long step, StepAttempt attempt) => _running.Add(step, attempt);
 
+    public void Cancel(long step) => _running[step].Cancel();
+
+    /// <summary>Stops waiting for all attempts, and cancels those that outlast a timeout.</summary>
+    public void DetachAll(TimeSpan timeout, TimeProvider time)
+    {
+        foreach (var attempt in _running.Values)
+        {
+            attempt.Dispose();
+            var timer = time.CreateTimer(
+                _ => attempt.Cancel(),
+                null,
+                timeout,
+                Timeout.InfiniteTimeSpan
+            );
+            _ = ReleaseLaterAsync(attempt.Ended!, timer);
+        }
+
+        _running.Clear();
+    }
+
     /// <summary>Cancels all attempts, and optionally stops waiting for them.</summary>
     public void CancelAll(bool abandons)
     {
@@ -117,8 +137,9 @@ internal sealed class RunningSteps
     }
 
     // Rolls back the transaction of an abandoned step.
-    private static async Task ReleaseLaterAsync(Task<StepEnd> ended)
+    private static async Task ReleaseLaterAsync(Task<StepEnd> ended, IDisposable? timer = null)
     {
+        using var owned = timer;
         if (await ended is { Sql: { } scope })
         {
             await scope.ReleaseAsync();

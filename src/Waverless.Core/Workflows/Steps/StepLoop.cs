@@ -1,4 +1,4 @@
-using System.Globalization;
+using Waverless.Compatibility;
 using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Jobs;
@@ -39,12 +39,9 @@ internal sealed class StepLoop(
         {
             while (true)
             {
+                var hadEnded = run.HasEnded;
                 await TakeMessagesAsync();
-                if (progress.IsEnding || run.Cancellation.IsPending)
-                {
-                    Running.CancelAll(abandons: run.HasEnded || progress.Termination is not null);
-                }
-
+                StopSteps(hadEnded);
                 if (run.Open.HasHeldSteps)
                 {
                     runner.Limits.ResumeSteps();
@@ -93,6 +90,33 @@ internal sealed class StepLoop(
         }
     }
 
+    private bool IsCancelled(long step) =>
+        run.Cancellation.IsPending && run.Open.Find(step) is not { IsCleanup: true };
+
+    /// <summary>Stops the running steps that the workflow no longer needs.</summary>
+    /// <param name="hadEnded">Whether the code had ended before the latest messages arrived.</param>
+    private void StopSteps(bool hadEnded)
+    {
+        var behaviors = turn.Host.Behaviors;
+        var isOver = run.HasEnded || progress.Termination is not null;
+        if (isOver && !hadEnded && !behaviors.StopAbandonedWork && Running.Count > 0)
+        {
+            behaviors.Traps.Report(
+                nameof(Behaviors.StopAbandonedWork),
+                $"A workflow of '{turn.Address}' has ended, but one of its steps keeps running."
+            );
+            Running.DetachAll(turn.Call.Function.Limits.Timeout, turn.Host.Time);
+        }
+        else if (progress.IsEnding)
+        {
+            Running.CancelAll(abandons: isOver);
+        }
+        else if (run.Cancellation.IsPending && behaviors.InterruptCancelledSteps)
+        {
+            Running.Numbers.Where(IsCancelled).ToList().ForEach(Running.Cancel);
+        }
+    }
+
     /// <summary>
     /// Waits for the steps that are running after a commit has failed. The next attempt uses their results,
     /// and does not overlap with them.
@@ -132,14 +156,15 @@ internal sealed class StepLoop(
         }
 
         outcome = TurnInputs.LimitOutcome(outcome, run.Cursor.Bytes, turn.NowMs);
-        if (outcome.Kind == HistoryKind.Retrying && run.Cancellation.IsPending)
+        var isCancelled = IsCancelled(outcome.Step);
+        if (outcome.Kind == HistoryKind.Retrying && isCancelled)
         {
             outcome = outcome with { Kind = HistoryKind.Failed, DueMs = 0 };
         }
 
         if (
             outcome.Kind != HistoryKind.Completed
-            && !run.Cancellation.IsPending
+            && !isCancelled
             && !(outcome.IsDeferral && end.Thrown is null)
         )
         {
@@ -235,7 +260,7 @@ internal sealed class StepLoop(
             }
             else if (InputOf(message, waiting.Record) is { } item)
             {
-                await progress.AcceptAsync(item, waiting);
+                await progress.AcceptAsync(progress.WithAwaitedSteps(item), waiting);
             }
         }
     }
@@ -259,17 +284,8 @@ internal sealed class StepLoop(
                 && timers.TimeLeft(message) is null,
             _ => false,
         };
-        var item = isUsable
+        return isUsable
             ? TurnInputs.ToHistoryItem(journal, turn.NowMs, message, record.Payload)
             : null;
-        return item is { Kind: HistoryKind.Cancelled } && Running.Count > 0
-            ? item with
-            {
-                Type = string.Join(
-                    ',',
-                    Running.Numbers.Select(step => step.ToString(CultureInfo.InvariantCulture))
-                ),
-            }
-            : item;
     }
 }

@@ -48,7 +48,11 @@ internal sealed class StepRunner(
                 Permit = permit,
             };
             steps.Add(step.Number, attempt);
-            if (run.Cancellation.IsPending)
+            if (
+                run.Cancellation.IsPending
+                && !step.IsCleanup
+                && turn.Host.Behaviors.InterruptCancelledSteps
+            )
             {
                 attempt.Cancel();
             }

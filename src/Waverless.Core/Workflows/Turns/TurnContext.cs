@@ -13,6 +13,7 @@ namespace Waverless.Workflows;
 internal sealed class TurnContext
 {
     private StepScope? _ownScope;
+    private List<StepScope>? _trialScopes;
 
     public TurnContext(FunctionContext context, WorkflowInput input)
     {
@@ -75,7 +76,21 @@ internal sealed class TurnContext
         return services;
     }
 
-    public ValueTask ReleaseAsync() => _ownScope?.ReleaseAsync() ?? default;
+    /// <summary>Creates the scope of a trial, which must not change the services of the real run.</summary>
+    public StepScope AddTrialScope()
+    {
+        (_trialScopes ??= []).Add(new(Function, isOfStep: false));
+        return _trialScopes[^1];
+    }
+
+    public async ValueTask ReleaseAsync()
+    {
+        await (_ownScope?.ReleaseAsync() ?? default);
+        for (var index = 0; index < _trialScopes?.Count; index++)
+        {
+            await _trialScopes[index].ReleaseAsync();
+        }
+    }
 
     /// <summary>Commits the outbox without completing the message.</summary>
     public async ValueTask CommitBatchAsync(ISharedTransaction? transaction)

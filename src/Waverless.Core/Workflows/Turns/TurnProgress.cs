@@ -34,6 +34,18 @@ internal sealed class TurnProgress(
     public bool IsEnding =>
         run.HasEnded || run.BlockedReason is not null || Termination is not null;
 
+    /// <summary>Adds to a cancellation the steps that it waits for. Returns other items as is.</summary>
+    public HistoryItem WithAwaitedSteps(HistoryItem item) =>
+        item.Kind == HistoryKind.Cancelled
+        && run.CanBeCancelled
+        && string.Join(',', Running.Numbers.Concat(run.Cleanup.FindReady()))
+            is { Length: > 0 } steps
+            ? item with
+            {
+                Type = steps,
+            }
+            : item;
+
     /// <summary>Marks a waiting message as seen. Returns false if it was seen or recorded before.</summary>
     public bool TryMarkSeen(PendingEvent message) =>
         (_seen ??= []).Add(message.Id) && !journal.Records.HasRecorded(message.Id.ToString());

@@ -104,6 +104,13 @@ internal sealed class WorkflowJournal(
         History.RemoveRange(count, History.Count - count);
     }
 
+    /// <summary>Returns the calls of the child workflows that have not responded.</summary>
+    public IEnumerable<HistoryItem> FindOpenChildren()
+    {
+        var ended = History.Where(item => !item.IsStep).Select(item => item.Step).ToHashSet();
+        return History.Where(call => call.Child is not null && !ended.Contains(call.Step));
+    }
+
     /// <summary>
     /// Cancels or terminates each child workflow. A child may receive the message twice if the node stops
     /// during this method.
@@ -114,12 +121,7 @@ internal sealed class WorkflowJournal(
         long firstStep = 0
     )
     {
-        var ended = History.Where(item => !item.IsStep).Select(item => item.Step).ToHashSet();
-        foreach (
-            var call in History.Where(call =>
-                call.Child is not null && call.Step >= firstStep && !ended.Contains(call.Step)
-            )
-        )
+        foreach (var call in FindOpenChildren().Where(call => call.Step >= firstStep))
         {
             turn.Outbox.SignalChild(call, kind, reason);
             if (turn.Outbox.Batch.Messages.Count >= WorkflowLimits.MessagesPerCommit)

@@ -1,4 +1,5 @@
 using System.Text;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Jobs;
 
@@ -11,6 +12,8 @@ internal sealed class WorkflowLifecycle(
     WorkflowTimers timers
 )
 {
+    public static ReadOnlySpan<byte> RetriedReason => "The parent workflow was retried."u8;
+
     /// <summary>
     /// Adds the workflow's new status to the turn's commit. The workflow may be unfinished, ended, or
     /// about to restart with <c>ContinueAsNew</c>.
@@ -85,7 +88,19 @@ internal sealed class WorkflowLifecycle(
 
     public async ValueTask TerminateAsync(ReadOnlyMemory<byte> reason)
     {
-        await journal.SignalChildrenAsync(WorkflowInputKind.Terminate, reason);
+        // A retry starts all descendants again, so the old ones must end.
+        if (turn.Host.Behaviors.StopAbandonedWork || reason.Span.SequenceEqual(RetriedReason))
+        {
+            await journal.SignalChildrenAsync(WorkflowInputKind.Terminate, reason);
+        }
+        else if (journal.FindOpenChildren().Any())
+        {
+            turn.Host.Behaviors.Traps.Report(
+                nameof(Behaviors.StopAbandonedWork),
+                $"A workflow of '{turn.Address}' was terminated, but its children keep running."
+            );
+        }
+
         foreach (
             var step in WorkflowTimeline.Of(journal.History).Where(step => step.EndedAt is null)
         )

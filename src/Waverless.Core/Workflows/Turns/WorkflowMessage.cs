@@ -108,15 +108,6 @@ internal static class WorkflowMessage
             throw new ArgumentException($"The workflow id '{id}' {reason}.", nameof(id));
         }
 
-        // Workflows that an earlier release has started with such an id still receive messages.
-        if (input.Kind == WorkflowInputKind.Start && id is "." or "..")
-        {
-            throw new ArgumentException(
-                $"The workflow id '{id}' cannot be part of a URL. Choose another id.",
-                nameof(id)
-            );
-        }
-
         var options = new MessageOptions { OrderingKey = id, Delay = delay };
         return Message.Create(function, payload, options) with { Request = input.Encode() };
     }

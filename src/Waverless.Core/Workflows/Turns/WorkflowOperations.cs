@@ -2,7 +2,9 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
 
@@ -11,7 +13,15 @@ namespace Waverless.Workflows;
 /// <summary>Implements the operations of <see cref="WorkflowContext"/> during one turn.</summary>
 internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journal, WorkflowRun run)
 {
+    private StepScope? _trialScope;
+
     public WorkflowRun Run => run;
+
+    public Behaviors Behaviors => turn.Host.Behaviors;
+
+    /// <summary>False in a trial, and while a retry replays a history that may have ended.</summary>
+    public bool CanAddCleanup =>
+        run.Trial is null && !(IsReplaying && turn.Input.Kind == WorkflowInputKind.Rewind);
 
     /// <summary>Whether the workflow's code is repeating what it has done before.</summary>
     public bool IsReplaying { get; set; }
@@ -21,7 +31,17 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         run.IsCurrent ? null : StepScope.Of(turn.Function)?.Services;
 
     /// <inheritdoc cref="TurnContext.ScopeOf"/>
-    public IServiceProvider ScopeOf(Type? type) => turn.ScopeOf(type);
+    public IServiceProvider ScopeOf(Type? type) =>
+        run.Trial is null ? turn.ScopeOf(type) : (_trialScope ??= turn.AddTrialScope()).Services;
+
+    /// <summary>Creates another run of the workflow's code for a trial.</summary>
+    public WorkflowRun Fork(List<HistoryItem> history, TrialRun trial)
+    {
+        var flow = new WorkflowContext(turn.Address, turn.Id);
+        var fork = new WorkflowRun(history, 0, run.Code, flow) { Trial = trial };
+        flow.Turn = new(turn, journal, fork) { IsReplaying = true };
+        return fork;
+    }
 
     /// <summary>
     /// Returns the bytes from which an id or random numbers are derived. The seed is different for

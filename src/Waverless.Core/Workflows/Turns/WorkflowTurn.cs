@@ -179,7 +179,7 @@ internal sealed class WorkflowTurn(
         {
             await journal.SignalChildrenAsync(
                 WorkflowInputKind.Terminate,
-                "The parent workflow was retried."u8.ToArray(),
+                WorkflowLifecycle.RetriedReason.ToArray(),
                 firstStep: turn.Input.Step
             );
         }
@@ -214,7 +214,7 @@ internal sealed class WorkflowTurn(
         journal.Records.RemoveWaiting();
         foreach (var item in inputs)
         {
-            await progress.DeliverAsync(item);
+            await progress.DeliverAsync(progress.WithAwaitedSteps(item));
         }
 
         loaded.Context.Turn.IsReplaying = true;
@@ -369,11 +369,11 @@ internal sealed class WorkflowTurn(
         if (loaded is null)
         {
             var flow = new WorkflowContext(turn.Address, turn.Id);
-            var code = definition.Code;
             var run = new WorkflowRun(
                 journal.History,
                 journal.Status.LastStep,
-                payload => code(flow, payload)
+                definition.Code,
+                flow
             );
             loaded = new LoadedWorkflow(journal.Records, run, flow);
         }

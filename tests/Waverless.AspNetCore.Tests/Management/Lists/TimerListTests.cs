@@ -61,10 +61,15 @@ public sealed class TimerListTests
         Assert.Equal("t1099", found.GetProperty("name").GetString());
     }
 
-    [Fact]
-    public async Task Waits_of_workflows_are_listed_only_on_request()
+    [Theory]
+    [InlineData("1.2", "app/daily manifest")]
+    [InlineData(null, "app/nap message,app/daily manifest")]
+    public async Task The_new_defaults_list_waits_of_workflows_only_on_request(
+        string? defaults,
+        string expected
+    )
     {
-        await using var node = await StartAsync();
+        await using var node = await StartAsync(defaults);
         var workflows = node.Services.GetRequiredService<IWorkflows>();
         var id = await workflows.StartAsync("app/nap", "x");
         await Eventually.HoldsAsync(async () =>
@@ -72,11 +77,12 @@ public sealed class TimerListTests
         );
 
         var wait = Assert.Single(Timers(await GetAsync(node, "timers?kind=workflow")));
-        var other = Assert.Single(Timers(await GetAsync(node, "timers")));
+        var all = Timers(await GetAsync(node, "timers"))
+            .Select(one => $"{one.GetProperty("function")} {one.GetProperty("kind")}");
         using var odd = await node.Client.GetAsync(Api + "timers?kind=cron");
 
         Assert.Equal("app/nap", wait.GetProperty("function").GetString());
-        Assert.Equal("app/daily", other.GetProperty("function").GetString());
+        Assert.Equal(expected, string.Join(',', all));
         Assert.Equal(HttpStatusCode.BadRequest, odd.StatusCode);
     }
 
@@ -151,9 +157,10 @@ public sealed class TimerListTests
         Assert.Null(firings.Find(home, "later", "first"));
     }
 
-    private static Task<WebNode> StartAsync() =>
+    private static Task<WebNode> StartAsync(string? defaults = null) =>
         WebNode.StartAsync(node =>
-            node.AddFunction("app/later", (string text) => text, f => f.OnMessage())
+            node.Configure(options => options.Defaults = defaults)
+                .AddFunction("app/later", (string text) => text, f => f.OnMessage())
                 .AddFunction(
                     "app/daily",
                     () => "tea",

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Flow;
@@ -17,6 +18,8 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
     public CatalogSnapshot Catalog => run.Commits.Catalog;
 
     public TimeProvider Time => run.Runner.Time;
+
+    public Behaviors Behaviors => run.Runner.Behaviors;
 
     public RetryPolicy Retries => run.Runner.Retries;
 

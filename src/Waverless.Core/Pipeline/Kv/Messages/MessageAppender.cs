@@ -91,11 +91,17 @@ internal readonly ref struct MessageAppender(
             );
         var priority = (byte?)options.NamedPriority ?? origin.Trace.Priority;
         var sender = message.HasFinalKey ? origin.Trace with { FairnessKey = null } : origin.Trace;
+        var passesPriority =
+            jobs.Behaviors.InheritPriority
+            || priority == origin.Trace.Priority
+            || options.FairnessKey is not null
+            || sender.HasNamedKey
+            || deployed.Manifest.IsKeyed;
         var trace = sender
             .Named(options.FairnessKey)
             .OrImplied(message.PartitionKey ?? options.PartitionKey) with
         {
-            Priority = priority,
+            Priority = passesPriority ? priority : EventPosition.NormalPriority,
         };
         var record = new EventRecord
         {

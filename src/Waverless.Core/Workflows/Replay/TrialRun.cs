@@ -1,0 +1,166 @@
+using System.Runtime.ExceptionServices;
+
+namespace Waverless.Workflows;
+
+/// <summary>The place at which a trial run throws its exception.</summary>
+/// <param name="Position">Number of history items that the trial replays first.</param>
+/// <param name="Continuation">
+/// Continuation of the code whose new steps fail. Null to fail the step of the item at the position.
+/// </param>
+/// <param name="Since">Positions of the later inputs whose steps the code must repeat.</param>
+internal sealed record TrialPoint(int Position, int? Continuation, List<int> Since);
+
+/// <summary>
+/// Replays a workflow up to a point, throws an exception there, and collects the steps that the code begins
+/// while it handles the exception. These steps fail too. A trial runs and stores no step.
+/// </summary>
+internal sealed class TrialRun(List<HistoryItem> history, TrialPoint point, bool isCancellation)
+{
+    // Set in the methods that the exception has reached, and in the methods that they call.
+    private readonly AsyncLocal<bool> _isHandling = new();
+    private readonly List<string> _steps = [];
+    private readonly List<HistoryItem> _recorded =
+    [
+        .. point
+            .Since.Order()
+            .SelectMany(input => history.Skip(input + 1).TakeWhile(item => item.IsStep)),
+    ];
+    private readonly HashSet<string> _unrelated = [];
+    private int _repeated;
+    private int _failures;
+
+    /// <summary>Whether the trial has left the recorded history.</summary>
+    public bool HasBegun { get; private set; }
+
+    /// <summary>Returns whether only another branch, such as one behind a semaphore, began a step.</summary>
+    public bool IsUnrelated(string name) => _unrelated.Contains(name) && !_steps.Contains(name);
+
+    /// <summary>Returns the names of the steps. Null if the code takes another path or loops.</summary>
+    public List<string>? Run(WorkflowRun run)
+    {
+        void OnThrown(object? sender, FirstChanceExceptionEventArgs thrown)
+        {
+            if (run.IsCurrent && HasBegun)
+            {
+                _isHandling.Value = true;
+            }
+        }
+
+        AppDomain.CurrentDomain.FirstChanceException += OnThrown;
+        try
+        {
+            run.Advance();
+            if (!HasBegun && point.Continuation is null && FindFailing(run) is { } step)
+            {
+                run.Scheduler.Run(() => Fail(run, step));
+            }
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // An 'async void' method or a callback of the token has thrown.
+            return null;
+        }
+        finally
+        {
+            AppDomain.CurrentDomain.FirstChanceException -= OnThrown;
+        }
+
+        return _repeated >= point.Since.Count && _failures <= WorkflowLimits.CompensationStepsMax
+            ? _steps
+            : null;
+    }
+
+    /// <summary>Returns a step in place of the code's new step. Null while the history applies.</summary>
+    public OpenStep? Intercept(WorkflowRun run, HistoryKind kind, string name)
+    {
+        if (run.Cursor.Next is not null)
+        {
+            return null;
+        }
+
+        var step = OpenStep.Unrecorded(kind);
+        if (step.Item.IsInstant)
+        {
+            return step;
+        }
+
+        var isAtPoint =
+            run.Scheduler.Continuations == point.Continuation
+            || (!HasBegun && point.Continuation is null && kind == history[point.Position].Kind);
+        if (_isHandling.Value)
+        {
+            Handle(run, step, name);
+        }
+        else if (isAtPoint && kind == HistoryKind.Sleep)
+        {
+            HasBegun = true;
+            throw NewFailure();
+        }
+        else if (isAtPoint)
+        {
+            Fail(run, step);
+        }
+        else if (HasBegun)
+        {
+            _unrelated.Add(name);
+        }
+
+        return HasBegun ? step : null;
+    }
+
+    private OpenStep? FindFailing(WorkflowRun run) =>
+        history[point.Position] is { Kind: HistoryKind.Raised } raised
+            ? run.Open.FindWaitingStep(raised.Name)
+            : run.Open.Find(history[point.Position].Step);
+
+    private void Handle(WorkflowRun run, OpenStep step, string name)
+    {
+        var begun = _recorded.Find(item => item.Kind == step.Item.Kind && item.Name == name);
+        if (begun is not null && _steps is [] && OutcomeOf(begun) is { } outcome)
+        {
+            _recorded.Remove(begun);
+            _repeated++;
+            run.Scheduler.Post(_ => TurnScheduler.Continue(() => step.End(outcome)), null);
+            return;
+        }
+
+        if (!step.IsWait)
+        {
+            _steps.Add(name);
+        }
+
+        Fail(run, step);
+    }
+
+    private HistoryItem? OutcomeOf(HistoryItem step) =>
+        history.FindLast(item =>
+            item.Step == step.Step && item.Kind is HistoryKind.Completed or HistoryKind.Failed
+        );
+
+    private void Fail(WorkflowRun run, OpenStep step)
+    {
+        HasBegun = true;
+        if (++_failures > WorkflowLimits.CompensationStepsMax)
+        {
+            return;
+        }
+
+        run.Scheduler.Post(
+            _ =>
+            {
+                if (isCancellation)
+                {
+                    run.Cancellation.CancelToken();
+                }
+
+                TurnScheduler.Continue(() => step.Fail(NewFailure()));
+            },
+            null
+        );
+    }
+
+    private Exception NewFailure() =>
+        isCancellation
+            ? new OperationCanceledException(OpenStep.CancelledText)
+            : new ThreadInterruptedException(OpenStep.CancelledText);
+}
