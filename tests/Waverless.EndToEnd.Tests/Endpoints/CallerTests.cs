@@ -1,6 +1,8 @@
 using System.Security.Claims;
 using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.AspNetCore;
 using Waverless.Hosting;
 using Waverless.Invocations;
@@ -72,6 +74,65 @@ public sealed class CallerTests
 
         Assert.Equal((status, runs), (reply.Status, _runs));
         Assert.Equal(status == 200, reply.Body == $"{runs}");
+    }
+
+    [Theory]
+    [InlineData("Kim", "User: sub=1;name=Kim")]
+    [InlineData(null, "User: sub=1")]
+    [InlineData(null, "Other: anonymous")]
+    public async Task An_idempotency_key_of_an_earlier_release_rejects_another_request(
+        string? name,
+        string caller
+    )
+    {
+        await using var host = await StartAsync();
+        await StoreAsEarlierReleaseAsync(host, name);
+
+        Assert.Equal(422, (await host.PostAsync("/a/count", "[1]", caller, Key)).Status);
+        Assert.Equal(422, (await host.PostAsync("/a/count", "", caller, Key, Later)).Status);
+        Assert.Equal(1, _runs);
+    }
+
+    [Fact]
+    public async Task A_job_with_an_idempotency_key_of_an_earlier_release_does_not_run_again()
+    {
+        await using var host = await WebHost.StartAsync(
+            Add,
+            use: app =>
+                app.Use(
+                    (http, next) =>
+                    {
+                        // A host without sign-in stores the keys of anonymous callers as 1.0.0 did.
+                        http.User = new(
+                            new ClaimsIdentity(http.Request.Headers["Scheme"].ToString())
+                        );
+                        return next(http);
+                    }
+                )
+        );
+        Assert.Equal(202, (await host.PostAsync("/a/count", "[1]", Key, Later)).Status);
+
+        Assert.Equal(
+            409,
+            (await host.PostAsync("/a/count", "[1]", Key, Later, "Scheme: a")).Status
+        );
+        Assert.Equal(
+            422,
+            (await host.PostAsync("/a/count", "[2]", Key, Later, "Scheme: a")).Status
+        );
+        Assert.Equal(422, (await host.PostAsync("/a/count", "[1]", Key, "Scheme: a")).Status);
+    }
+
+    [Fact]
+    public async Task An_idempotency_key_of_an_earlier_release_matches_each_method()
+    {
+        await using var host = await WebHost.StartAsync(w =>
+            w.AddFunction("a/count", () => ++_runs, f => f.Post().Http(HttpVerb.Put))
+        );
+        await StoreAsEarlierReleaseAsync(host, null);
+
+        Assert.Equal("200 1", $"{await host.SendAsync("PUT /a/count", null, Key)}");
+        Assert.Equal("200 1", $"{await host.SendAsync("POST /a/count", null, Key)}");
     }
 
     [Fact]

@@ -20,6 +20,12 @@ internal readonly record struct IdempotencyRequest(
     /// </summary>
     public string? Query { get; private init; }
 
+    /// <summary>HTTP method, if the function accepts several methods with a body. Otherwise null.</summary>
+    private string? Method { get; init; }
+
+    /// <summary>Whether the method has a body, and is not the function's first such method.</summary>
+    private bool IsFurtherMethod { get; init; }
+
     /// <summary>
     /// Principal under which an earlier release stored the caller's keys. Null if it is the same.
     /// </summary>
@@ -38,9 +44,13 @@ internal readonly record struct IdempotencyRequest(
     ) =>
         new(home, PrincipalOf(request), request.IdempotencyKey!, payload)
         {
-            Query = MethodOf(function, request) is { } method
-                ? $"{method}\n{InputOf(request)}"
-                : InputOf(request),
+            Query = InputOf(request),
+            Method =
+                IsFurther(function, request.HttpMethod)
+                || function.Manifest.Http.Any(http => IsFurther(function, http.Method))
+                    ? request.HttpMethod
+                    : null,
+            IsFurtherMethod = IsFurther(function, request.HttpMethod),
             IsHttp = request.Trigger == TriggerKind.Http,
             Former = FormerPrincipal.Of(request),
         };
@@ -75,16 +85,26 @@ internal readonly record struct IdempotencyRequest(
             );
     }
 
-    /// <summary>
-    /// Returns the method of a request if it differs from that of the function's first trigger with a
-    /// body. Otherwise null, so that the keys of earlier releases still match.
-    /// </summary>
-    private static string? MethodOf(DeployedFunction function, InvocationRequest request) =>
-        request.HttpMethod is "POST" or "PUT" or "PATCH" or "DELETE"
+    /// <summary>Returns the fingerprint of the payload, the query and the method.</summary>
+    /// <param name="payload">Fingerprint of the payload alone.</param>
+    /// <remarks>
+    /// Earlier releases compare no method, or not the first one, so its normalized hash lacks the method.
+    /// </remarks>
+    public PayloadFingerprint FingerprintOf(PayloadFingerprint payload)
+    {
+        if (Method is null)
+        {
+            return payload.With(Query);
+        }
+
+        var whole = payload.With($"{Method}\n{Query}");
+        return IsFurtherMethod ? whole : whole with { Normalized = payload.With(Query).Normalized };
+    }
+
+    private static bool IsFurther(DeployedFunction function, string? method) =>
+        method is "POST" or "PUT" or "PATCH" or "DELETE"
         && function.Manifest.Http.FirstOrDefault(http => http.Verb != HttpVerb.Get)?.Method
-            != request.HttpMethod
-            ? request.HttpMethod
-            : null;
+            != method;
 
     private static string? InputOf(InvocationRequest request)
     {

@@ -38,6 +38,9 @@ internal sealed class IdempotentCall(
 
     public PayloadFingerprint Fingerprint { get; } = fingerprint;
 
+    /// <summary>The fingerprint without the HTTP method, as 1.0.0 stored it.</summary>
+    public required PayloadFingerprint WithoutMethod { get; init; }
+
     /// <summary>
     /// Adds the call's idempotency record to a commit. Also adds a condition that the record does not
     /// exist yet. This condition is the last one in the commit.

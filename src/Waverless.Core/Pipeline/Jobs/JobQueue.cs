@@ -83,19 +83,12 @@ internal sealed class JobQueue(CommitPipeline commits)
     }
 
     /// <summary>
-    /// Returns the job that was enqueued with the principal and the idempotency key of a message. The result
-    /// is not committed if there is no such job, or if that job has another payload.
+    /// Returns the outcome for the principal and the idempotency key of a message. Null if the key is unused.
     /// </summary>
-    public async ValueTask<QueuedJob> FindAsync(Message message, CancellationToken ct)
+    public async ValueTask<QueuedJob?> FindAsync(Message message, CancellationToken ct)
     {
         message = Bind(message, out var home, out var scope);
-        return await FindFormerAsync(message, ct)
-            ?? await FindAsync(
-                home,
-                IdempotencyScope.OfMessage(message, home.App, scope),
-                message,
-                ct
-            );
+        return await FindFormerAsync(message, ct) ?? await FindAtAsync(home, scope, message, ct);
     }
 
     private static QueuedJob RanAsCall =>
@@ -123,27 +116,39 @@ internal sealed class JobQueue(CommitPipeline commits)
     /// <summary>Returns the outcome for an idempotency key that an earlier layout has, or null.</summary>
     private async ValueTask<QueuedJob?> FindFormerAsync(Message message, CancellationToken ct)
     {
-        var (target, key) = (message.Target, message.Options.IdempotencyKey!);
+        var target = message.Target;
         foreach (var (home, scope) in FormerRecords.PlacesOf(commits, target.App, message))
         {
-            var once = IdempotencyScope.OfMessage(message, target.App, scope);
-            if (await ReadAsync(home, once, ct) is not null)
+            if (await FindAtAsync(home, scope, message, ct) is { } stored)
             {
-                return await FindAsync(home, once, message, ct);
-            }
-
-            if (
-                message.Principal is { } principal
-                && await ReadAsync(home, IdempotencyScope.OfCall(target, principal, key, scope), ct)
-                    is not null
-            )
-            {
-                return RanAsCall;
+                return stored;
             }
         }
 
         return await FormerRecords.SearchAsync(commits, target.App, message, ct) is { } found
             ? await FindAsync(found.Home, found.Key, message, ct)
+            : null;
+    }
+
+    private async ValueTask<QueuedJob?> FindAtAsync(
+        PartitionId home,
+        string? scope,
+        Message message,
+        CancellationToken ct
+    )
+    {
+        var (target, key) = (message.Target, message.Options.IdempotencyKey!);
+        var once = IdempotencyScope.OfMessage(message, target.App, scope);
+        if (await ReadAsync(home, once, ct) is not null)
+        {
+            return await FindAsync(home, once, message, ct);
+        }
+
+        return
+            message.Principal is { } principal
+            && await ReadAsync(home, IdempotencyScope.OfCall(target, principal, key, scope), ct)
+                is not null
+            ? RanAsCall
             : null;
     }
 

@@ -129,19 +129,16 @@ internal sealed class DetachedCalls(
             PartitionKey = isKeyed ? request.PartitionKey : null,
             Job = new JobTag(commits.Jobs.NewKey(), User: request.JobUser),
         };
-        if (
-            request.IdempotencyKey is not null
-            && FormerPrincipal.Of(request) is { } former
-            && await jobs.FindAsync(message with { Principal = former.Principal }, ct)
-                is { Result.IsCommitted: true } earlier
-        )
+        var former = request.IdempotencyKey is null ? null : FormerPrincipal.Of(request);
+        var earlier = former is null
+            ? null
+            : await jobs.FindAsync(message with { Principal = former.Principal }, ct);
+        if (former is { IsShared: true } && earlier is { Result.IsCommitted: true })
         {
-            return former.IsShared
-                ? new DetachedCall(default, FormerPrincipal.Withheld(request.Function))
-                : new DetachedCall(earlier.Event, null, earlier.Id);
+            return new DetachedCall(default, FormerPrincipal.Withheld(request.Function));
         }
 
-        var queued = await jobs.EnqueueAsync(message, request.InScope().ToTrace(), ct);
+        var queued = earlier ?? await jobs.EnqueueAsync(message, request.InScope().ToTrace(), ct);
         return queued.Result switch
         {
             { IsCommitted: true } => new DetachedCall(queued.Event, null, queued.Id),

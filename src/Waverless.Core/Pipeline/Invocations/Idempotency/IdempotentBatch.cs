@@ -42,7 +42,11 @@ internal static class IdempotentBatch
         var conditions = commit.ConditionCount;
         origin = commits.Binder.Bind(commits.Catalog, app, commit, origin, spread: key);
         var home = commits.HomeOf(app, commit, origin.Messages, batch.Timers);
-        var fingerprint = FingerprintOf(batch);
+        var own = FingerprintOf(batch, isShort: false);
+        var fingerprint = new PayloadFingerprint(
+            own,
+            batch.Messages.Count == 0 ? own : FingerprintOf(batch, isShort: true)
+        );
         var (scope, earlier) = PlacesOf(commits, app, home, commit, origin);
         var recordKey = IdempotencyScope.OfBatch(key, scope);
         var mark = commit.Mark();
@@ -87,7 +91,7 @@ internal static class IdempotentBatch
             commit.RequireAbsent(recordKey, KeyArea.System);
             commit.PutFor(
                 recordKey,
-                fingerprint,
+                own,
                 (long)commits.Retention.TotalMilliseconds,
                 KeyArea.System
             );
@@ -137,7 +141,7 @@ internal static class IdempotentBatch
         CommitPipeline commits,
         PartitionId home,
         byte[] recordKey,
-        byte[] fingerprint,
+        PayloadFingerprint fingerprint,
         CancellationToken ct
     )
     {
@@ -154,7 +158,7 @@ internal static class IdempotentBatch
             return null;
         }
 
-        return into.WrittenSpan.SequenceEqual(fingerprint)
+        return fingerprint.Matches(into.WrittenSpan)
             ? CommitResult.Committed(
                 new Revision(commits.Engine.Incarnation, home.Number, read.Number)
             )
@@ -175,7 +179,7 @@ internal static class IdempotentBatch
                 + "contents of the batches could be compared."
         );
 
-    private static byte[] FingerprintOf(KvBatch batch)
+    private static byte[] FingerprintOf(KvBatch batch, bool isShort)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         hash.AppendData(batch.Commit.Encoded[Commit.HeaderBytes..]);
@@ -183,7 +187,7 @@ internal static class IdempotentBatch
         {
             Append(hash, Encoding.UTF8.GetBytes(message.Target.ToString()));
             Append(hash, message.Payload.Span);
-            Append(hash, Encoding.UTF8.GetBytes(message.Options.ToString()));
+            Append(hash, Encoding.UTF8.GetBytes(TextOf(message.Options, isShort)));
         }
 
         foreach (var (name, timer) in batch.Timers ?? [])
@@ -195,6 +199,19 @@ internal static class IdempotentBatch
 
         return hash.GetHashAndReset();
     }
+
+    /// <summary>Returns the text whose hash is stored. A new option may appear only if it is set.</summary>
+    /// <param name="options">Options of a message.</param>
+    /// <param name="isShort">Whether to return the text of 1.0.0, if that can express the options.</param>
+    private static string TextOf(MessageOptions options, bool isShort) =>
+        $"MessageOptions {{ Delay = {options.Delay}, Priority = {options.Priority}, "
+        + $"IdempotencyKey = {options.IdempotencyKey}, OrderingKey = {options.OrderingKey}, "
+        + (
+            isShort && options is { Debounce: null, FairnessKey: null }
+                ? $"PartitionKey = {options.PartitionKey} }}"
+                : $"Debounce = {options.Debounce}, PartitionKey = {options.PartitionKey}, "
+                    + $"FairnessKey = {options.FairnessKey} }}"
+        );
 
     private static void Append(IncrementalHash hash, ReadOnlySpan<byte> bytes)
     {

@@ -34,7 +34,11 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
         }
 
         var (layout, key) = (function.App.Partitions, request.PartitionKey);
-        var fingerprint = PayloadFingerprint.Of(request.Payload.Bytes).With(request.Query);
+        var payload = PayloadFingerprint.Of(request.Payload.Bytes);
+        var (fingerprint, withoutMethod) = (
+            request.FingerprintOf(payload),
+            payload.With(request.Query)
+        );
         var place = (request.Home, Scope: layout.IsKeyed ? key : null);
         var call = CallAt(place, request.Principal, request.IsHttp);
         return RunAsync(
@@ -57,6 +61,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
                 commits.Retention
             )
             {
+                WithoutMethod = withoutMethod,
                 JobKey = mayBeJob
                     ? IdempotencyScope.OfMessage(principal, function.Address, request.Key, at.Scope)
                     : null,
@@ -84,11 +89,13 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
 
                 if (
                     request.Former is { } former
-                    && await FindAsync(function, CallAt(at, former.Principal, mayBeJob: false))
-                        is { Status: not InvocationStatus.IdempotencyKeyReused } found
+                    && await FindAsync(function, CallAt(at, former.Principal, request.IsHttp))
+                        is { } found
                 )
                 {
-                    return former.IsShared ? FormerPrincipal.Withheld(function.Address) : found;
+                    return former.IsShared && found.Status != InvocationStatus.IdempotencyKeyReused
+                        ? FormerPrincipal.Withheld(function.Address)
+                        : found;
                 }
             }
 
@@ -221,6 +228,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
 
         var isSame =
             call.Fingerprint.Matches(response.Fingerprint.Span)
+            || call.WithoutMethod.Matches(response.Fingerprint.Span)
             || (
                 await ReadAsync(call.Home, call.NormalizedKey) is { } meaning
                 && call.Fingerprint.Matches(meaning.Span)
