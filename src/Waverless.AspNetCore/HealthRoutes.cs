@@ -1,11 +1,17 @@
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Cors.Infrastructure;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.RateLimiting;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Constraints;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Waverless.AspNetCore.Problems;
+using Waverless.Compatibility;
 
 namespace Waverless.AspNetCore;
 
@@ -18,11 +24,42 @@ internal static class HealthRoutes
 {
     private const string All = "health";
 
-    public static void Map(IEndpointRouteBuilder routes, WaverlessHttpOptions options)
+    public static void Map(RouteGroupBuilder group, WaverlessHttpOptions options)
     {
+        var behaviors = (
+            (IEndpointRouteBuilder)group
+        ).ServiceProvider.GetRequiredService<Behaviors>();
+        var routes = behaviors.RestrictHealthChecks ? group : WithoutRestrictions(group);
         Map(routes, "live");
         Map(routes, "ready");
         MapAll(routes, options);
+    }
+
+    /// <summary>
+    /// Returns a subgroup that undoes the later conventions of a group, unless they cannot fail a probe.
+    /// </summary>
+    private static RouteGroupBuilder WithoutRestrictions(RouteGroupBuilder group)
+    {
+        var before = new ConditionalWeakTable<EndpointBuilder, Snapshot>();
+        var probes = group.MapGroup("");
+        ((IEndpointConventionBuilder)group).Add(endpoint =>
+            before.AddOrUpdate(
+                endpoint,
+                new(
+                    [.. endpoint.Metadata],
+                    endpoint.FilterFactories.Count,
+                    endpoint.RequestDelegate
+                )
+            )
+        );
+        ((IEndpointConventionBuilder)probes).Add(endpoint =>
+        {
+            if (before.TryGetValue(endpoint, out var snapshot))
+            {
+                snapshot.Restore(endpoint);
+            }
+        });
+        return probes;
     }
 
     private static void Map(IEndpointRouteBuilder routes, string tag) =>
@@ -60,5 +97,32 @@ internal static class HealthRoutes
             .WithOrder(options.OwnsRoot ? 0 : int.MaxValue - 1)
             .WithMetadata(new FailureDetails(routes.ServiceProvider, options))
             .AllowAnonymous();
+    }
+
+    private sealed record Snapshot(object[] Metadata, int Filters, RequestDelegate? Handler)
+    {
+        public void Restore(EndpointBuilder endpoint)
+        {
+            endpoint.RequestDelegate = Handler;
+            while (endpoint.FilterFactories.Count > Filters)
+            {
+                endpoint.FilterFactories.RemoveAt(Filters);
+            }
+
+            List<object> kept =
+            [
+                .. Metadata,
+                .. endpoint
+                    .Metadata.Skip(Metadata.Length)
+                    .Where(item =>
+                        item
+                            is ICorsMetadata
+                                or DisableRateLimitingAttribute
+                                or IDisableHttpMetricsMetadata
+                    ),
+            ];
+            endpoint.Metadata.Clear();
+            kept.ForEach(endpoint.Metadata.Add);
+        }
     }
 }

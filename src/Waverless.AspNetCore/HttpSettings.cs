@@ -21,12 +21,17 @@ internal static class HttpSettings
         Action<WaverlessHttpOptions>? configure
     )
     {
-        var options = new WaverlessHttpOptions
-        {
-            StrictBinding = services.GetService<Behaviors>()?.StrictBinding == true,
-        };
-        services.GetService<IConfiguration>()?.GetSection(Section).Bind(options);
+        var behaviors = services.GetService<Behaviors>() ?? new();
+        var options = new WaverlessHttpOptions { StrictBinding = behaviors.StrictBinding };
+        var configuration = services.GetService<IConfiguration>();
+        configuration?.GetSection(Section).Bind(options);
+        options.IsBindingChosen = configuration?[$"{Section}:StrictBinding"] is { Length: > 0 };
         configure?.Invoke(options);
+        if (options.IsBindingChosen)
+        {
+            behaviors.Traps.Silence(nameof(Behaviors.StrictBinding));
+        }
+
         ApplyNodeLimits(options, services.GetService<IOptions<WaverlessOptions>>()?.Value);
         return options;
     }

@@ -34,7 +34,8 @@ public static class WaverlessEndpointRouteBuilderExtensions
     /// Sets options. It runs after the host's configuration was applied.
     /// </param>
     /// <returns>
-    /// A builder for conventions that apply to all these routes except the health checks.
+    /// A builder for conventions that apply to all these routes. Conventions that could fail a probe
+    /// do not apply to the health checks.
     /// Authorization policies do not apply to management and metrics requests with an API key.
     /// </returns>
     /// <exception cref="InvalidOperationException"><c>AddWaverless</c> was not called.</exception>
@@ -81,8 +82,7 @@ public static class WaverlessEndpointRouteBuilderExtensions
 
         if (options.MapHealth)
         {
-            // Outside the group, so that its conventions, such as rate limits, cannot fail a probe.
-            HealthRoutes.Map(endpoints, options);
+            HealthRoutes.Map(routes, options);
         }
 
         return routes;

@@ -27,7 +27,14 @@ public sealed class WaverlessHttpOptions
     /// query string. Use the same value on all hosts of a cluster.
     /// </summary>
     /// <value>Default: true if <c>Waverless:Defaults</c> is 1.2, otherwise false.</value>
-    public bool StrictBinding { get; set; }
+    public bool StrictBinding
+    {
+        get;
+        set => (field, IsBindingChosen) = (value, true);
+    }
+
+    /// <summary>Whether the host has set <see cref="StrictBinding"/>.</summary>
+    internal bool IsBindingChosen { get; set; }
 
     /// <summary>
     /// API keys that grant all permissions. Clients send a key as <c>Authorization: Bearer KEY</c>

@@ -1,8 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using Waverless.Cluster;
 using Waverless.Cluster.Leases;
+using Waverless.Compatibility;
 using Waverless.Hosting.Cluster;
 using Waverless.Kv;
 using Waverless.Storage.Postgres.Connections;
@@ -36,6 +38,7 @@ internal sealed class PostgresCluster(
 
     private readonly Lock _gate = new();
     private readonly ILogger _logger = loggers.CreateLogger("Waverless.Storage.Postgres");
+    private readonly Behaviors _behaviors = services.GetRequiredService<Behaviors>();
     private DataSources? _sources;
     private SharedCluster? _joined;
 
@@ -86,7 +89,12 @@ internal sealed class PostgresCluster(
         {
             try
             {
-                Connections ??= await ClusterTables.ConnectAsync(sources, options.Schema, default);
+                Connections ??= await ClusterTables.ConnectAsync(
+                    sources,
+                    options.Schema,
+                    _behaviors,
+                    default
+                );
                 return await JoinAsync(Connections);
             }
             catch (StorageException e)

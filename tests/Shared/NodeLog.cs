@@ -135,6 +135,12 @@ internal sealed class LogScope(LogScope? parent)
             return;
         }
 
+        // Declared for all tests, because most of them pass text to a host with lenient binding.
+        if (id == LogId.TrapMet && text.Contains("'StrictBinding'", StringComparison.Ordinal))
+        {
+            return;
+        }
+
         lock (_lock)
         {
             if (!_expected.Contains(id) && !_firstEntries.ContainsKey(id))

@@ -58,7 +58,12 @@ internal sealed class PostgresPlace : StoragePlace
         if (_connections is null)
         {
             var sources = DataSources.Create(ConnectionString.Parse(_database));
-            _connections = await ClusterTables.ConnectAsync(sources, null, CancellationToken.None);
+            _connections = await ClusterTables.ConnectAsync(
+                sources,
+                null,
+                new(),
+                CancellationToken.None
+            );
             await _connections.ExecuteAsync(
                 CancellationToken.None,
                 [

@@ -11,7 +11,7 @@ namespace Waverless.AspNetCore.Endpoints;
 internal static class BindingRules
 {
     /// <exception cref="InvalidOperationException">A parameter cannot be bound.</exception>
-    public static void Check(OwnRoute route)
+    public static void Check(OwnRoute route, bool hasSignIn)
     {
         foreach (var field in route.Declared.Parameters.Where(one => one.Part == RequestPart.Form))
         {
@@ -39,9 +39,10 @@ internal static class BindingRules
         // The caller could otherwise choose a value that BindAsync takes from the signed-in user.
         if (HasCustomBinding(Nullable.GetUnderlyingType(type) ?? type) && !IsMarkedAsBody(route))
         {
-            throw route.Invalid(
+            route.RejectOrWarn(
                 $"has a parameter of the type {type.Name} with a BindAsync method, which functions do not "
-                    + "call. Use [AsParameters] or TryParse, or mark the parameter [FromBody] to read JSON."
+                    + "call. Use [AsParameters] or TryParse, or mark the parameter [FromBody] to read JSON.",
+                isUnsafe: hasSignIn || route.IsStrict
             );
         }
 

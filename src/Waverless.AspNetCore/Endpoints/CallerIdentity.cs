@@ -32,7 +32,8 @@ internal sealed class CallerIdentity(IServiceProvider services, WaverlessHttpOpt
         ClaimTypes.AuthenticationInstant,
     ];
 
-    private readonly bool _hasSignIn =
+    /// <summary>Whether the host has an authentication scheme.</summary>
+    public bool HasSignIn { get; } =
         services.GetService<IOptions<AuthenticationOptions>>()?.Value.Schemes.Any() == true;
 
     /// <summary>
@@ -66,7 +67,7 @@ internal sealed class CallerIdentity(IServiceProvider services, WaverlessHttpOpt
     public (string? Principal, string? Former) PrincipalsOf(HttpContext context)
     {
         // In a host with sign-in, anonymous callers used to share their keys with users without a name.
-        var principal = OwnerOf(context) ?? (_hasSignIn ? $"{Mark}" : null);
+        var principal = OwnerOf(context) ?? (HasSignIn ? $"{Mark}" : null);
         return (principal, principal is null ? null : FormerNameOf(context));
     }
 

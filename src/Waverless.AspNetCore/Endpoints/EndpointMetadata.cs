@@ -2,6 +2,7 @@ using System.Reflection;
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Cors.Infrastructure;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Mvc;
@@ -23,14 +24,14 @@ internal static class EndpointMetadata
         IServiceProvider services
     )
     {
-        InheritedMethods.Check(route);
+        InheritedMethods.Check(route, services);
 
         // Later metadata takes precedence.
         var declared = route.Declared;
         object[] metadata =
         [
             .. route.ReadsForm ? [new RequireAntiforgeryTokenAttribute()] : Array.Empty<object>(),
-            .. AttributesOf(declared),
+            .. AttributesOf(declared).Where(item => HasMiddleware(route, item, services)),
             .. declared.Metadata.Select(Translate),
         ];
         endpoint.WithMetadata(metadata);
@@ -85,9 +86,10 @@ internal static class EndpointMetadata
     {
         if (item is Attribute && IsControllerFilter(item))
         {
-            throw route.Invalid(
+            route.RejectOrWarn(
                 $"has the attribute {item.GetType().Name}, which is a filter for MVC controllers and "
-                    + "would have no effect. Use an authorization policy or an IEndpointFilter instead."
+                    + "has no effect. Use an authorization policy or an IEndpointFilter instead.",
+                isUnsafe: IsGuard(item) || route.Declared.Metadata.Contains(item)
             );
         }
 
@@ -112,6 +114,42 @@ internal static class EndpointMetadata
                     + "expected a policy registered with AddAuthorization()."
             );
         }
+    }
+
+    /// <summary>Returns false for a CORS attribute that would make every request fail.</summary>
+    private static bool HasMiddleware(OwnRoute route, object item, IServiceProvider services)
+    {
+        if (
+            item is not ICorsMetadata
+            || services.GetService<IServiceProviderIsService>()?.IsService(typeof(ICorsService))
+                != false
+        )
+        {
+            return true;
+        }
+
+        if (item is not IDisableCorsAttribute)
+        {
+            route.RejectOrWarn(
+                $"has the attribute {item.GetType().Name}, which has no effect without AddCors() and "
+                    + "UseCors().",
+                isUnsafe: false
+            );
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns whether a filter for controllers authorizes requests.</summary>
+    private static bool IsGuard(object item)
+    {
+        var type =
+            (item as TypeFilterAttribute)?.ImplementationType
+            ?? (item as ServiceFilterAttribute)?.ServiceType
+            ?? item.GetType();
+        return type.IsAssignableTo(typeof(IAuthorizationFilter))
+            || type.IsAssignableTo(typeof(IAsyncAuthorizationFilter))
+            || item is ValidateAntiForgeryTokenAttribute or AutoValidateAntiforgeryTokenAttribute;
     }
 
     private static bool IsControllerFilter(object item) =>

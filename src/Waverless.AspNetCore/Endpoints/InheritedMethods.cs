@@ -1,6 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.AspNetCore.Endpoints;
@@ -27,7 +29,7 @@ internal static class InheritedMethods
     /// makes the compiler keep them.
     /// </summary>
     /// <exception cref="InvalidOperationException">The attributes cannot be read.</exception>
-    public static void Check(OwnRoute route)
+    public static void Check(OwnRoute route, IServiceProvider services)
     {
         if (
             !RuntimeFeature.IsDynamicCodeSupported
@@ -35,10 +37,11 @@ internal static class InheritedMethods
             && (method.IsFinal || !method.Attributes.HasFlag(MethodAttributes.NewSlot))
         )
         {
-            throw route.Invalid(
+            route.RejectOrWarn(
                 $"is the method {method.Name}, which overrides or implements another method. A native host "
                     + "cannot read the attributes of that method, such as [Authorize]. Call the method from "
-                    + "a lambda that has the attributes, or use [Functions]."
+                    + "a lambda that has the attributes, or use [Functions].",
+                isUnsafe: services.GetService<IAuthorizationPolicyProvider>() is not null
             );
         }
     }

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Template;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 
@@ -24,6 +25,8 @@ internal sealed class OwnRoute(
     public HttpTrigger Trigger => trigger;
 
     public EndpointDeclaration Declared => declared;
+
+    public required Behaviors Behaviors { get; init; }
 
     /// <summary>Whether a named limit can refuse requests.</summary>
     public bool IsLimited { get; init; }
@@ -65,4 +68,19 @@ internal sealed class OwnRoute(
     /// <summary>Creates the exception for a function that cannot be mapped.</summary>
     public InvalidOperationException Invalid(string reason) =>
         new($"The function '{function}' {reason}");
+
+    /// <summary>Rejects or reports a doubtful declaration with which 1.0.0 started.</summary>
+    /// <param name="reason">Completes a sentence that begins with the function's name.</param>
+    /// <param name="isUnsafe">Whether the declaration is rejected regardless of the host's options.</param>
+    /// <exception cref="InvalidOperationException">The declaration is rejected.</exception>
+    public void RejectOrWarn(string reason, bool isUnsafe)
+    {
+        var failure = Invalid(reason);
+        if (isUnsafe || Behaviors.StrictStartup)
+        {
+            throw failure;
+        }
+
+        Behaviors.Traps.Report(nameof(Behaviors.StrictStartup), failure.Message);
+    }
 }

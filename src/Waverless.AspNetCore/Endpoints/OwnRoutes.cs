@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
+using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Runtime.Managed;
 
@@ -34,6 +35,7 @@ internal static class OwnRoutes
                 options.StrictBinding
             )
             {
+                Behaviors = services.GetRequiredService<Behaviors>(),
                 IsLimited = !(
                     sources
                         .Settings.FirstOrDefault(app => app.Name == function.Address.App)

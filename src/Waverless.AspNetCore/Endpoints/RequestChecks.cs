@@ -1,5 +1,7 @@
 using Microsoft.AspNetCore.Antiforgery;
+using Microsoft.AspNetCore.Cors.Infrastructure;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Management;
 using Waverless.AspNetCore.Problems;
@@ -22,6 +24,11 @@ internal static class RequestChecks
                 StatusTable.BadRequest,
                 $"The request to '{route.Function}' has no valid antiforgery token."
             );
+        }
+
+        if (route is { IsStrict: false, TakesJson: true } && !IsJson(request))
+        {
+            ReportLenientJson(context, route);
         }
 
         var isWrong = route.ReadsForm
@@ -89,6 +96,47 @@ internal static class RequestChecks
             "A request from another site that is signed in by a cookie must send JSON as "
                 + $"'{MediaType.Json}'."
         );
+
+    /// <summary>
+    /// Returns whether the default CORS policy, or that of the endpoint, lets the other site send cookies.
+    /// </summary>
+    public static async ValueTask<bool> IsTrustedAsync(HttpContext context)
+    {
+        var own = context.GetEndpoint()?.Metadata.GetMetadata<ICorsMetadata>();
+        if (
+            own is IDisableCorsAttribute
+            || context.RequestServices.GetService<ICorsPolicyProvider>() is not { } policies
+        )
+        {
+            return false;
+        }
+
+        var policy =
+            (own as ICorsPolicyMetadata)?.Policy
+            ?? await policies.GetPolicyAsync(context, (own as IEnableCorsAttribute)?.PolicyName);
+        return policy is { SupportsCredentials: true }
+            && (
+                policy.AllowAnyHeader
+                || policy.Headers.Contains("Content-Type", StringComparer.OrdinalIgnoreCase)
+            )
+            && context.Request.Headers.Origin is [{ } origin]
+            && policy.IsOriginAllowed(origin);
+    }
+
+    private static void ReportLenientJson(HttpContext context, OwnRoute route)
+    {
+        var hasBody = RequestBody.HasBody(context);
+        if (hasBody || context.Request.QueryString.Value is ['?', '{' or '[', ..])
+        {
+            StrictBinding.Report(
+                route.Behaviors.Traps,
+                route.Function,
+                hasBody
+                    ? "accepted JSON under another media type"
+                    : "accepted JSON as its query string"
+            );
+        }
+    }
 
     private static bool IsJson(HttpRequest request) =>
         request.ContentType is { } type && WebPayload.IsJson(type);

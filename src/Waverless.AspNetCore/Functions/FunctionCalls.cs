@@ -84,6 +84,7 @@ internal sealed class FunctionCalls(
         RequestBody.LiftDefaultLimit(call.Context);
         await (
             await RequestChecks.PassesJsonAsync(call.Context, call.Route)
+            && !await RequestChecks.IsTrustedAsync(call.Context)
                 ? RequestChecks.RejectForgedAsync(call.Context)
                 : ReadAndRunAsync(call)
         );

@@ -27,8 +27,8 @@ internal static class FunctionRoutes
     )
     {
         var own = OwnRoutes.Find(routes.ServiceProvider, options);
-        own.ForEach(BindingRules.Check);
         var callers = new CallerIdentity(routes.ServiceProvider, options);
+        own.ForEach(route => BindingRules.Check(route, callers.HasSignIn));
         var endpoint = new FunctionEndpoint(
             node,
             new DirectCalls(node, callers, options.DirectSilenceMax),

@@ -167,6 +167,15 @@ internal readonly struct RequestBody
     /// </summary>
     public static Task? RejectTooLarge(HttpContext context, DeployedFunction function)
     {
+        // A limit that was declared for the function replaces the limit for the whole server.
+        if (
+            function.Manifest.Limits.Body != FunctionLimits.BodyDefault
+            && context.GetEndpoint()?.Metadata.GetMetadata<IRequestSizeLimitMetadata>() is null
+        )
+        {
+            LiftServerLimit(context);
+        }
+
         if (context.Request.ContentLength is not (> 0 and var length))
         {
             return null;

@@ -37,4 +37,16 @@ internal sealed record Behaviors
 
     /// <summary>Whether the events of all keys count toward one backlog limit of their app.</summary>
     public bool SharedBacklog { get; init; }
+
+    /// <summary>Whether doubtful endpoints and database settings stop the host.</summary>
+    public bool StrictStartup { get; init; }
+
+    /// <summary>Whether conventions that can fail a probe apply to the health checks.</summary>
+    public bool RestrictHealthChecks { get; init; }
+
+    /// <summary>Whether only the members of an input are validated.</summary>
+    public bool SkipObjectValidation { get; init; }
+
+    /// <summary>Whether functions ignore the database's default isolation level.</summary>
+    public bool ReadCommittedSql { get; init; }
 }

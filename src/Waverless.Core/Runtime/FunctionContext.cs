@@ -4,6 +4,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Binary;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
@@ -187,6 +188,8 @@ public sealed class FunctionContext : IInputErrors
 
     List<KeyValuePair<string, string>> IInputErrors.FieldErrors => FieldErrors;
 
+    bool IInputErrors.ChecksObjects => !Behaviors.SkipObjectValidation;
+
     /// <summary>Whether a part of the input is not valid.</summary>
     internal bool IsInvalid => _fieldErrors is { Count: > 0 };
 
@@ -198,6 +201,8 @@ public sealed class FunctionContext : IInputErrors
 
     /// <summary>Whether this is an HTTP request whose parameters are bound as in a minimal API.</summary>
     internal bool IsStrict => _resources.Environment.Json.IsStrict && WebPayload.IsRequest(this);
+
+    internal Behaviors Behaviors => _resources.Environment.Behaviors;
 
     /// <summary>Default media type of a JSON response.</summary>
     internal string JsonMediaType =>

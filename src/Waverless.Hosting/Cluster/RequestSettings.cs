@@ -5,6 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Cluster.Calls;
+using Waverless.Compatibility;
 using Waverless.Hosting.Logs;
 using Waverless.Runtime.Managed;
 
@@ -63,6 +64,13 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
         if (!_isMapped)
         {
             var http = services.GetService<IConfiguration>()?.GetSection("Waverless:Http");
+            if (http?["StrictBinding"] is { Length: > 0 })
+            {
+                services
+                    .GetRequiredService<Behaviors>()
+                    .Traps.Silence(nameof(Behaviors.StrictBinding));
+            }
+
             Use(
                 services.GetService<IWebFramework>(),
                 http?["StrictBinding"] is not { Length: > 0 } text ? _json.IsStrict

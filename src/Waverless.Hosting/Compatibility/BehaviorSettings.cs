@@ -47,6 +47,14 @@ internal static class BehaviorSettings
             CancelOnlyAtWaits = options.Compatibility.CancelOnlyAtWaits ?? false,
             SharedBacklog = options.Compatibility.SharedBacklog ?? false,
             StrictBinding = Choose(nameof(Behaviors.StrictBinding), null, isLatest),
+            StrictStartup = Choose(
+                nameof(Behaviors.StrictStartup),
+                options.Compatibility.StrictStartup,
+                isLatest
+            ),
+            RestrictHealthChecks = options.Compatibility.RestrictHealthChecks == true,
+            SkipObjectValidation = options.Compatibility.SkipObjectValidation == true,
+            ReadCommittedSql = options.Compatibility.ReadCommittedSql == true,
         };
 
         bool Choose(string behavior, bool? chosen, bool otherwise)

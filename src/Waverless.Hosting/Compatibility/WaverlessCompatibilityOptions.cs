@@ -39,4 +39,29 @@ public sealed class WaverlessCompatibilityOptions
     /// <summary>Whether the events of all keys count toward one backlog limit of their app.</summary>
     /// <value>Default: false.</value>
     public bool? SharedBacklog { get; set; }
+
+    /// <summary>
+    /// Whether a declaration without effect, such as an MVC filter, stops the host. The same applies to a
+    /// cluster name or a search path that does not match the database.
+    /// </summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? StrictStartup { get; set; }
+
+    /// <summary>
+    /// Whether all conventions on <c>MapWaverless()</c> apply to the health checks, as in 1.0.0.
+    /// </summary>
+    /// <value>Default: false.</value>
+    public bool? RestrictHealthChecks { get; set; }
+
+    /// <summary>
+    /// Whether <c>IValidatableObject</c> and the validation attributes of types are ignored, as in 1.0.0.
+    /// </summary>
+    /// <value>Default: false.</value>
+    public bool? SkipObjectValidation { get; set; }
+
+    /// <summary>
+    /// Whether functions use <c>READ COMMITTED</c> instead of the database's default level, as in 1.0.0.
+    /// </summary>
+    /// <value>Default: false.</value>
+    public bool? ReadCommittedSql { get; set; }
 }

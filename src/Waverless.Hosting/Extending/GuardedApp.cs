@@ -114,7 +114,12 @@ internal sealed class GuardedApp : ILoadedApp
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         using var ending = new DeadlineSource(Parts.Time, Parts.Logger);
-        ending.Arm(call.Deadline, stop.Token);
+        ending.Arm(
+            _runtime.DeadlineDelay == TimeSpan.Zero || call.IsDirect
+                ? call.Deadline
+                : Deadline.After(Parts.Time, TimeLeft(call) + _runtime.DeadlineDelay),
+            stop.Token
+        );
         var guarded = new GuardedHost(host, call.Address, ending.Token);
         var running = RunAsync(call, guarded, ending.Token).AsTask();
         if (!running.IsCompleted)

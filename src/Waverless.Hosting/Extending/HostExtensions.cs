@@ -27,12 +27,22 @@ internal static class HostExtensions
         }
 
         CheckClaims(all);
+        var added = services.GetServices<AddedRuntime>().ToList();
         var parts = PartsOf(services);
         return
         [
             .. all.OrderBy(IsBuiltIn)
                 .Select(runtime =>
-                    IsBuiltIn(runtime) ? runtime : new GuardedRuntime(runtime, parts, threadsMax)
+                    IsBuiltIn(runtime)
+                        ? runtime
+                        : new GuardedRuntime(runtime, parts, threadsMax)
+                        {
+                            DeadlineDelay =
+                                runtime.ArtifactFiles.Count > 0
+                                || added.Contains(new(runtime.GetType()))
+                                    ? TimeSpan.Zero
+                                    : OverdueRuns.GracePeriod,
+                        }
                 ),
         ];
     }
@@ -122,3 +132,6 @@ internal interface IBuiltInRuntime : IFunctionRuntime;
 
 /// <summary>Services for the types that protect the node from custom runtimes and schedulers.</summary>
 internal sealed record GuardParts(TimeProvider Time, BackgroundHealth Health, ILogger Logger);
+
+/// <summary>Marks a runtime from <c>AddRuntime</c>, whose token is cancelled at each deadline.</summary>
+internal sealed record AddedRuntime(Type Type);

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Waverless.Hosting;
+using Waverless.Hosting.Extending;
 using Waverless.Runtime;
 using Waverless.Scheduling;
 
@@ -19,6 +20,7 @@ public static class WaverlessRuntimeExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IFunctionRuntime, T>());
+        builder.Services.AddSingleton(new AddedRuntime(typeof(T)));
         return builder;
     }
 
@@ -31,7 +33,8 @@ public static class WaverlessRuntimeExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.AddSingleton(runtime);
+        ArgumentNullException.ThrowIfNull(runtime);
+        builder.Services.AddSingleton(runtime).AddSingleton(new AddedRuntime(runtime.GetType()));
         return builder;
     }
 

@@ -1,4 +1,5 @@
 using Npgsql;
+using Waverless.Compatibility;
 using Waverless.Hosting.Cluster;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Transport.Identity;
@@ -35,12 +36,14 @@ internal sealed record ClusterTables
     /// <summary>Finds the schema of the tables, and returns connections that use it.</summary>
     /// <param name="sources">The pools.</param>
     /// <param name="schema">The configured schema. Null to use the search path.</param>
+    /// <param name="behaviors">Behaviors of the host.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="ClusterSetupException">The schema cannot be determined.</exception>
     /// <exception cref="Kv.StorageException">The database cannot be used.</exception>
     public static async Task<PostgresConnections> ConnectAsync(
         DataSources sources,
         string? schema,
+        Behaviors behaviors,
         CancellationToken ct
     )
     {
@@ -54,8 +57,19 @@ internal sealed record ClusterTables
                 var path = sources.Settings.SearchPath is { Length: > 0 } given
                     ? given
                     : server.SearchPath;
-                var chosen = await SchemaChoice.ChooseAsync(session, schema, path, server.User, ct);
-                return new PostgresConnections(sources, server, chosen);
+                var (chosen, skipped) = await SchemaChoice.ChooseAsync(
+                    session,
+                    schema,
+                    path,
+                    server.User,
+                    behaviors,
+                    ct
+                );
+                return new PostgresConnections(sources, server, chosen)
+                {
+                    SkippedSchema = skipped,
+                    Behaviors = behaviors,
+                };
             },
             // Long enough for a database that starts on demand.
             2 * PostgresConnections.ControlTimeout,
@@ -99,6 +113,11 @@ internal sealed record ClusterTables
                 var tables = await ReadOrAddAsync(session, name, ct);
                 tables = await tables.CheckOriginAsync(session, system, isRestored, ct);
                 tables = await tables.CheckNameAsync(session, connections, name, ct);
+                if (connections.SkippedSchema is { } skipped)
+                {
+                    await ClusterAlias.OfSchema(skipped).AddAsync(session, ct);
+                }
+
                 await transaction.CommitAsync(ct);
                 return tables;
             },
@@ -269,12 +288,20 @@ internal sealed record ClusterTables
             return this;
         }
 
-        return
-            await session.ExecuteAsync(ct, Statement.Of(ClusterStatements.Rename).With(name)) == 1
-            ? this with
-            {
-                Name = name,
-            }
+        if (await session.ExecuteAsync(ct, Statement.Of(ClusterStatements.Rename).With(name)) == 1)
+        {
+            return this with { Name = name };
+        }
+
+        var alias = ClusterAlias.OfName(name);
+        var trap = $"'Waverless:ClusterName' is '{name}', but the host joins the cluster '{Name}'.";
+        if (Format == Schema.FirstFormat && ClusterAlias.Permits(connections.Behaviors, trap))
+        {
+            await alias.AddAsync(session, ct);
+        }
+
+        return await alias.ExistsAsync(session, connections.Schema, ct)
+            ? this
             : throw new ClusterSetupException(
                 $"'Waverless:ClusterName' is '{name}', but the schema '{connections.Schema}' of the database "
                     + $"'{connections.Server.Database}' belongs to the cluster '{Name}'. Give each "

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Waverless.Compatibility;
 using Waverless.Hosting.Cluster;
 using Waverless.Storage.Postgres.Connections;
 
@@ -19,31 +20,34 @@ internal static partial class SchemaChoice
     private const string Describe = """
         SELECT n.nspname::text, c.oid IS NOT NULL,
             coalesce(pg_get_userbyid(c.relowner) = current_user, false),
-            coalesce(has_table_privilege(c.oid, 'UPDATE'), false)
+            coalesce(has_table_privilege(c.oid, 'UPDATE'), false),
+            has_schema_privilege(n.oid, 'CREATE') AND NOT has_database_privilege(current_database(), 'CREATE')
         FROM pg_namespace n
         LEFT JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = 'wv_cluster'
         WHERE n.nspname = ANY($1) AND has_schema_privilege(n.oid, 'USAGE')
         """;
 
-    /// <summary>Returns the name of the schema, which may not exist yet.</summary>
+    /// <summary>Returns the schema, which may not exist yet, and a missing schema before it.</summary>
     /// <param name="session">A connection with the server's settings.</param>
     /// <param name="configured">The configured schema. Null to use the search path.</param>
     /// <param name="searchPath">The search path.</param>
     /// <param name="user">The current user.</param>
+    /// <param name="behaviors">Behaviors of the host.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="ClusterSetupException">The name is invalid, or two schemas are possible.</exception>
-    public static async Task<string> ChooseAsync(
+    public static async Task<(string Name, string? Skipped)> ChooseAsync(
         Session session,
         string? configured,
         string searchPath,
         string user,
+        Behaviors behaviors,
         CancellationToken ct
     )
     {
         if (!string.IsNullOrEmpty(configured))
         {
             return Encoding.UTF8.GetByteCount(configured) <= NameBytesMax
-                ? configured
+                ? (configured, null)
                 : throw new ClusterSetupException(
                     $"{Setting} is '{configured}'; expected a name of at most {NameBytesMax} bytes."
                 );
@@ -56,7 +60,8 @@ internal static partial class SchemaChoice
                 row.GetString(0),
                 row.GetBoolean(1),
                 row.GetBoolean(2),
-                row.GetBoolean(3)
+                row.GetBoolean(3),
+                row.GetBoolean(4)
             ),
             ct,
             Statement.Of(Describe).With(names)
@@ -72,24 +77,46 @@ internal static partial class SchemaChoice
 
         var next = existing.Skip(first + 1).FirstOrDefault(schema => schema is not null);
         if (
-            existing[first] is { HasCluster: true }
-            || next is not { HasCluster: true, IsWritable: true }
+            existing[first] is null
+            && next is not null
+            && await SkipsAsync(session, names[first], next, behaviors, ct)
         )
         {
-            return names[first];
+            return (next.Name, names[first]);
         }
 
-        if (entries[first] == OwnSchema)
+        var isHidden = entries[first] == OwnSchema && existing[first] is not { HasCluster: true };
+        return isHidden && next is { HasCluster: true, IsWritable: true }
+            ? (next.IsOwn ? next.Name : throw Ambiguous(names[first], next.Name), null)
+            : (names[first], null);
+    }
+
+    /// <summary>Returns whether the host uses the schema after a missing one, as 1.0.0 did.</summary>
+    private static async Task<bool> SkipsAsync(
+        Session session,
+        string missing,
+        Found next,
+        Behaviors behaviors,
+        CancellationToken ct
+    )
+    {
+        var trap =
+            $"The schema '{missing}' of the search path does not exist, so the host uses '{next.Name}'.";
+        if (next is not { HasCluster: true, IsWritable: true })
         {
-            return next.IsOwn ? next.Name : throw Ambiguous(names[first], next.Name);
+            return next is { HasCluster: false, IsOnlyChoice: true }
+                && ClusterAlias.Permits(behaviors, trap);
         }
 
-        // Hosts of format 1 used the first schema that existed, so its cluster may be this host's.
-        return
-            existing[first] is null
-            && await FormatAsync(session, next.Name, ct) == Schema.FirstFormat
-            ? throw Ambiguous(names[first], next.Name)
-            : names[first];
+        return await ClusterAlias.OfSchema(missing).ExistsAsync(session, next.Name, ct)
+            || (
+                await FormatAsync(session, next.Name, ct) == Schema.FirstFormat
+                && (
+                    ClusterAlias.Permits(behaviors, trap)
+                        ? true
+                        : throw Ambiguous(missing, next.Name)
+                )
+            );
     }
 
     private static string[] Parse(string searchPath) =>
@@ -130,5 +157,12 @@ internal static partial class SchemaChoice
                 + $"to '{first}' to create a new one."
         );
 
-    private sealed record Found(string Name, bool HasCluster, bool IsOwn, bool IsWritable);
+    // IsOnlyChoice: the role may create tables in the schema, but no other schema.
+    private sealed record Found(
+        string Name,
+        bool HasCluster,
+        bool IsOwn,
+        bool IsWritable,
+        bool IsOnlyChoice
+    );
 }

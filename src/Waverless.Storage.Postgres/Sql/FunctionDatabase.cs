@@ -1,3 +1,4 @@
+using System.Data;
 using Npgsql;
 using Waverless.Concurrency;
 using Waverless.Kv.Logs;
@@ -105,11 +106,15 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
         }
 
         // Without a level, Npgsql would request READ COMMITTED instead of the database's default.
-        var transaction = _connection.BeginTransaction(_connections!.Node.Server.Isolation);
+        var transaction = _connection.BeginTransaction(
+            context.Behaviors.ReadCommittedSql
+                ? IsolationLevel.ReadCommitted
+                : _connections!.Node.Server.Isolation
+        );
         _transaction = new FunctionTransaction(
             _connection,
             transaction,
-            _connections,
+            _connections!,
             context.Address,
             context.Call.Home
         );

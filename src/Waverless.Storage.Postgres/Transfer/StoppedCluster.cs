@@ -74,7 +74,12 @@ internal sealed class StoppedCluster(PostgresConnections connections, ClusterTab
         CancellationToken ct
     )
     {
-        var connections = await ClusterTables.ConnectAsync(sources, schema: null, ct);
+        var connections = await ClusterTables.ConnectAsync(
+            sources,
+            schema: null,
+            new() { StrictStartup = true },
+            ct
+        );
         if (!mayCreate && !await ClusterTables.ExistAsync(connections, ct))
         {
             throw new StorageException(

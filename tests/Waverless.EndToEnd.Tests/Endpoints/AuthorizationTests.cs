@@ -131,7 +131,10 @@ public sealed class AuthorizationTests
     public async Task A_type_with_BindAsync_fails_the_host_start_unless_marked_FromBody()
     {
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            WebHost.StartAsync(w => w.AddFunction("hr/pay", (Employee me) => me.Id))
+            WebHost.StartAsync(
+                w => w.AddFunction("hr/pay", (Employee me) => me.Id),
+                WebHost.AddSignIn
+            )
         );
         Assert.Contains(
             "Employee with a BindAsync method",

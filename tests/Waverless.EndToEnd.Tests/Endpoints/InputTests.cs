@@ -180,7 +180,7 @@ public sealed class InputTests
     [InlineData("null", "it is null")]
     public async Task A_json_error_names_the_member_and_the_cause(string json, string expected)
     {
-        await using var host = await StartBookingsAsync();
+        await using var host = await StartBookingsAsync(isStrict: json is "" or "null");
 
         foreach (var path in (string[])["/a/function", "/a/workflow"])
         {
@@ -236,14 +236,16 @@ public sealed class InputTests
         }
     }
 
-    private static Task<WebHost> StartBookingsAsync() =>
-        WebHost.StartAsync(w =>
-            w.AddFunction("a/function", (Booking booking) => booking, f => f.Post())
-                .AddWorkflow(
-                    "a/workflow",
-                    (WorkflowContext _, Booking booking) => Task.FromResult(booking),
-                    f => f.Post()
-                )
+    private static Task<WebHost> StartBookingsAsync(bool isStrict = false) =>
+        WebHost.StartAsync(
+            w =>
+                w.AddFunction("a/function", (Booking booking) => booking, f => f.Post())
+                    .AddWorkflow(
+                        "a/workflow",
+                        (WorkflowContext _, Booking booking) => Task.FromResult(booking),
+                        f => f.Post()
+                    ),
+            http: o => o.StrictBinding = isStrict
         );
 
     public sealed record Booking(

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Kv;
 
 namespace Waverless.Storage.Postgres.Connections;
@@ -23,6 +24,17 @@ public sealed class ServerSettingsTests
                 .Select(id => host.SqlAsync($"INSERT INTO orders VALUES ({id}, 'tea')"))
         );
         Assert.Equal(24, await SqlDatabase.CountAsync(database, "orders"));
+    }
+
+    [Fact]
+    public async Task ReadCommittedSql_overrides_the_default_isolation()
+    {
+        var role = await NewSuperuserAsync("default_transaction_isolation = 'serializable'");
+        await using var host = await PostgresHost.StartAsync(
+            $"{SharedServer.NewSchema()};Username={role}",
+            w => w.Configure(o => o.Compatibility.ReadCommittedSql = true).AddSqlFunction()
+        );
+        Assert.Equal("read committed", await host.SqlAsync("SHOW transaction_isolation"));
     }
 
     [FullRunTheory]

@@ -64,7 +64,7 @@ public sealed class SchemaTests
         var path = PathOf($"{missing},{production}");
         Assert.Contains(
             $"to '{production}' to join",
-            await PostgresHost.RefusalAsync(w => w.UsePostgres(path)),
+            await PostgresHost.RefusalAsync(w => w.UseDefaults("1.2").UsePostgres(path)),
             StringComparison.Ordinal
         );
         await using var host = await PostgresHost.StartAsync(w =>
@@ -190,6 +190,51 @@ public sealed class SchemaTests
         folder.Delete(recursive: true);
         await using var host = await PostgresHost.StartAsync(Named(database, "shop"));
         Assert.Equal("shop", await SqlDatabase.RunAsync(database, "SELECT name FROM wv_cluster"));
+    }
+
+    [Fact, ExpectsLog(LogId.TrapMet)]
+    public async Task A_host_of_format_1_keeps_its_cluster_with_another_name_and_a_missing_schema()
+    {
+        var schema = SharedServer.NewName();
+        await WriteAsync(PathOf(schema));
+        await FormatTests.MakeFirstFormatAsync(PathOf(schema));
+        var configure = Named(PathOf($"{SharedServer.NewName()},{schema}"), "renamed");
+        await using (var host = await PostgresHost.StartAsync(configure))
+        {
+            Assert.Equal("3", await host.Store("shop").GetTextAsync("tea", Ct));
+        }
+
+        await SqlDatabase.RunAsync(
+            PathOf(schema),
+            "UPDATE wv_cluster SET format = 3, authority = ''"
+        );
+        await using (
+            var later = await PostgresHost.StartAsync(w => configure(w.UseDefaults("1.2")))
+        )
+        {
+            Assert.Equal("3", await later.Store("shop").GetTextAsync("tea", Ct));
+        }
+
+        await WaverlessPostgres.MarkRestoredAsync(PathOf(schema), Ct);
+        Assert.Equal(
+            2L,
+            await SqlDatabase.RunAsync(
+                PathOf(schema),
+                "SELECT count(*) FROM wv_record WHERE key LIKE 'alias/%'"
+            )
+        );
+    }
+
+    [Fact, ExpectsLog(LogId.TrapMet)]
+    public async Task A_role_that_cannot_create_a_missing_schema_uses_the_next()
+    {
+        var (role, schema) = (await SharedServer.NewRoleAsync(), SharedServer.NewName());
+        await SqlDatabase.RunAsync(PathOf(schema), $"CREATE SCHEMA {schema} AUTHORIZATION {role}");
+        var database = $"{PathOf($"{SharedServer.NewName()},{schema}")};Username={role}";
+        await WriteAsync(database);
+
+        await using var host = await PostgresHost.StartAsync(database);
+        Assert.Equal("3", await host.Store("shop").GetTextAsync("tea", Ct));
     }
 
     private static Action<IWaverlessBuilder> Named(string database, string name) =>

@@ -19,7 +19,16 @@ public static class FunctionContextBindingExtensions
     public static bool IsPayloadArgument<T>(this FunctionContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        return !context.IsStrict && (typeof(T) == typeof(string) || !WebPayload.IsAbsent(context));
+        if (context.IsStrict || (typeof(T) != typeof(string) && WebPayload.IsAbsent(context)))
+        {
+            return false;
+        }
+
+        return context.Payload is { Reader: null, Bytes.IsEmpty: true }
+            || !StrictBinding.Prevents(
+                context,
+                "received the payload in place of a missing query parameter"
+            );
     }
 
     /// <summary>
@@ -34,8 +43,19 @@ public static class FunctionContextBindingExtensions
         ArgumentNullException.ThrowIfNull(context);
         var isInQuery = WebPayload.QueryValueOf(context, name) is not null;
         var hasBody = context.Call.Request?.HttpMethod is "POST" or "PUT" or "PATCH";
+        var (strict, lenient) = (!hasBody, isInQuery || !(hasBody || isOptional));
         return WebPayload.IsAbsent(context)
-            && (context.IsStrict ? !hasBody : isInQuery || !(hasBody || isOptional));
+            && (
+                strict == lenient
+                || StrictBinding.Prevents(
+                    context,
+                    hasBody
+                        ? "read an array from the query instead of the body"
+                        : "received a missing array as null"
+                )
+                    ? strict
+                    : lenient
+            );
     }
 
     /// <summary>Returns a value of the request.</summary>

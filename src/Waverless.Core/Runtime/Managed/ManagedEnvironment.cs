@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Waverless.Compatibility;
 
 namespace Waverless.Runtime.Managed;
 
@@ -28,6 +29,8 @@ internal sealed record ManagedEnvironment(
     /// registered service.
     /// </summary>
     public bool HasClients { get; init; }
+
+    public Behaviors Behaviors { get; init; } = new();
 
     /// <summary>Services whose values functions receive from their callers. Null if there are none.</summary>
     public Invocations.CarriedServices? Carried { get; init; }

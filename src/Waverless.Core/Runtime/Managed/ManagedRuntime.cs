@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Compatibility;
 
 namespace Waverless.Runtime.Managed;
 
@@ -40,6 +41,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
             services.GetService<HostJson>() ?? new HostJson()
         )
         {
+            Behaviors = services.GetService<Behaviors>() ?? new(),
             Results = services.GetService<HostResults>() ?? new HostResults(),
             Carried = services.GetService<Invocations.CarriedServices>(),
             HasClients = _knownServices?.IsService(typeof(Invocations.FunctionCaller)) == true,

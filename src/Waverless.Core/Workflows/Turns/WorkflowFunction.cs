@@ -148,13 +148,13 @@ internal static class WorkflowFunction
             return context.Payload.Bytes.ToArray();
         }
 
-        if (context.Payload.Bytes.IsEmpty && isOptional)
+        if (context.Payload.Bytes.IsEmpty && AcceptsMissing())
         {
             return [];
         }
 
         var value = PayloadJson.Read(context, type);
-        if (value is null && !isOptional)
+        if (value is null && !AcceptsMissing())
         {
             throw PayloadJson.InvalidPayload(context, typeof(T), "it is null.");
         }
@@ -167,6 +167,9 @@ internal static class WorkflowFunction
 
         var json = WebPayload.Utf8Of(context).ToArray();
         return json.AsSpan().StartsWith("\uFEFF"u8) ? json[3..] : json;
+
+        bool AcceptsMissing() =>
+            isOptional || !StrictBinding.Prevents(context, "started a workflow without its input");
     }
 
     /// <summary>

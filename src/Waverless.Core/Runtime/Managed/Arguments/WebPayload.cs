@@ -67,7 +67,10 @@ internal static class WebPayload
         value?.GetType() is { } type
         && type != declared.Type
         && declared is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null }
-        && context.IsStrict
+        && StrictBinding.Prevents(
+            context,
+            "returned a subtype with only the members of its base type"
+        )
         && (
             declared.Options.TryGetTypeInfo(type, out var own)
             || context.HostJson?.TryGetTypeInfo(type, out own) == true
@@ -138,6 +141,19 @@ internal static class WebPayload
                 ?? throw Reject(context, "cannot be read; expected a JSON string");
         }
 
+        if (
+            string.IsNullOrEmpty(name)
+            && IsRequest(context)
+            && !(IsJson(context) && text.AsSpan().TrimStart() is ['"', ..])
+        )
+        {
+            StrictBinding.Report(
+                context.Behaviors.Traps,
+                context.Address,
+                "accepted a body that is not a JSON string"
+            );
+        }
+
         return name is not null
             && (IsRequest(context) || context.Query is not null)
             && QueryValueOf(context, name) is { } member
@@ -157,10 +173,10 @@ internal static class WebPayload
     /// Returns the value of a query parameter. Null if the request does not contain the parameter.
     /// </summary>
     public static string? QueryValueOf(FunctionContext context, string name) =>
-        QueryValuesOf(context, name).FirstOrDefault();
+        QueryValuesOf(context, name) is [var first, ..] ? first : null;
 
     /// <summary>Returns all values of a query parameter, in their order.</summary>
-    public static IEnumerable<string> QueryValuesOf(FunctionContext context, string name) =>
+    public static IReadOnlyList<string> QueryValuesOf(FunctionContext context, string name) =>
         (context.Query ?? (IsQuery(context) ? TextOf(context) : null)) is { } query
             ? RequestValues.FindInQuery(query, name, context.IsStrict)
             : Array.Empty<string>();
@@ -168,13 +184,17 @@ internal static class WebPayload
     /// <summary>
     /// Returns whether an HTTP request has no payload to bind to a parameter. An empty payload
     /// always counts as absent. A request without a body uses its query string as the payload. That
-    /// payload also counts as absent if it contains <c>name=value</c> pairs.
+    /// payload also counts as absent if it contains <c>name=value</c> pairs, and is not JSON.
     /// </summary>
     public static bool IsAbsent(FunctionContext context) =>
         IsRequest(context)
         && (
             context.Payload.Bytes.IsEmpty
-            || (IsQuery(context) && context.Payload.Bytes.PositionOf((byte)'=') is not null)
+            || (
+                IsQuery(context)
+                && context.Payload.Bytes.FirstSpan is not [(byte)'[' or (byte)'{' or (byte)'"', ..]
+                && context.Payload.Bytes.PositionOf((byte)'=') is not null
+            )
         );
 
     /// <summary>Returns whether the payload is marked as JSON.</summary>

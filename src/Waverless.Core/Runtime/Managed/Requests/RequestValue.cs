@@ -106,7 +106,11 @@ internal static class RequestValue
         QueryParser<T> parser,
         string text
     ) =>
-        parser(text, out var value) && !(context.IsStrict && HasOtherCase(text, value))
+        parser(text, out var value)
+        && !(
+            HasOtherCase(text, value)
+            && StrictBinding.Prevents(context, "ignored the case of an enum member")
+        )
             ? value
             : throw Unparsable(context, part, name, typeof(T), text);
 
@@ -143,8 +147,16 @@ internal static class RequestValue
                 name
             ),
             RequestPart.Form => Join(context.Form.ValuesOf(name)),
-            _ when context.IsStrict => Join(WebPayload.QueryValuesOf(context, name)),
-            _ => WebPayload.QueryValueOf(context, name),
+            _ => WebPayload.QueryValuesOf(context, name) switch
+            {
+                [] => null,
+                [_, _, ..] all
+                    when StrictBinding.Prevents(
+                        context,
+                        "received only the first value of a query parameter"
+                    ) => Join(all),
+                [var first, ..] => first,
+            },
         };
 
     private static string? Join(IEnumerable<string> values) =>

@@ -98,7 +98,8 @@ internal static class ResponseBinding
                 {
                     not null when IsHostResult(value.GetType()) => context.AnswerResultAsync(value),
                     FunctionResponse response => new(Write(context, response)),
-                    string text when context.IsStrict => new(context.AnswerText(text)),
+                    string text when StrictBinding.Prevents(context, "returned a string as JSON") =>
+                        new(context.AnswerText(text)),
                     _ => new(write(context, value)),
                 };
         }

@@ -57,7 +57,11 @@ internal static class InputRules
         ValidationAttribute[] rules
     )
     {
-        if ((rules.Length == 0 && value is not IValidatableObject) || context.FieldErrors.Count > 0)
+        if (
+            (rules.Length == 0 && value is not IValidatableObject)
+            || context.FieldErrors.Count > 0
+            || !context.ChecksObjects
+        )
         {
             return;
         }
@@ -86,6 +90,9 @@ internal interface IInputErrors
 {
     /// <summary>Fields that are not valid, with the reasons.</summary>
     List<KeyValuePair<string, string>> FieldErrors { get; }
+
+    /// <summary>Whether objects are also checked as a whole.</summary>
+    bool ChecksObjects => true;
 
     /// <summary>Services for validation attributes. Null if there are none.</summary>
     IServiceProvider? Services { get; }
