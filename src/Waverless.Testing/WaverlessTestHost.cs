@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Waverless.Apps;
 using Waverless.Binary;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;
@@ -357,11 +358,18 @@ public sealed class WaverlessTestHost : IAsyncDisposable
             byte[] bytes => Payload.From(bytes),
             ReadOnlyMemory<byte> bytes => Payload.From(bytes),
             Payload given => given,
-            _ => Payload.From(_session.Recorder.Json.Write(function, payload), WebJson.MediaType),
+            _ => Payload.From(
+                _session.Recorder.Json.Write(function, payload, Losses),
+                WebJson.MediaType
+            ),
         };
 
-    private sealed class TestInvoker(WaverlessTestHost host) : IFunctionInvoker
+    private LossPolicy Losses => Services.GetRequiredService<Behaviors>().Losses;
+
+    private sealed class TestInvoker(WaverlessTestHost host) : IFunctionInvoker, IHasLossPolicy
     {
+        public LossPolicy Losses => host.Losses;
+
         public async ValueTask<InvocationResult> InvokeAsync(
             InvocationRequest request,
             CancellationToken ct = default

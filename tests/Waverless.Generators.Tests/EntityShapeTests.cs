@@ -48,6 +48,12 @@ public sealed class EntityShapeTests
         "Migration",
     ];
 
+    private static object Refusing =>
+        typeof(KvEntry)
+            .Assembly.GetType("Waverless.Compatibility.LossPolicy")!
+            .GetProperty("Refuse")!
+            .GetValue(null)!;
+
     [FullRunFact]
     public void Random_types_are_written_and_read_as_by_System_Text_Json()
     {
@@ -178,15 +184,15 @@ public sealed class EntityShapeTests
         JsonSerializer.Serialize(value, JsonSerializerOptions.Web);
 
     private static string Encode(object entity) =>
-        Encoding.UTF8.GetString((byte[])Call(entity.GetType(), "Encode", entity));
+        Encoding.UTF8.GetString((byte[])Call(entity.GetType(), "Encode", entity, Refusing));
 
     private static object Decode(Type type, string json) =>
         Call(type, "Decode", new KvEntry("e_1", Encoding.UTF8.GetBytes(json), 1));
 
-    private static object Call(Type type, string method, object argument)
+    private static object Call(Type type, string method, params object[] arguments)
     {
         var described = typeof(EntityType<>).MakeGenericType(type);
         var instance = type.GetProperties(Any).Single(one => one.PropertyType == described);
-        return described.GetMethod(method, Any)!.Invoke(instance.GetValue(null), [argument])!;
+        return described.GetMethod(method, Any)!.Invoke(instance.GetValue(null), arguments)!;
     }
 }

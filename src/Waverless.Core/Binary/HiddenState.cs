@@ -30,7 +30,11 @@ internal static class HiddenState
             ?.Condition;
 
     /// <summary>Gives a read-only member a setter, if the member has a value of its own.</summary>
-    public static ContractTraits AddSetter(JsonPropertyInfo property)
+    public static ContractTraits AddSetter(
+        JsonPropertyInfo property,
+        Type created,
+        JsonSerializerOptions options
+    )
     {
         var isIgnored =
             property.AttributeProvider is FieldInfo
@@ -49,20 +53,21 @@ internal static class HiddenState
         )
         {
             // The property wraps a private list. Replacing the wrapper would separate the two.
-            property.Set = (owner, value) => Refill(list.GetValue(owner), value);
+            Restore((owner, value) => Refill(list.GetValue(owner), value), list);
             return ContractTraits.HasAddedMembers | ContractTraits.CanLoseState;
         }
 
-        property.Set = property.AttributeProvider switch
+        switch (property.AttributeProvider)
         {
-            FieldInfo field => field.SetValue,
-            PropertyInfo { SetMethod: not null } hidden => hidden.SetValue,
-            PropertyInfo automatic when BackingFieldOf(automatic) is { } field => field.SetValue,
-            _ => null,
-        };
-        if (property.Set is not null)
-        {
-            return ContractTraits.HasAddedMembers;
+            case FieldInfo field:
+                Restore(field.SetValue, field);
+                return ContractTraits.HasAddedMembers;
+            case PropertyInfo { SetMethod: not null } hidden:
+                Restore(hidden.SetValue, null);
+                return ContractTraits.HasAddedMembers;
+            case PropertyInfo automatic when BackingFieldOf(automatic) is { } backing:
+                Restore(backing.SetValue, backing);
+                return ContractTraits.HasAddedMembers | TraitsOfGetter(automatic, backing);
         }
 
         if (property.AttributeProvider is not PropertyInfo view || FieldOf(view) is not { } shown)
@@ -72,27 +77,79 @@ internal static class HiddenState
 
         // Only the name suggests that the property shows this field, so each written value is checked.
         var get = property.Get!;
-        property.Set = (owner, value) =>
-        {
-            var fits = value is null || shown.FieldType.IsInstanceOfType(value);
-            if (fits && (shown.GetValue(owner) is null || !Equals(get(owner), value)))
+        Restore(
+            (owner, value) =>
             {
-                shown.SetValue(owner, value);
-            }
-        };
-        return ContractTraits.HasAddedMembers | ContractTraits.CanLoseState;
+                var fits = value is null || shown.FieldType.IsInstanceOfType(value);
+                if (fits && (shown.GetValue(owner) is null || !Equals(get(owner), value)))
+                {
+                    shown.SetValue(owner, value);
+                }
+            },
+            shown
+        );
+        return ContractTraits.HasAddedMembers
+            | ContractTraits.CanLoseState
+            | TraitsOfGetter(view, shown);
+
+        void Restore(Action<object, object?> set, FieldInfo? state) =>
+            property.Set = property.IsExtensionData
+                ? set
+                : new RestoredMember(property, set, state, options)
+                {
+                    IsConstant = state is not null && ConstantFields.Contains(state, created),
+                }.Set;
     }
+
+    /// <summary>Returns whether values of a type are callbacks, locks or services instead of data.</summary>
+    public static bool IsInfrastructure(Type type) =>
+        type.IsAssignableTo(typeof(Delegate))
+        || type == typeof(IServiceProvider)
+        || type
+            is {
+                IsEnum: false,
+                Namespace: "System.Threading"
+                    or "System.Threading.Tasks"
+                    or "System.Threading.Channels"
+            }
+        || (type.IsInterface && type.Namespace == "Microsoft.Extensions.Logging")
+        || (
+            type.IsAssignableTo(typeof(IDisposable))
+            && ClassesOf(type)
+                .Any(one =>
+                    one.Namespace
+                        is "System.Net.Http"
+                            or "System.Timers"
+                            or "System.Data.Common"
+                            or "Microsoft.EntityFrameworkCore"
+                )
+        );
+
+    /// <summary>Returns whether a subtype is generated at run time, or adds nothing to its base.</summary>
+    public static bool IsProxy(Type actual, Type declared) =>
+        RuntimeFeature.IsDynamicCodeSupported
+        && !declared.IsAbstract
+        && ClassesOf(actual)
+            .TakeWhile(one => one != declared)
+            .All(one =>
+                one.Assembly.IsDynamic
+                || one.GetMembers(Own)
+                    .All(member => member is ConstructorInfo own && ReadLogic.OnlyForwards(own))
+            );
+
+    /// <summary>Returns the instance fields of a type, including private fields of its bases.</summary>
+    public static IEnumerable<FieldInfo> FieldsOf(Type type) =>
+        ClassesOf(type).SelectMany(one => one.GetFields(Own));
 
     /// <summary>Returns false if the properties that are not restored can only be computed.</summary>
     public static bool CanHaveMoreFields(Type type, int restored) =>
-        !RuntimeFeature.IsDynamicCodeSupported
-        || ClassesOf(type).Sum(one => one.GetFields(Own).Length) > restored;
+        !RuntimeFeature.IsDynamicCodeSupported || FieldsOf(type).Count() > restored;
 
     /// <summary>
-    /// Makes a collection class fail to serialize if one of its own members has changed. JSON contains
+    /// Makes a collection class report a loss if one of its own members has changed. JSON contains
     /// only the items.
     /// </summary>
-    public static ContractTraits RejectMembersOfCollection(JsonTypeInfo info)
+    public static ContractTraits CheckMembersOfCollection(JsonTypeInfo info)
     {
         if (info.CreateObject is not { } create || !RuntimeFeature.IsDynamicCodeSupported)
         {
@@ -104,7 +161,10 @@ internal static class HiddenState
             where owner.Namespace?.Split('.')[0] is not ("System" or "Microsoft")
             from member in owner.GetMembers(Own & ~BindingFlags.NonPublic)
             let state = member is PropertyInfo one ? BackingFieldOf(one) : member as FieldInfo
-            where state is not null && !member.IsDefined(typeof(JsonIgnoreAttribute))
+            where
+                state is not null
+                && !IsInfrastructure(state.FieldType)
+                && !member.IsDefined(typeof(JsonIgnoreAttribute))
             select (member.Name, State: state)
         ).ToList();
         if (members.Count == 0)
@@ -119,8 +179,8 @@ internal static class HiddenState
             {
                 if (!Equals(state.GetValue(value), state.GetValue(fresh)))
                 {
-                    throw new NotSupportedException(
-                        $"This {info.Type.Name} cannot be written as JSON, because the JSON of a "
+                    WriteScope.Current?.Omit(
+                        $"This {info.Type.Name} loses state in JSON, because the JSON of a "
                             + $"collection has no place for '{name}'. Use a class that contains the "
                             + "collection. To omit the member, add [JsonIgnore]."
                     );
@@ -132,8 +192,8 @@ internal static class HiddenState
         return ContractTraits.IsChanged;
     }
 
-    /// <summary>Makes a value fail to serialize if its JSON would contain nothing of its content.</summary>
-    public static ContractTraits RejectOpaque(JsonTypeInfo info)
+    /// <summary>Makes a value report a loss if its JSON would contain nothing of its content.</summary>
+    public static ContractTraits CheckOpaque(JsonTypeInfo info)
     {
         var isOpaque =
             info.Type == typeof(StringBuilder)
@@ -151,8 +211,8 @@ internal static class HiddenState
         {
             if (value is not StringBuilder { Length: 0 } && !value.Equals(create()))
             {
-                throw new NotSupportedException(
-                    $"This {info.Type.Name} cannot be written as JSON, because no public member shows its "
+                WriteScope.Current?.Omit(
+                    $"This {info.Type.Name} loses state in JSON, because no public member shows its "
                         + "content. Use another type, or add a converter."
                 );
             }
@@ -161,6 +221,12 @@ internal static class HiddenState
         };
         return ContractTraits.IsChanged;
     }
+
+    /// <summary>A getter that does more than return a changeable field can fill a cache.</summary>
+    private static ContractTraits TraitsOfGetter(PropertyInfo property, FieldInfo field) =>
+        field.IsInitOnly || ReadLogic.OnlyLoads(property)
+            ? ContractTraits.None
+            : ContractTraits.RebuildsState;
 
     private static void Refill(object? target, object? source)
     {
@@ -182,7 +248,7 @@ internal static class HiddenState
         }
     }
 
-    private static FieldInfo? BackingFieldOf(PropertyInfo property) =>
+    public static FieldInfo? BackingFieldOf(PropertyInfo property) =>
         RuntimeFeature.IsDynamicCodeSupported
             ? property.DeclaringType?.GetField($"<{property.Name}>k__BackingField", Own)
             : null;

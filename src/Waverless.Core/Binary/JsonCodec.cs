@@ -1,15 +1,16 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Compatibility;
 
 namespace Waverless.Binary;
 
 /// <summary>
 /// Writes and reads the JSON of one type, for payloads, values of keys and entities. Keeps members that
-/// System.Text.Json skips, and rejects values that would be read differently. Thread-safe.
+/// System.Text.Json skips, and reports values that would be read differently. Thread-safe.
 /// </summary>
 internal sealed class JsonCodec
 {
@@ -18,9 +19,11 @@ internal sealed class JsonCodec
 
     private readonly JsonTypeInfo _declared;
     private readonly bool _isStored;
-    private readonly bool _rejectsSubtypes;
+    private readonly bool _checksSubtypes;
     private readonly bool _canLoseState;
-    private readonly string? _refusal;
+    private readonly bool _rebuildsState;
+    private readonly PartialContracts? _partial;
+    private readonly string? _omittedField;
     private readonly InitDefaults? _defaults;
     private readonly JsonDialect[] _dialects = [];
     private readonly Lazy<JsonTypeInfo?> _base;
@@ -28,7 +31,7 @@ internal sealed class JsonCodec
     private JsonCodec(JsonTypeInfo declared, bool isStored, bool isWhole = false)
     {
         (_declared, Contract, _isStored) = (declared, declared, isStored);
-        _base = new(FindPolymorphicBase, LazyThreadSafetyMode.PublicationOnly);
+        _base = new(() => PolymorphicBase.Find(declared), LazyThreadSafetyMode.PublicationOnly);
         if (isWhole || declared.Options.TypeInfoResolver is null)
         {
             _canLoseState = isWhole && ReadLogic.Exists(declared.Type);
@@ -54,15 +57,15 @@ internal sealed class JsonCodec
                 var all = WholeContract
                     .PartsOf(extended)
                     .Aggregate(
-                        own & ~ContractTraits.RejectsSubtypes,
+                        own & ~ContractTraits.ChecksSubtypes,
                         (traits, part) => traits | whole.TraitsOf(part)
                     );
                 HasAddedMembers = all.HasFlag(ContractTraits.HasAddedMembers);
                 var isChanged =
                     HasAddedMembers
-                    || (all & (ContractTraits.IsChanged | ContractTraits.RejectsSubtypes)) != 0;
+                    || (all & (ContractTraits.IsChanged | ContractTraits.ChecksSubtypes)) != 0;
                 Contract = isChanged ? extended : declared;
-                _rejectsSubtypes = own.HasFlag(ContractTraits.RejectsSubtypes);
+                _checksSubtypes = own.HasFlag(ContractTraits.ChecksSubtypes);
                 _canLoseState =
                     all.HasFlag(ContractTraits.CanLoseState)
                     || (
@@ -70,6 +73,8 @@ internal sealed class JsonCodec
                     );
                 _defaults = InitDefaults.Of(Contract);
                 _dialects = JsonDialect.Of(Contract);
+                _rebuildsState = HasAddedMembers && all.HasFlag(ContractTraits.RebuildsState);
+                _partial = isChanged ? whole.Partial : null;
                 return;
             }
         }
@@ -79,8 +84,8 @@ internal sealed class JsonCodec
         }
 
         (Contract, _canLoseState) = (declared, !isWriteOnly);
-        _refusal = FindOmittedField(declared) is { } field
-            ? $"A {declared.Type.Name} cannot be written as JSON, because '{field}' would be lost: "
+        _omittedField = FindOmittedField(declared) is { } field
+            ? $"A {declared.Type.Name} loses '{field}' in JSON: "
                 + $"{cause}. Make the field a property. To omit it, add [JsonIgnore]."
             : null;
     }
@@ -102,59 +107,86 @@ internal sealed class JsonCodec
         new(type, isStored: true, isWhole);
 
     /// <summary>Serializes a value.</summary>
-    /// <exception cref="NotSupportedException">The JSON would be read as another value.</exception>
-    public static byte[] Write<T>(T value, JsonTypeInfo<T> type) => Cached(type).Write(value);
+    /// <exception cref="NotSupportedException">The policy refuses a loss.</exception>
+    public static byte[] Write<T>(T value, JsonTypeInfo<T> type, LossPolicy losses) =>
+        Cached(type).Write(value, losses);
 
     /// <summary>
     /// Serializes a value for a receiver that may expect a base type. A subtype that a base type declares
     /// with <see cref="JsonDerivedTypeAttribute"/> gets its discriminator.
     /// </summary>
-    /// <exception cref="NotSupportedException">The JSON would be read as another value.</exception>
-    public static byte[] WritePayload<T>(T value, JsonTypeInfo<T> type) =>
-        Cached(type).WritePayload(value, isDeclared: true);
+    /// <exception cref="NotSupportedException">The policy refuses a loss.</exception>
+    public static byte[] WritePayload<T>(T value, JsonTypeInfo<T> type, LossPolicy losses) =>
+        Cached(type).WritePayload(value, isDeclared: true, losses);
 
     /// <summary>Deserializes a value.</summary>
     public static T? Read<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> type) =>
         Cached(type).Read<T>(json);
 
-    /// <inheritdoc cref="WritePayload{T}(T, JsonTypeInfo{T})"/>
+    /// <inheritdoc cref="WritePayload{T}(T, JsonTypeInfo{T}, LossPolicy)"/>
     /// <param name="value">The value.</param>
     /// <param name="isDeclared">False if the codec was chosen by the value's run-time type.</param>
-    public byte[] WritePayload<T>(T value, bool isDeclared) =>
-        _base.Value is { } owner && (!isDeclared || Declares(owner, _declared.Type))
-            ? Of(owner).Write(value)
-            : Write(value);
-
-    /// <inheritdoc cref="Write{T}(T, JsonTypeInfo{T})"/>
-    public byte[] Write<T>(T value)
+    /// <param name="losses">Handles a value that would be read differently.</param>
+    public byte[] WritePayload<T>(T value, bool isDeclared, LossPolicy losses)
     {
-        if (_refusal is not null)
+        if (_base.Value is not { } owner || value is null)
         {
-            throw new NotSupportedException(_refusal);
+            return Write(value, losses);
         }
 
-        if (_rejectsSubtypes && value is not null && value.GetType() != _declared.Type)
+        var unknown = owner.PolymorphismOptions!.UnknownDerivedTypeHandling;
+        if (
+            (!isDeclared || PolymorphicBase.Declares(owner, _declared.Type))
+            && (
+                PolymorphicBase.Declares(owner, value.GetType())
+                || unknown == JsonUnknownDerivedTypeHandling.FallBackToNearestAncestor
+            )
+        )
         {
-            throw WholeContract.UndeclaredSubtype(value.GetType(), _declared.Type);
+            return Of(owner).Write(value, losses);
         }
 
-        var json = Serialize(value);
-        return _canLoseState && FindLostMember(value, json) is { } member
-            ? throw LostMember(_declared.Type, member, "")
-            : json;
+        if (!isDeclared && unknown == JsonUnknownDerivedTypeHandling.FailSerialization)
+        {
+            losses.Report(WholeContract.LossOfSubtype(_declared.Type, owner.Type));
+        }
+
+        return Write(value, losses);
     }
 
-    /// <summary>Returns the error for a value with a member that JSON does not restore.</summary>
+    /// <inheritdoc cref="Write{T}(T, JsonTypeInfo{T}, LossPolicy)"/>
+    public byte[] Write<T>(T value, LossPolicy losses)
+    {
+        losses.Report(_omittedField);
+        if (
+            _checksSubtypes
+            && value is not null
+            && value.GetType() != _declared.Type
+            && losses.IsWatched
+        )
+        {
+            losses.Report(WholeContract.LossOfSubtype(value.GetType(), _declared.Type));
+        }
+
+        // An entity that cannot be read at all fails with every policy.
+        var json = Serialize(value, out var scope);
+        if ((_canLoseState || scope is { HasOmissions: true }) && (_isStored || losses.IsWatched))
+        {
+            Check(value, json, scope, losses);
+        }
+
+        return json;
+    }
+
+    /// <summary>Describes the loss of a member that JSON does not restore.</summary>
     /// <param name="type">Type of the value.</param>
     /// <param name="member">Path of the member.</param>
     /// <param name="fix">Start of a list of further suggestions. Empty if there are none.</param>
-    public static NotSupportedException LostMember(Type type, string member, string fix) =>
-        new(
-            $"This {type.Name} cannot be written as JSON, because '{member}' would have another value "
-                + $"when it is read. To keep the value, {fix}use a type that JSON restores, and give "
-                + "the member a setter or a constructor parameter. Setters and constructors must not "
-                + "change a value that is read. To omit the member, add [JsonIgnore]."
-        );
+    public static string LossOfMember(Type type, string member, string fix) =>
+        $"This {type.Name} loses state in JSON, because '{member}' would have another value "
+        + $"when it is read. To keep the value, {fix}use a type that JSON restores, and give "
+        + "the member a setter or a constructor parameter. Setters and constructors must not "
+        + "change a value that is read. To omit the member, add [JsonIgnore].";
 
     /// <inheritdoc cref="Read{T}(ReadOnlySpan{byte}, JsonTypeInfo{T})"/>
     public T? Read<T>(ReadOnlySpan<byte> json)
@@ -163,12 +195,29 @@ internal sealed class JsonCodec
         T? value;
         try
         {
-            value = Deserialize<T>(json, contract);
+            value =
+                _rebuildsState && TryRebuild(json, out T? rebuilt)
+                    ? rebuilt
+                    : Deserialize<T>(json, contract);
         }
-        catch (Exception failure) when (Contract != _declared && IsUnsupported(failure))
+        catch (JsonException) when (HasForeignDiscriminator(json))
         {
-            // The declared contract skips get-only members, whose types need not be readable.
-            value = Deserialize<T>(json, _declared);
+            var members = JsonNode.Parse(json)!.AsObject();
+            members.RemoveAt(0);
+            value = Deserialize<T>(Encoding.UTF8.GetBytes(members.ToJsonString()), contract);
+        }
+        catch (Exception failure) when (_partial is not null && failure is not OutOfMemoryException)
+        {
+            if (!HasAddedMembers || contract != Contract || !TryReadPartially(json, out value))
+            {
+                if (!IsUnsupported(failure))
+                {
+                    throw;
+                }
+
+                // The declared contract skips get-only members, whose types need not be readable.
+                value = Deserialize<T>(json, _declared);
+            }
         }
 
         if (_defaults is not null && contract == Contract && value?.GetType() == _declared.Type)
@@ -187,7 +236,7 @@ internal sealed class JsonCodec
             : Last<T>.Codec = Of(type);
     }
 
-    private static bool IsUnsupported(Exception failure) =>
+    public static bool IsUnsupported(Exception failure) =>
         failure is NotSupportedException or InvalidOperationException or ArgumentException;
 
     /// <summary>Returns whether a context was generated only for writing, and lists no members.</summary>
@@ -232,83 +281,126 @@ internal sealed class JsonCodec
         }
     }
 
-    private static bool Declares(JsonTypeInfo owner, Type subtype) =>
-        owner.PolymorphismOptions!.DerivedTypes.Any(one =>
-            one.DerivedType == subtype && one.TypeDiscriminator is not null
-        );
-
     private static T? Deserialize<T>(ReadOnlySpan<byte> json, JsonTypeInfo type) =>
         type is JsonTypeInfo<T> exact
             ? JsonSerializer.Deserialize(json, exact)
             : (T?)JsonSerializer.Deserialize(json, type);
 
-    private byte[] Serialize<T>(T value) =>
-        Contract is JsonTypeInfo<T> exact
+    private static byte[] Serialize<T>(T value, JsonTypeInfo type) =>
+        type is JsonTypeInfo<T> exact
             ? JsonSerializer.SerializeToUtf8Bytes(value, exact)
-            : JsonSerializer.SerializeToUtf8Bytes(value, Contract);
+            : JsonSerializer.SerializeToUtf8Bytes(value, type);
 
-    /// <summary>Returns the base type that writes a discriminator. Null if there is none.</summary>
-    [UnconditionalSuppressMessage(
-        "Trimming",
-        "IL2075",
-        Justification = "An interface that has JSON metadata is not trimmed."
-    )]
-    private JsonTypeInfo? FindPolymorphicBase()
+    /// <summary>Writes as many members as possible. Fails only if the declared contract fails.</summary>
+    private byte[] Serialize<T>(T value, out WriteScope? scope)
     {
-        // A receiver of the subtype itself would reject the discriminator, or keep it as extension data.
-        var unmapped = _declared.UnmappedMemberHandling ?? _declared.Options.UnmappedMemberHandling;
-        if (
-            _declared is not { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null }
-            || unmapped == JsonUnmappedMemberHandling.Disallow
-            || _declared.Properties.Any(one => one.IsExtensionData)
-        )
+        scope = null;
+        for (var attempt = 0; _partial is not null && attempt < 2; attempt++)
         {
-            return null;
+            using var current = scope = new WriteScope();
+            try
+            {
+                return Serialize(
+                    value,
+                    attempt == 0 ? Contract : _partial.Writing.GetTypeInfo(Contract.Type)
+                );
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                current.Omit(
+                    $"This {Contract.Type.Name} loses its fields in JSON. {failure.Message}"
+                );
+            }
         }
 
-        var bases = new List<Type>();
-        for (var type = _declared.Type.BaseType; type is not null; type = type.BaseType)
-        {
-            bases.Add(type);
-        }
-
-        var owners = bases
-            .Concat(_declared.Type.GetInterfaces())
-            .Where(type => type.IsDefined(typeof(JsonDerivedTypeAttribute), inherit: false))
-            .Select(type => _declared.Options.TryGetTypeInfo(type, out var owner) ? owner : null)
-            .Where(owner => owner?.PolymorphismOptions is not null)
-            .ToList();
-        return owners.Find(owner => Declares(owner!, _declared.Type))
-            ?? owners.Find(owner => !owner!.Type.IsAbstract);
+        return Serialize(value, _declared);
     }
 
-    private string? FindLostMember<T>(T value, byte[] json)
+    /// <summary>
+    /// Returns whether the type's own code rebuilds all members that the declared contract skips. Restoring
+    /// these members as well could add items twice.
+    /// </summary>
+    private bool TryRebuild<T>(ReadOnlySpan<byte> json, out T? value)
     {
-        byte[] restored;
-        var isRead = false;
+        try
+        {
+            value = Deserialize<T>(json, _declared);
+            return json.SequenceEqual(Serialize(value, _declared))
+                || json.SequenceEqual(Serialize(value, out _));
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            value = default;
+            return false;
+        }
+    }
+
+    private bool TryReadPartially<T>(ReadOnlySpan<byte> json, out T? value)
+    {
+        try
+        {
+            value = Deserialize<T>(json, _partial!.Reading.GetTypeInfo(Contract.Type));
+            return true;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            value = default;
+            return false;
+        }
+    }
+
+    /// <summary>Returns whether a sender has added a discriminator that this type does not use.</summary>
+    private bool HasForeignDiscriminator(ReadOnlySpan<byte> json) =>
+        !_isStored && Contract.PolymorphismOptions is null && json.StartsWith("{\"$type\":"u8);
+
+    private void Check<T>(T value, byte[] json, WriteScope? scope, LossPolicy losses)
+    {
+        var (restored, isRead, ofCopy) = (json, false, default(WriteScope));
         try
         {
             var copy = Read<T>(json);
             isRead = true;
-            restored = Serialize(copy);
+            restored = Serialize(copy, out ofCopy);
         }
         catch (Exception failure)
             when ((isRead || !_isStored) && failure is not OutOfMemoryException)
         {
             // A receiver of the same type gets this error. Other receivers can read the JSON.
             // Writing the copy fails if a context lacks JsonElement for its members of type object.
-            return null;
         }
 
-        return restored.AsSpan().SequenceEqual(json)
-            ? null
-            : FindDifference(
-                JsonNode.Parse(json),
-                JsonNode.Parse(restored),
-                JsonNode.Parse(Serialize(value)),
-                ""
-            )
-                ?.TrimStart('.');
+        if (scope?.FindLoss(ofCopy) is { } loss)
+        {
+            losses.Report(losses == LossPolicy.Refuse ? AddPath(value, loss) : loss);
+        }
+        else if (
+            !restored.AsSpan().SequenceEqual(json)
+            && losses.IsWatched
+            && FindDifference(Parse(json), Parse(restored), Parse(Serialize(value, out _)), "")
+                is { } path
+        )
+        {
+            losses.Report(LossOfMember(_declared.Type, path.TrimStart('.'), ""));
+        }
+
+        JsonNode? Parse(byte[] text) =>
+            JsonNode.Parse(text, null, new() { MaxDepth = Contract.Options.MaxDepth });
+    }
+
+    private string AddPath<T>(T value, string loss)
+    {
+        using var scope = new WriteScope { Refused = loss };
+        try
+        {
+            Serialize(value, Contract);
+            return loss;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return failure.Message.StartsWith(loss, StringComparison.Ordinal)
+                ? failure.Message
+                : loss;
+        }
     }
 
     /// <summary>

@@ -26,7 +26,7 @@ internal sealed class JsonDialect
 
     private readonly byte[][] _own;
     private readonly byte[][] _foreign;
-    private readonly Lazy<JsonTypeInfo> _contract;
+    private readonly Lazy<JsonTypeInfo?> _contract;
 
     private JsonDialect(JsonTypeInfo type, JsonNamingPolicy? policy, List<string> members)
     {
@@ -45,7 +45,15 @@ internal sealed class JsonDialect
         {
             var options = new JsonSerializerOptions(type.Options) { PropertyNamingPolicy = policy };
             options.MakeReadOnly();
-            return options.GetTypeInfo(type.Type);
+            try
+            {
+                return options.GetTypeInfo(type.Type);
+            }
+            catch (InvalidOperationException)
+            {
+                // Another member declares the foreign name, so the receiver's own contract reads it.
+                return null;
+            }
         });
     }
 

@@ -17,12 +17,28 @@ internal static class ReadLogic
     private const string Reason = "Code is inspected only where dynamic code is supported.";
 
     public static bool Exists(Type type) =>
-        RuntimeFeature.IsDynamicCodeSupported
-        && (
-            type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
-                .Any(property => property.SetMethod is { } setter && !OnlyStores(setter))
-            || type.GetConstructors().Any(one => one.GetParameters().Length > 0 && !OnlyStores(one))
+        ExistsInSetters(type)
+        || (
+            RuntimeFeature.IsDynamicCodeSupported
+            && type.GetConstructors().Any(one => one.GetParameters().Length > 0 && !OnlyStores(one))
         );
+
+    public static bool ExistsInSetters(Type type) =>
+        RuntimeFeature.IsDynamicCodeSupported
+        && type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
+            .Any(property => property.SetMethod is { } setter && !OnlyStores(setter));
+
+    /// <summary>Returns whether a constructor passes nothing but its arguments to its base.</summary>
+    public static bool OnlyForwards(ConstructorInfo constructor) =>
+        constructor
+            .GetMethodBody()
+            ?.GetILAsByteArray()
+            ?.FirstOrDefault(code => code > (byte)ILOpCode.Ldarg_s) == (byte)ILOpCode.Call;
+
+    /// <summary>Returns whether a getter only returns a field.</summary>
+    public static bool OnlyLoads(PropertyInfo property) =>
+        property.GetMethod?.GetMethodBody()?.GetILAsByteArray()
+            is [_, (byte)ILOpCode.Ldfld, _, _, _, _, _];
 
     private static bool OnlyStores(MethodBase method, int depth = 0)
     {

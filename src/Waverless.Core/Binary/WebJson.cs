@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.Unicode;
+using Waverless.Compatibility;
 
 namespace Waverless.Binary;
 
@@ -33,10 +34,10 @@ internal static class WebJson
     /// <exception cref="NotSupportedException">The JSON would be read as another value.</exception>
     [RequiresUnreferencedCode(ReflectionWarning)]
     [RequiresDynamicCode(ReflectionWarning)]
-    public static byte[] Write(object? value) =>
+    public static byte[] Write(object? value, LossPolicy losses) =>
         JsonCodec
             .Of(Options.GetTypeInfo(value?.GetType() ?? typeof(object)))
-            .WritePayload(value, isDeclared: false);
+            .WritePayload(value, isDeclared: false, losses);
 
     /// <summary>Reads the response of a function. Text that is not JSON is accepted for strings.</summary>
     /// <exception cref="JsonException">The body is not valid for the type.</exception>

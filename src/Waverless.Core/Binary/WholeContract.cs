@@ -11,7 +11,7 @@ namespace Waverless.Binary;
 
 /// <summary>
 /// Extends the contracts of serializer options, so that they keep fields, tuples and properties without a
-/// public setter, and reject undeclared subtypes. Thread-safe.
+/// public setter, and report undeclared subtypes. Thread-safe.
 /// </summary>
 internal sealed class WholeContract
 {
@@ -49,13 +49,15 @@ internal sealed class WholeContract
 
     public JsonSerializerOptions Options { get; }
 
-    /// <summary>Returns the error for an instance of a subtype that would be read as its base.</summary>
-    public static NotSupportedException UndeclaredSubtype(Type actual, Type declared) =>
-        new(
-            $"An instance of {actual.Name} cannot be written as JSON, because it would be read as "
+    public PartialContracts Partial => field ??= new(this);
+
+    /// <summary>Describes the loss if a subtype is read as its base. Null if nothing is lost.</summary>
+    public static string? LossOfSubtype(Type actual, Type declared) =>
+        actual == declared || HiddenState.IsProxy(actual, declared)
+            ? null
+            : $"An instance of {actual.Name} loses its type in JSON, because it would be read as "
                 + $"{declared.Name}. Add [JsonDerivedType(typeof({actual.Name}), \"{actual.Name}\")] "
-                + $"to {declared.Name}."
-        );
+                + $"to {declared.Name}.";
 
     /// <summary>Returns the contracts of all values that a value of a type can contain.</summary>
     public static IEnumerable<JsonTypeInfo> PartsOf(JsonTypeInfo root)
@@ -91,6 +93,7 @@ internal sealed class WholeContract
                 .Type.GetFields(BindingFlags.Instance | BindingFlags.Public)
                 .Where(field => !field.IsDefined(typeof(JsonIgnoreAttribute)))
                 .Where(field => !field.IsDefined(typeof(JsonIncludeAttribute)))
+                .Where(field => !HiddenState.IsInfrastructure(field.FieldType))
                 .Where(field => !info.Properties.Any(one => Shows(one, field)))
                 .Select(field => $"{info.Type.Name}.{field.Name}")
                 .FirstOrDefault()
@@ -149,8 +152,8 @@ internal sealed class WholeContract
             && (_isStored || !info.Type.IsAbstract)
         )
         {
-            RejectSubtypes(info);
-            traits |= ContractTraits.RejectsSubtypes;
+            CheckSubtypes(info);
+            traits |= ContractTraits.ChecksSubtypes;
         }
 
         var (restored, hasReadOnly) = (0, false);
@@ -163,11 +166,24 @@ internal sealed class WholeContract
                 // JSON that was written without the field must stay readable.
                 property.IsRequired = false;
                 traits |= ContractTraits.HasAddedMembers;
+                if (IsInfrastructure(property))
+                {
+                    (property.Get, property.Set) = (null, null);
+                    continue;
+                }
+
+                if (
+                    property is
+                    { Set: { } set, PropertyType.IsValueType: false, IsExtensionData: false }
+                )
+                {
+                    property.Set = new RestoredMember(property, set, null, Options).Set;
+                }
             }
 
-            if (!IsRestored(property, info))
+            if (!IsRestored(property, info) && !IsInfrastructure(property))
             {
-                traits |= HiddenState.AddSetter(property);
+                traits |= HiddenState.AddSetter(property, info.Type, Options);
             }
 
             if (IsRestored(property, info) && OmitsOtherValue(property, sample))
@@ -180,7 +196,12 @@ internal sealed class WholeContract
             hasReadOnly |= !IsRestored(property, info);
         }
 
-        traits |= HiddenState.RejectOpaque(info);
+        if (info.OnDeserialized is not null || ReadLogic.ExistsInSetters(info.Type))
+        {
+            traits |= ContractTraits.RebuildsState;
+        }
+
+        traits |= HiddenState.CheckOpaque(info);
         return
             (hasReadOnly && HiddenState.CanHaveMoreFields(info.Type, restored))
             || info.Properties.Any(property => IsPopulated(property, info))
@@ -197,7 +218,7 @@ internal sealed class WholeContract
             || info.Type is { IsInterface: true, Name: not "IReadOnlySet`1" }
                 && info.Type.Namespace == typeof(List<>).Namespace;
         return (isKnown ? ContractTraits.None : ContractTraits.MayBeUnreadable)
-            | HiddenState.RejectMembersOfCollection(info);
+            | HiddenState.CheckMembersOfCollection(info);
     }
 
     private static bool CanBeCreated(JsonTypeInfo info) =>
@@ -211,7 +232,10 @@ internal sealed class WholeContract
                 )
         );
 
-    private bool IsAddedField(JsonPropertyInfo property) =>
+    private static bool IsInfrastructure(JsonPropertyInfo property) =>
+        property.CustomConverter is null && HiddenState.IsInfrastructure(property.PropertyType);
+
+    public bool IsAddedField(JsonPropertyInfo property) =>
         !_declared.IncludeFields
         && property.AttributeProvider is FieldInfo field
         && !field.IsDefined(typeof(JsonIncludeAttribute));
@@ -238,14 +262,19 @@ internal sealed class WholeContract
             : sample.Value is not { } fresh || !InitDefaults.IsZero(property.Get!(fresh), type);
     }
 
-    private static void RejectSubtypes(JsonTypeInfo info)
+    private static void CheckSubtypes(JsonTypeInfo info)
     {
         var (declared, next) = (info.Type, info.OnSerializing);
         info.OnSerializing = value =>
         {
-            if (value.GetType() != declared)
+            var actual = value.GetType();
+            if (
+                actual != declared
+                && WriteScope.Current is { } scope
+                && LossOfSubtype(actual, declared) is { } loss
+            )
             {
-                throw UndeclaredSubtype(value.GetType(), declared);
+                scope.Omit(loss, canBeRebuilt: ConstantFields.IsImmutable(actual));
             }
 
             next?.Invoke(value);
@@ -279,12 +308,15 @@ internal enum ContractTraits
     /// <summary>The extended contract reads members that the declared contract skips.</summary>
     HasAddedMembers = 2,
 
-    /// <summary>The extended contract throws for an instance of a subtype.</summary>
-    RejectsSubtypes = 4,
+    /// <summary>The extended contract reports an instance of a subtype.</summary>
+    ChecksSubtypes = 4,
 
     /// <summary>Some values cannot be restored from their JSON.</summary>
     CanLoseState = 8,
 
     /// <summary>System.Text.Json can write the type, but may be unable to create it.</summary>
     MayBeUnreadable = 16,
+
+    /// <summary>Setters, getters or callbacks can compute members that the declared contract skips.</summary>
+    RebuildsState = 32,
 }

@@ -9,6 +9,21 @@ internal sealed record Behaviors
     /// <summary>Reports the traps that <c>Waverless:Defaults</c> would remove.</summary>
     public TrapWarnings Traps { get; init; } = TrapWarnings.None;
 
+    /// <summary>Whether writing a value throws if its JSON would be read as another value.</summary>
+    public bool RefuseLossyValues { get; init; }
+
+    public LossPolicy Losses => RefuseLossyValues ? LossPolicy.Refuse : LossWarnings;
+
+    /// <summary>Accepts lossy values, and reports the first one as a trap.</summary>
+    public LossPolicy LossWarnings =>
+        field ??= new(
+            () => Traps.IsWatched(nameof(RefuseLossyValues)),
+            loss => Traps.Report(nameof(RefuseLossyValues), loss)
+        );
+
+    /// <summary>Whether key triggers receive the parts of a key without unescaping.</summary>
+    public bool KeepKeyPartsEscaped { get; init; }
+
     /// <summary>Default of <c>Waverless:Http:StrictBinding</c>.</summary>
     public bool StrictBinding { get; init; }
 

@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Entities.Json;
 using Waverless.Entities.Keys;
 using Waverless.Entities.Storing;
@@ -151,7 +152,9 @@ public sealed class EntityType<T>
     internal KvKey[] IndexKeysOf(T entity, KvKey key)
     {
         var keys = Indexes.IsEmpty ? [] : new KvKey[Indexes.Length];
-        entity = Indexed.HasConverted ? Codec.Read(Codec.Write(entity))! : entity;
+        entity = Indexed.HasConverted
+            ? Codec.Read(Codec.Write(entity, LossPolicy.Ignore))!
+            : entity;
         for (var index = 0; index < keys.Length; index++)
         {
             keys[index] = Indexes[index].KeyOf(entity, key);
@@ -160,9 +163,9 @@ public sealed class EntityType<T>
         return keys;
     }
 
-    internal byte[] Encode(T entity)
+    internal byte[] Encode(T entity, LossPolicy losses)
     {
-        var json = Codec.Write(entity);
+        var json = Codec.Write(entity, losses);
         return Version == EntityVersion.First ? json : EntityVersion.Add(json, Version);
     }
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Binary;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 
 namespace Waverless.Invocations;
@@ -39,7 +40,7 @@ public static class FunctionInvokerJsonExtensions
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(invoker);
         var address = FunctionAddress.Parse(function);
-        var body = JsonCodec.WritePayload(input, inputType);
+        var body = JsonCodec.WritePayload(input, inputType, LossPolicy.Of(invoker));
         var payload = Payload.From(body, "application/json");
         var result = await invoker.InvokeAsync(new InvocationRequest(address, payload), ct);
         return Read(address, result, outputType);
@@ -70,7 +71,7 @@ public static class FunctionInvokerJsonExtensions
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(invoker);
         var address = FunctionAddress.Parse(function);
-        var payload = Payload.From(WebJson.Write(input), WebJson.MediaType);
+        var payload = Payload.From(WebJson.Write(input, LossPolicy.Of(invoker)), WebJson.MediaType);
         var result = await invoker.InvokeAsync(new InvocationRequest(address, payload), ct);
         var response = Read(address, result, WebJson.TypeOf<TOut>());
         return result.Body.IsEmpty && default(TOut) is not null

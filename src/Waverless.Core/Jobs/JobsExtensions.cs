@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
+using Waverless.Compatibility;
 using Waverless.Kv;
 
 namespace Waverless.Jobs;
@@ -53,7 +54,7 @@ public static class JobsExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(jobs);
-        var payload = JsonCodec.WritePayload(value, type);
+        var payload = JsonCodec.WritePayload(value, type, LossPolicy.Of(jobs));
         return jobs.EnqueueAsync(function, payload, JobOptions.ForJson(options), ct);
     }
 

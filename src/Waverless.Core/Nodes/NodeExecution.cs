@@ -52,6 +52,7 @@ internal sealed class NodeExecution
         var admission = new CallAdmission(Runner, node.Backlog, node.Cascades);
         Invoker = new FunctionInvoker(Finder, admission, node.Readiness, router)
         {
+            Losses = parts.Settings.Behaviors.Losses,
             Activity = parts.Activity,
         };
         var settlement = new EventSettlement(

@@ -35,6 +35,7 @@ internal sealed class NodeWrites
         {
             Jobs = events.Jobs,
             Quotas = events.Quotas,
+            Losses = settings.Behaviors.Losses,
         };
         Jobs = new JobRuns(
             parts.Engine,

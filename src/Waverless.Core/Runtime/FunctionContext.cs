@@ -344,6 +344,7 @@ public sealed class FunctionContext : IInputErrors
     public async ValueTask<CommitResult> CommitAsync(KvBatch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);
+        Behaviors.Losses.Report(batch.Loss);
         _resources.DemandCarriedUnchanged();
         await _gate.WaitAsync(Address);
         try

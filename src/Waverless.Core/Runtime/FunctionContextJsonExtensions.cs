@@ -62,7 +62,10 @@ public static class FunctionContextJsonExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        return context.SetAsync(key, JsonCodec.Write(value, type).AsSpan());
+        return context.SetAsync(
+            key,
+            JsonCodec.Write(value, type, context.Behaviors.Losses).AsSpan()
+        );
     }
 
     /// <inheritdoc cref="SetJsonAsync{T}(FunctionContext, KvKey, T, JsonTypeInfo{T})"/>
@@ -89,7 +92,7 @@ public static class FunctionContextJsonExtensions
         T value,
         JsonTypeInfo<T> type,
         TimeSpan lifetime
-    ) => context.SetAsync(key, JsonCodec.Write(value, type), lifetime);
+    ) => context.SetAsync(key, JsonCodec.Write(value, type, context.Behaviors.Losses), lifetime);
 
     /// <inheritdoc cref="SetJsonAsync{T}(FunctionContext, KvKey, T, JsonTypeInfo{T}, TimeSpan)"/>
     [RequiresUnreferencedCode(ReflectionWarning)]
@@ -126,7 +129,7 @@ public static class FunctionContextJsonExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        var body = JsonCodec.WritePayload(input, inputType);
+        var body = JsonCodec.WritePayload(input, inputType, context.Behaviors.Losses);
         var result = await context.CallAsync(function, Payload.From(body, WebJson.MediaType));
         return CallResponse.Read(context.Address, function, result, outputType);
     }
@@ -161,7 +164,7 @@ public static class FunctionContextJsonExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         var address = FunctionAddress.Parse(function);
-        var body = WebJson.Write(input);
+        var body = WebJson.Write(input, context.Behaviors.Losses);
         var result = await context.CallAsync(address, Payload.From(body, WebJson.MediaType));
         return CallResponse.Read(context.Address, address, result, WebJson.TypeOf<TOut>());
     }

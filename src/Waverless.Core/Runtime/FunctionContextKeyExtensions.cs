@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Text;
 using Waverless.Entities.Keys;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -68,7 +69,11 @@ public static class FunctionContextKeyExtensions
         }
 
         var text =
-            KeyPart.Read(utf8)
+            (
+                context.Behaviors.KeepKeyPartsEscaped
+                    ? Encoding.UTF8.GetString(utf8)
+                    : KeyPart.Read(utf8)
+            )
             ?? throw new InvocationRefusedException(
                 InvocationStatus.BadPayload,
                 $"'{context.Address}' was started by the key '{context.Key}', whose '{placeholder}' "

@@ -88,7 +88,7 @@ public static class FunctionContextMessageExtensions
     ) =>
         context.EnqueueAsync(
             function,
-            JsonCodec.WritePayload(value, type).AsSpan(),
+            JsonCodec.WritePayload(value, type, context.Behaviors.Losses).AsSpan(),
             MessageOptions.ForJson(options)
         );
 

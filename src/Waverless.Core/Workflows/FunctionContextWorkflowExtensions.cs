@@ -38,7 +38,7 @@ public static class FunctionContextWorkflowExtensions
         var id = new WorkflowSender(context.Host, context.Call).AddStart(
             batch,
             function,
-            JsonCodec.WritePayload(input, type),
+            JsonCodec.WritePayload(input, type, context.Behaviors.Losses),
             options
         );
         return StartAsync(context, batch, id);
@@ -95,7 +95,7 @@ public static class FunctionContextWorkflowExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        var json = JsonCodec.WritePayload(data, type);
+        var json = JsonCodec.WritePayload(data, type, context.Behaviors.Losses);
         return CommitAsync(context, WorkflowMessage.Event(function, id, name, json));
     }
 

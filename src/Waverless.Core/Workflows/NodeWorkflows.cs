@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Jobs;
@@ -10,9 +11,12 @@ namespace Waverless.Workflows;
 
 /// <summary>Gives host code access to the workflows of the whole cluster.</summary>
 internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeReadiness ready)
-    : IWorkflows
+    : IWorkflows,
+        IHasLossPolicy
 {
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
+
+    public LossPolicy Losses => commits.Losses;
 
     /// <summary>Limits each wait for the end of a workflow. Null outside of tests.</summary>
     public Func<

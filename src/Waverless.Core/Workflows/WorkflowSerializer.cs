@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 
 namespace Waverless.Workflows;
@@ -14,10 +15,17 @@ namespace Waverless.Workflows;
 /// </param>
 internal readonly record struct WorkflowSerializer(bool IsPlain)
 {
+    /// <summary>Fixed at the start of the run, so that a replay refuses the same values.</summary>
+    public LossPolicy Losses
+    {
+        get => field ?? LossPolicy.Refuse;
+        init;
+    }
+
     public byte[] Write<T>(T value, JsonTypeInfo<T> type) =>
         IsPlain
             ? JsonSerializer.SerializeToUtf8Bytes(value, type)
-            : JsonCodec.WritePayload(value, type);
+            : JsonCodec.WritePayload(value, type, Losses);
 
     /// <summary>Serializes a value by its run-time type.</summary>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
@@ -29,7 +37,7 @@ internal readonly record struct WorkflowSerializer(bool IsPlain)
                 value?.GetType() ?? typeof(object),
                 WebJson.Options
             )
-            : WebJson.Write(value);
+            : WebJson.Write(value, Losses);
 
     public T Read<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> type) =>
         IsPlain ? JsonSerializer.Deserialize(json, type)! : JsonCodec.Read(json, type)!;

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
+using Waverless.Compatibility;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;
@@ -32,7 +33,7 @@ public static class WorkflowsExtensions
         ArgumentNullException.ThrowIfNull(workflows);
         return workflows.StartAsync(
             function,
-            JsonCodec.WritePayload(input, type).AsMemory(),
+            JsonCodec.WritePayload(input, type, LossPolicy.Of(workflows)).AsMemory(),
             options,
             ct
         );
@@ -77,7 +78,7 @@ public static class WorkflowsExtensions
             function,
             id,
             name,
-            JsonCodec.WritePayload(data, type).AsMemory(),
+            JsonCodec.WritePayload(data, type, LossPolicy.Of(workflows)).AsMemory(),
             ct
         );
     }
@@ -115,7 +116,7 @@ public static class WorkflowsExtensions
         ArgumentNullException.ThrowIfNull(workflows);
         return workflows.TryStartAsync(
             function,
-            JsonCodec.WritePayload(input, WebJson.TypeOf<T>()).AsMemory(),
+            JsonCodec.WritePayload(input, WebJson.TypeOf<T>(), LossPolicy.Of(workflows)).AsMemory(),
             options,
             ct
         );

@@ -46,6 +46,12 @@ internal static class BehaviorSettings
             InterruptCancelledSteps = options.Compatibility.InterruptCancelledSteps ?? false,
             CancelOnlyAtWaits = options.Compatibility.CancelOnlyAtWaits ?? false,
             SharedBacklog = options.Compatibility.SharedBacklog ?? false,
+            RefuseLossyValues = Choose(
+                nameof(Behaviors.RefuseLossyValues),
+                options.Compatibility.RefuseLossyValues,
+                isLatest
+            ),
+            KeepKeyPartsEscaped = options.Compatibility.KeepKeyPartsEscaped ?? false,
             StrictBinding = Choose(nameof(Behaviors.StrictBinding), null, isLatest),
             StrictStartup = Choose(
                 nameof(Behaviors.StrictStartup),

@@ -64,4 +64,15 @@ public sealed class WaverlessCompatibilityOptions
     /// </summary>
     /// <value>Default: false.</value>
     public bool? ReadCommittedSql { get; set; }
+
+    /// <summary>
+    /// Whether saving or sending a value throws <see cref="NotSupportedException"/> if its JSON would be read
+    /// as another value.
+    /// </summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? RefuseLossyValues { get; set; }
+
+    /// <summary>Whether key triggers receive the escaped strings of an entity's key, as in 1.0.0.</summary>
+    /// <value>Default: false.</value>
+    public bool? KeepKeyPartsEscaped { get; set; }
 }

@@ -7,6 +7,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
+using Waverless.Compatibility;
 
 namespace Waverless.Scripts.Engine;
 
@@ -49,7 +50,9 @@ internal static class ScriptJson
         }
 
         var codec = CodecOf(type);
-        var json = isSubtype ? codec.WritePayload(value, isDeclared: true) : codec.Write(value);
+        var json = isSubtype
+            ? codec.WritePayload(value, isDeclared: true, LossPolicy.Refuse)
+            : codec.Write(value, LossPolicy.Refuse);
 
         // The serializer writes the replacement character for half of a surrogate pair.
         if (json.AsSpan().IndexOf(@"\uFFFD"u8) >= 0)

@@ -1,6 +1,7 @@
 using System.Collections.ObjectModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.EndToEnd.Guides;
 using Waverless.Entities;
 using Waverless.Kv;
@@ -14,7 +15,8 @@ public sealed class RoundTripTests : IAsyncLifetime
 
     private IKvStore Store => _host.Store("shop");
 
-    public async ValueTask InitializeAsync() => _host = await GuideHost.StartAsync();
+    public async ValueTask InitializeAsync() =>
+        _host = await GuideHost.StartAsync(waverless => waverless.UseDefaults("1.2"));
 
     public ValueTask DisposeAsync() => _host.DisposeAsync();
 

@@ -134,7 +134,9 @@ public sealed partial class PayloadRuleTests
     public async Task A_result_that_no_caller_reads_is_not_refused()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless.AddFunction("a/stack", () => new Stack<int>([1, 2]), f => f.OnMessage())
+            waverless
+                .UseDefaults("1.2")
+                .AddFunction("a/stack", () => new Stack<int>([1, 2]), f => f.OnMessage())
         );
 
         await host.Store("a").EnqueueTextAsync("a/stack", "");
@@ -192,12 +194,14 @@ public sealed partial class PayloadRuleTests
     private static async Task<T?> CopyAsync<T>(T value, JsonTypeInfo<T> type)
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless.AddFunction(
-                "a/echo",
-                (T input, FunctionContext _) => ValueTask.FromResult(input),
-                type,
-                type
-            )
+            waverless
+                .UseDefaults("1.2")
+                .AddFunction(
+                    "a/echo",
+                    (T input, FunctionContext _) => ValueTask.FromResult(input),
+                    type,
+                    type
+                )
         );
         var invoker = host.Services.GetRequiredService<IFunctionInvoker>();
         return await invoker.CallAsync("a/echo", value, type, type);

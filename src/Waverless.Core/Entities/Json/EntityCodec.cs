@@ -1,10 +1,11 @@
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
+using Waverless.Compatibility;
 
 namespace Waverless.Entities.Json;
 
-/// <summary>Writes and reads the JSON of entities. Rejects values that would change.</summary>
+/// <summary>Writes and reads the JSON of entities. Reports values that would change.</summary>
 /// <param name="json">Contract from a JSON context, or from the source generator.</param>
 internal sealed class EntityCodec<T>(JsonTypeInfo<T> json)
     where T : class, IEntity<T>
@@ -15,25 +16,31 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json)
     );
 
     /// <exception cref="NotSupportedException">The JSON would be read as another value.</exception>
-    public byte[] Write(T entity)
+    public byte[] Write(T entity, LossPolicy losses)
     {
-        if (entity.GetType() != typeof(T) && !KeepsSubtype(entity.GetType()))
+        if (entity.GetType() != typeof(T) && losses.IsWatched && !KeepsSubtype(entity.GetType()))
         {
-            throw WholeContract.UndeclaredSubtype(entity.GetType(), typeof(T));
+            losses.Report(WholeContract.LossOfSubtype(entity.GetType(), typeof(T)));
         }
 
-        var bytes = _codec.Write(entity);
-        return
+        var bytes = _codec.Write(entity, losses);
+        if (
             json.Options.TypeInfoResolver is EntityContract { HasUnstoredMembers: true } generated
+            && losses.IsWatched
             && Read(bytes) is { } copy
-            && copy.GetType() == entity.GetType()
             && generated.FindLostMember(entity, copy) is { } member
-            ? throw JsonCodec.LostMember(
-                typeof(T),
-                member,
-                "set Json in [Entity] to a JSON context, "
-            )
-            : bytes;
+        )
+        {
+            losses.Report(
+                JsonCodec.LossOfMember(
+                    typeof(T),
+                    member,
+                    "set Json in [Entity] to a JSON context, "
+                )
+            );
+        }
+
+        return bytes;
     }
 
     public T? Read(ReadOnlySpan<byte> bytes) => _codec.Read<T>(bytes);

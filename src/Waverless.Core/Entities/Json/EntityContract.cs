@@ -152,6 +152,16 @@ public sealed class EntityContract : IJsonTypeInfoResolver
             : ((PropertyInfo)target!).GetMethod!.CreateDelegate<Func<TClass, TValue>>();
         set ??= target switch
         {
+            FieldInfo constant when ConstantFields.Contains(constant, typeof(TClass)) => (
+                owner,
+                value
+            ) =>
+            {
+                if (RestoredMember.IsBlank(constant.GetValue(owner), typeof(TValue)))
+                {
+                    constant.SetValue(owner, value);
+                }
+            },
             FieldInfo field => (owner, value) => field.SetValue(owner, value),
             PropertyInfo { SetMethod: { } setter } => setter.CreateDelegate<
                 Action<TClass, TValue>
@@ -180,7 +190,7 @@ public sealed class EntityContract : IJsonTypeInfoResolver
     }
 
     /// <summary>
-    /// Adds a member that cannot be stored. An entity is rejected if the member would have another
+    /// Adds a member that cannot be stored. Saving reports a loss if the member would have another
     /// value after reading the entity.
     /// </summary>
     /// <typeparam name="TClass">The class that was added last.</typeparam>
@@ -221,19 +231,32 @@ public sealed class EntityContract : IJsonTypeInfoResolver
     {
         foreach (var (owner, name, get) in _unstored)
         {
-            // A value that is computed from the clock also differs from itself.
-            if (
-                owner == entity.GetType()
-                && get(entity) is var value
-                && !AreEqual(value, get(copy))
-                && (value is not (ValueType or string) || Equals(value, get(entity)))
-            )
+            if (owner == copy.GetType() && Differs(get, entity, copy))
             {
                 return name;
             }
         }
 
         return null;
+    }
+
+    private static bool Differs(Func<object, object?> get, object entity, object copy)
+    {
+        var hasValue = false;
+        try
+        {
+            var value = get(entity);
+            hasValue = true;
+
+            // A value that is computed from the clock also differs from itself.
+            return !AreEqual(value, get(copy))
+                && (value is not (ValueType or string) || Equals(value, get(entity)));
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // A getter can throw in some states. If only that of the copy throws, state was lost.
+            return hasValue;
+        }
     }
 
     /// <summary>Writes null or zero if an omitted member would be read as another value.</summary>
@@ -265,6 +288,10 @@ public sealed class EntityContract : IJsonTypeInfoResolver
 
     private static bool AreEqual(object? left, object? right) =>
         Equals(left, right)
+        || (
+            left?.GetType() is { } type
+            && (type == typeof(object) || HiddenState.IsInfrastructure(type))
+        )
         || (
             left is IEnumerable first and not string
             && right is IEnumerable second

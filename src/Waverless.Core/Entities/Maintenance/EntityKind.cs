@@ -141,7 +141,9 @@ internal sealed class EntityKind<T> : EntityKind
                     var number in layout.Spreads(T.Entity.Pattern) ? layout.AllPartitions() : [0]
                 )
                 {
-                    await RunAsync(new IndexBuild<T>(source.Open(layout, number), isMigration));
+                    await RunAsync(
+                        new IndexBuild<T>(source.Open(layout, number), isMigration, source.Losses)
+                    );
                 }
             }
             catch (Exception failure)

@@ -128,7 +128,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
             return;
         }
 
-        var json = T.Entity.Encode(value);
+        var json = T.Entity.Encode(value, source.Losses);
         EntityWrite.Set(_batch, key, json, Lifetime);
         EntityWrite.ReplaceEntries(_batch, old.IndexKeys, indexKeys, json, Lifetime);
     }

@@ -25,7 +25,7 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
 
             // Encode now, because the source may change and return the same instance again.
             var key = T.Entity.KeyOf(entity);
-            var json = T.Entity.Encode(entity);
+            var json = T.Entity.Encode(entity, _entities.Losses);
             _pending.Add(new Pending(key, json, T.Entity.IndexKeysOf(entity, key)));
             _bytes += json.Length;
             count++;

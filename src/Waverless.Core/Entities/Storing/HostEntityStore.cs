@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Entities.Maintenance;
 using Waverless.Kv;
 
@@ -12,6 +13,8 @@ namespace Waverless.Entities.Storing;
 internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IEntitySource
 {
     private static readonly ConditionalWeakTable<IKvStore, EntityCache> Caches = [];
+
+    public LossPolicy Losses => LossPolicy.Of(store);
 
     public string? PartitionKey => null;
 

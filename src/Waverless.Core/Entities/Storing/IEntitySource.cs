@@ -1,10 +1,11 @@
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Kv;
 
 namespace Waverless.Entities.Storing;
 
 /// <summary>Access to the entities in all partitions of an app, from a function or from host code.</summary>
-internal interface IEntitySource
+internal interface IEntitySource : IHasLossPolicy
 {
     /// <summary>Partition key of the invocation. Null for host code and invocations without one.</summary>
     string? PartitionKey { get; }

@@ -1,3 +1,4 @@
+using Waverless.Compatibility;
 using Waverless.Kv;
 
 namespace Waverless.Entities.Storing;
@@ -13,7 +14,8 @@ namespace Waverless.Entities.Storing;
 /// <param name="isMigration">
 /// Whether to start converting entities. A migration that has begun is always continued.
 /// </param>
-internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
+/// <param name="losses">Handles converted entities that would be read differently.</param>
+internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration, LossPolicy losses)
     where T : class, IEntity<T>
 {
     private const int EntitiesPerCommit = 200;
@@ -224,7 +226,7 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
         }
 
         _converted++;
-        var json = T.Entity.Encode(entity);
+        var json = T.Entity.Encode(entity, losses);
         Set(entry.Key, json, entry.DeadlineMs);
         var after = T.Entity.IndexKeysOf(entity, entry.Key);
         var before = isCurrent

@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Primitives;
 using Waverless.Binary;
+using Waverless.Compatibility;
 
 namespace Waverless.Invocations;
 
@@ -18,6 +19,7 @@ public sealed class FunctionInput
     private readonly StringBuilder _query = new();
     private readonly List<KeyValuePair<string, string>> _headers = [];
     private Payload _payload;
+    private Func<LossPolicy, byte[]>? _writeJson;
 
     /// <summary>Adds a route value or a parameter of the query string.</summary>
     /// <typeparam name="T">Type of the value.</typeparam>
@@ -73,8 +75,12 @@ public sealed class FunctionInput
     /// <typeparam name="T">Type of the value.</typeparam>
     /// <param name="value">The value.</param>
     /// <param name="type">Metadata for serializing the value.</param>
-    public FunctionInput Json<T>(T value, JsonTypeInfo<T> type) =>
-        With(Invocations.Payload.From(JsonCodec.WritePayload(value, type), WebJson.MediaType));
+    public FunctionInput Json<T>(T value, JsonTypeInfo<T> type)
+    {
+        ArgumentNullException.ThrowIfNull(type);
+        _writeJson = losses => JsonCodec.WritePayload(value, type, losses);
+        return this;
+    }
 
     /// <summary>Serializes a value as JSON and uses it as the payload.</summary>
     /// <typeparam name="T">Type of the value.</typeparam>
@@ -88,14 +94,19 @@ public sealed class FunctionInput
     public FunctionInput Payload(Payload payload) => With(payload);
 
     /// <summary>Returns the payload of the call, which contains all arguments.</summary>
-    internal Payload ToPayload() =>
-        _query.Length == 0 && _headers.Count == 0
+    internal Payload ToPayload(LossPolicy losses)
+    {
+        var body = _writeJson is null
             ? _payload
-            : RequestInput.ToPayload(_headers, _query.ToString(), _payload);
+            : Invocations.Payload.From(_writeJson(losses), WebJson.MediaType);
+        return _query.Length == 0 && _headers.Count == 0
+            ? body
+            : RequestInput.ToPayload(_headers, _query.ToString(), body);
+    }
 
     private FunctionInput With(in Payload payload)
     {
-        _payload = payload;
+        (_payload, _writeJson) = (payload, null);
         return this;
     }
 

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Kv;
@@ -6,13 +7,17 @@ using Waverless.Kv;
 namespace Waverless.Jobs;
 
 /// <summary>Gives host code access to the jobs of the whole cluster.</summary>
-internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadiness ready) : IJobs
+internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadiness ready)
+    : IJobs,
+        IHasLossPolicy
 {
     /// <summary>Maximum age of a job that may still be in transit from another partition.</summary>
     private static readonly TimeSpan MaxInTransitAge = TimeSpan.FromSeconds(10);
 
     /// <summary>Maximum delay before this node detects that a job on another node has ended.</summary>
     private static readonly TimeSpan MaxPollDelay = TimeSpan.FromMilliseconds(250);
+
+    public LossPolicy Losses => commits.Losses;
 
     public JobQueue Queue { get; } = new(commits);
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
@@ -17,8 +18,10 @@ internal sealed class AppKvStore(
     LockLeases locks,
     BlobStore blobs,
     NodeReadiness ready
-) : IIndexingStore
+) : IIndexingStore, IHasLossPolicy
 {
+    public LossPolicy Losses => commits.Losses;
+
     public string App => app;
 
     /// <summary>The entity types of the app. Null for a store that contains no entities.</summary>
@@ -151,6 +154,7 @@ internal sealed class AppKvStore(
     {
         using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(batch);
+        Losses.Report(batch.Loss);
         return IsOpen ? Commit(batch, ct) : CommitWhenReadyAsync(batch, ct);
     }
 

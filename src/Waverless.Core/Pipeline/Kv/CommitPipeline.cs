@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
@@ -37,6 +38,8 @@ internal sealed class CommitPipeline(
 
     /// <summary>Writes the status of jobs.</summary>
     public required JobRecords Jobs { get; init; }
+
+    public required LossPolicy Losses { get; init; }
 
     public required BacklogQuotas Quotas { get; init; }
 

@@ -80,7 +80,7 @@ public static class FunctionContextJobExtensions
     ) =>
         context.EnqueueJobAsync(
             function,
-            JsonCodec.WritePayload(value, type),
+            JsonCodec.WritePayload(value, type, context.Behaviors.Losses),
             JobOptions.ForJson(options)
         );
 

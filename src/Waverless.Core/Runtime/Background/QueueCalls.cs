@@ -91,7 +91,7 @@ public static class QueueCalls
         ArgumentNullException.ThrowIfNull(caller);
         ArgumentNullException.ThrowIfNull(input);
         caller.EnsureAnonymous(function);
-        var payload = input.ToPayload();
+        var payload = input.ToPayload(caller.Losses);
         return payload.Reader is null
             ? (payload.Bytes.ToArray(), payload.ContentType is { } type && WebPayload.IsJson(type))
             : throw new NotSupportedException(

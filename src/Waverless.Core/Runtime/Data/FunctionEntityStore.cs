@@ -1,6 +1,7 @@
 using System.Buffers;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
@@ -10,6 +11,8 @@ namespace Waverless.Runtime;
 /// <summary>Access to entities from a function.</summary>
 internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySource
 {
+    public LossPolicy Losses => context.Behaviors.Losses;
+
     public string? PartitionKey => context.Call.PartitionKey;
 
     public ValueTask<KvEntry?> GetAsync(KvKey key) => context.GetAsync(key);

@@ -5,6 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Binary;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -36,6 +37,8 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         get => field ?? Scope;
         init;
     }
+
+    internal LossPolicy Losses => Context?.Behaviors.Losses ?? LossPolicy.Of(invoker);
 
     /// <summary>
     /// Creates a caller for host code without a scope, such as a singleton. Its clients can also send
@@ -254,7 +257,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
     {
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(input);
-        var payload = input.ToPayload();
+        var payload = input.ToPayload(Losses);
         return Context is { } context
             ? await context.CallFunctionAsync(function, payload, null, PartitionKey, ct)
             : await invoker.InvokeAsync(
@@ -270,7 +273,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
 }
 
 /// <summary>The invoker of a node.</summary>
-internal interface INodeInvoker : IFunctionInvoker
+internal interface INodeInvoker : IFunctionInvoker, IHasLossPolicy
 {
     CatalogSnapshot Catalog { get; }
 }

@@ -1,3 +1,4 @@
+using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Jobs;
@@ -26,6 +27,12 @@ public sealed class KvBatch
 
     /// <summary>The cascade of the events, if host code commits the batch and waits for them.</summary>
     internal CascadeRef Cascade { get; set; }
+
+    /// <summary>Describes the first value that loses state in JSON. Null if there is none.</summary>
+    internal string? Loss { get; private set; }
+
+    /// <summary>Keeps a loss for the commit, because a batch belongs to no host until then.</summary>
+    internal LossPolicy Losses => field ??= new(() => Loss is null, loss => Loss ??= loss);
 
     /// <summary>Number of conditions, writes, messages and timers.</summary>
     public int Count => Commit.OperationCount + _messages.Count + (Timers?.Count ?? 0);
@@ -387,7 +394,7 @@ public sealed class KvBatch
         Commit.Clear();
         Timers?.Clear();
         _messages.Clear();
-        (IdempotencyKey, FairnessKey, NamedKeys) = (null, null, null);
+        (IdempotencyKey, FairnessKey, NamedKeys, Loss) = (null, null, null, null);
     }
 
     /// <summary>Adds the content of another batch, including its timers and idempotency key.</summary>

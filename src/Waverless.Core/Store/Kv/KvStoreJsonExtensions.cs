@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 
 namespace Waverless.Kv;
@@ -58,7 +59,7 @@ public static class KvStoreJsonExtensions
         T value,
         JsonTypeInfo<T> type,
         CancellationToken ct = default
-    ) => store.SetAsync(key, JsonCodec.Write(value, type), ct);
+    ) => store.SetAsync(key, JsonCodec.Write(value, type, LossPolicy.Of(store)), ct);
 
     /// <inheritdoc
     /// cref="SetJsonAsync{T}(IKvStore, KvKey, T, JsonTypeInfo{T}, CancellationToken)"/>
@@ -88,7 +89,7 @@ public static class KvStoreJsonExtensions
         JsonTypeInfo<T> type,
         TimeSpan lifetime,
         CancellationToken ct = default
-    ) => store.SetAsync(key, JsonCodec.Write(value, type), lifetime, ct);
+    ) => store.SetAsync(key, JsonCodec.Write(value, type, LossPolicy.Of(store)), lifetime, ct);
 
     /// <inheritdoc
     /// cref="SetJsonAsync{T}(IKvStore, KvKey, T, JsonTypeInfo{T}, TimeSpan, CancellationToken)"/>
@@ -111,7 +112,7 @@ public static class KvStoreJsonExtensions
     public static KvBatch SetJson<T>(this KvBatch batch, KvKey key, T value, JsonTypeInfo<T> type)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        return batch.Set(key, JsonCodec.Write(value, type));
+        return batch.Set(key, JsonCodec.Write(value, type, batch.Losses));
     }
 
     /// <inheritdoc cref="SetJson{T}(KvBatch, KvKey, T, JsonTypeInfo{T})"/>
@@ -140,7 +141,7 @@ public static class KvStoreJsonExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(batch);
-        return batch.Set(key, JsonCodec.Write(value, type), lifetime);
+        return batch.Set(key, JsonCodec.Write(value, type, batch.Losses), lifetime);
     }
 
     /// <inheritdoc cref="SetJson{T}(KvBatch, KvKey, T, JsonTypeInfo{T}, TimeSpan)"/>

@@ -79,6 +79,9 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// </summary>
     public const string WholeValues = "/whole";
 
+    /// <summary>Value of <see cref="Name"/> at the start of a run that accepts lossy values.</summary>
+    public const string LossyValues = "/lossy";
+
     /// <summary>Value of <see cref="Name"/> for a retry that does not count as an attempt.</summary>
     public const string Deferral = "/later";
 
@@ -126,8 +129,17 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     public int Bytes => Data.Length + (3 * Name.Length) + (Type?.Length ?? 0) + 24;
 
     /// <summary>Creates the first item of a run.</summary>
-    public static HistoryItem Start(long timeMs, ReadOnlyMemory<byte> input) =>
-        new(HistoryKind.Started, 0, timeMs) { Data = input, Type = WholeValues };
+    public static HistoryItem Start(
+        long timeMs,
+        ReadOnlyMemory<byte> input,
+        bool refusesLoss = true
+    ) =>
+        new(HistoryKind.Started, 0, timeMs)
+        {
+            Data = input,
+            Type = WholeValues,
+            Name = refusesLoss ? "" : LossyValues,
+        };
 
     /// <summary>Creates the final error of a step.</summary>
     public static HistoryItem Failure(long step, long timeMs, string text) =>

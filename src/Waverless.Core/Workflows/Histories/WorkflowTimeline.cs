@@ -110,7 +110,7 @@ internal sealed class WorkflowTimeline
                 HistoryKind.Cancelled or HistoryKind.Abandoned => "cancel",
                 var other => other.ToString().ToLowerInvariant(),
             },
-            Name = item.Name,
+            Name = item.Kind == HistoryKind.Started ? "" : item.Name,
             Child = item.Child,
             StartedAt = Time(item.TimeMs),
             EndedAt = item.IsInstant || !item.IsStep ? Time(item.TimeMs) : null,

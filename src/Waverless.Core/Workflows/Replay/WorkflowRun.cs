@@ -1,3 +1,4 @@
+using Waverless.Compatibility;
 using Waverless.Invocations;
 
 namespace Waverless.Workflows;
@@ -75,6 +76,8 @@ internal sealed class WorkflowRun
 
     /// <summary>Time of the last input in Unix milliseconds.</summary>
     public long NowMs { get; private set; }
+
+    public LossPolicy LossWarnings { get; init; } = LossPolicy.Ignore;
 
     public WorkflowSerializer Serializer { get; private set; }
 
@@ -291,7 +294,11 @@ internal sealed class WorkflowRun
         switch (item.Kind)
         {
             case HistoryKind.Started:
-                Serializer = new(IsPlain: item.Type != HistoryItem.WholeValues);
+                Serializer = new(IsPlain: item.Type != HistoryItem.WholeValues)
+                {
+                    Losses =
+                        item.Name == HistoryItem.LossyValues ? LossWarnings : LossPolicy.Refuse,
+                };
                 _ = RunAsync(item.Data);
                 break;
             case HistoryKind.Raised when Open.FindWaitingStep(item.Name) is { } waiting:

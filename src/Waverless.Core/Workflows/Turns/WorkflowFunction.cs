@@ -139,7 +139,11 @@ internal static class WorkflowFunction
             return
                 text.AsSpan().Trim(" \t\r\n"u8).SequenceEqual("null"u8)
                 && !WebPayload.IsJson(context)
-                ? JsonCodec.Write((T)(object)WebPayload.TextOf(context), type)
+                ? JsonCodec.Write(
+                    (T)(object)WebPayload.TextOf(context),
+                    type,
+                    context.Behaviors.Losses
+                )
                 : text;
         }
 
@@ -162,7 +166,7 @@ internal static class WorkflowFunction
         // The workflow also reads fields and private setters, which a request must not set.
         if (JsonCodec.Of(type).HasAddedMembers)
         {
-            return JsonCodec.Write(value!, type);
+            return JsonCodec.Write(value!, type, context.Behaviors.Losses);
         }
 
         var json = WebPayload.Utf8Of(context).ToArray();

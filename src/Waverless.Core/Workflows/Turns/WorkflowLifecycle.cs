@@ -262,7 +262,10 @@ internal sealed class WorkflowLifecycle(
     private void ContinueAsNew(WorkflowRun run, ReadOnlyMemory<byte> next)
     {
         journal.Records.RemoveAll();
-        journal.Records.AppendWaiting(turn.Cause, HistoryItem.Start(turn.NowMs, next));
+        journal.Records.AppendWaiting(
+            turn.Cause,
+            HistoryItem.Start(turn.NowMs, next, turn.Function.Behaviors.RefuseLossyValues)
+        );
         foreach (var unread in run.Unread)
         {
             journal.Records.AppendWaiting(turn.Cause, unread);

@@ -357,7 +357,14 @@ internal sealed class WorkflowTurn(
             journal.IsStatusOutdated = true;
         }
 
-        inputs.Insert(0, HistoryItem.Start(turn.NowMs, turn.Event.Payload));
+        inputs.Insert(
+            0,
+            HistoryItem.Start(
+                turn.NowMs,
+                turn.Event.Payload,
+                turn.Function.Behaviors.RefuseLossyValues
+            )
+        );
         return true;
     }
 
@@ -374,7 +381,10 @@ internal sealed class WorkflowTurn(
                 journal.Status.LastStep,
                 definition.Code,
                 flow
-            );
+            )
+            {
+                LossWarnings = turn.Function.Behaviors.LossWarnings,
+            };
             loaded = new LoadedWorkflow(journal.Records, run, flow);
         }
 

@@ -32,6 +32,17 @@ internal static class MemberAttributes
         var method = SymbolEqualityComparer.Default.Equals(value, type)
             ? "Converter"
             : "NullableConverter";
+
+        // A computed ratio can be NaN. 5 is AllowReadingFromString | AllowNamedFloatingPointLiterals.
+        var numbers =
+            ArgumentOf(member, "JsonNumberHandling")
+            ?? (
+                value.SpecialType is SpecialType.System_Double or SpecialType.System_Single
+                && member is IFieldSymbol or IPropertySymbol { SetMethod: null }
+                && converterOf(member, value) is null
+                    ? 5
+                    : null
+            );
         string?[] settings =
         [
             ArgumentOf(member, "JsonPropertyName") is string name
@@ -40,7 +51,7 @@ internal static class MemberAttributes
             ArgumentOf(member, "JsonPropertyOrder") is int order
                 ? FormattableString.Invariant($"Order = {order}")
                 : null,
-            ArgumentOf(member, "JsonNumberHandling") is int handling
+            numbers is int handling
                 ? $"NumberHandling = (global::System.Text.Json.Serialization.JsonNumberHandling){handling}"
                 : null,
             member.Json("JsonRequired") is null ? null : "IsRequired = true",

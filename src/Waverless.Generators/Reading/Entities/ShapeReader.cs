@@ -62,7 +62,26 @@ internal sealed class ShapeReader(INamedTypeSymbol entity, Compilation compilati
         foreach (var member in members.Where(member => !IsIgnored(member)))
         {
             var name = MemberAttributes.NameOf(member);
-            if (!ReadMember(type, member, arguments.Contains(member), fields))
+            var isArgument = arguments.Contains(member);
+
+            // A property usually shows the public field or the inherited member with its name.
+            var isShown =
+                !isArgument
+                && names.ContainsKey(name)
+                && member.Json("JsonPropertyName") is null
+                && (
+                    member is IFieldSymbol
+                    || !SymbolEqualityComparer.Default.Equals(member.ContainingType, type)
+                );
+            if (isShown && IsAccessible((member as IPropertySymbol)?.GetMethod ?? member))
+            {
+                _calls.Add(
+                    $".Unstored<{Names.Of(type)}>({Names.Literal(member.Name)}, "
+                        + $"static entity => entity.@{member.Name})"
+                );
+            }
+
+            if (isShown || !ReadMember(type, member, isArgument, fields))
             {
                 continue;
             }
@@ -209,7 +228,10 @@ internal sealed class ShapeReader(INamedTypeSymbol entity, Compilation compilati
                 Error ??= reason + Hint;
             }
             else if (
-                canGet && valueType.TypeKind is not (TypeKind.Pointer or TypeKind.FunctionPointer)
+                canGet
+                && valueType.TypeKind
+                    is not (TypeKind.Pointer or TypeKind.FunctionPointer or TypeKind.Delegate)
+                && valueType.ContainingNamespace?.ToDisplayString() != "System.Threading"
             )
             {
                 Warnings.Add(reason + " and is not stored");

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Runtime;
@@ -22,6 +23,8 @@ internal sealed class FunctionInvoker(
 
     /// <summary>Counts the calls by host code. Null if they are not counted.</summary>
     public NodeActivity? Activity { get; init; }
+
+    public required LossPolicy Losses { get; init; }
 
     public CatalogSnapshot Catalog => finder.Catalog;
 

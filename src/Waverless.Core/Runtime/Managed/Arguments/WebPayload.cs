@@ -41,7 +41,7 @@ internal static class WebPayload
     /// <exception cref="NotSupportedException">The caller would read another value.</exception>
     public static byte[] Write<T>(FunctionContext context, T value, JsonTypeInfo type) =>
         !IsRequest(context) && !IsResponseIgnored(context)
-            ? JsonCodec.Of(type).WritePayload(value, isDeclared: true)
+            ? JsonCodec.Of(type).WritePayload(value, isDeclared: true, context.Behaviors.Losses)
         : type is JsonTypeInfo<T> exact ? JsonSerializer.SerializeToUtf8Bytes(value, exact)
         : JsonSerializer.SerializeToUtf8Bytes(value, type);
 

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
+using Waverless.Compatibility;
 
 namespace Waverless.Kv;
 
@@ -77,7 +78,7 @@ public static class KvStoreMessageExtensions
     ) =>
         store.EnqueueAsync(
             function,
-            JsonCodec.WritePayload(value, type),
+            JsonCodec.WritePayload(value, type, LossPolicy.Of(store)),
             MessageOptions.ForJson(options),
             ct
         );
@@ -116,7 +117,7 @@ public static class KvStoreMessageExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(batch);
-        var payload = JsonCodec.WritePayload(value, type);
+        var payload = JsonCodec.WritePayload(value, type, batch.Losses);
         return batch.Enqueue(function, payload, MessageOptions.ForJson(options));
     }
 

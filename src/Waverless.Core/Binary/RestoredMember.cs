@@ -1,0 +1,132 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Waverless.Binary;
+
+/// <summary>
+/// Sets a member that System.Text.Json does not read. Keeps the value that the constructor has built if the
+/// JSON adds nothing to it, because JSON has no comparers, subtypes, event handlers or shared references.
+/// </summary>
+/// <param name="member">The property or field.</param>
+/// <param name="set">Replaces the value.</param>
+/// <param name="state">Field that holds the value. Null if it is unknown.</param>
+/// <param name="options">Options with which values are compared.</param>
+internal sealed class RestoredMember(
+    JsonPropertyInfo member,
+    Action<object, object?> set,
+    FieldInfo? state,
+    JsonSerializerOptions options
+)
+{
+    private const string Reason =
+        "A collection whose members were trimmed gets the default comparer.";
+
+    private readonly bool _isPlain =
+        member.PropertyType.IsValueType || member.PropertyType == typeof(string);
+
+    /// <summary>Whether the value belongs to the code, and replaces the stored value.</summary>
+    public bool IsConstant { get; init; }
+
+    /// <summary>Returns whether a value is zero, null or empty, as in a member that awaits data.</summary>
+    public static bool IsBlank([NotNullWhen(false)] object? value, Type type) =>
+        InitDefaults.IsZero(value, type)
+        || (value is IEnumerable items && !items.Cast<object?>().Any());
+
+    /// <summary>Returns whether the member is read-only, and the constructor has given it a value.</summary>
+    public bool IsBuilt(object owner) =>
+        state is { IsInitOnly: true } && !IsBlank(state.GetValue(owner), state.FieldType);
+
+    public void Set(object owner, object? value)
+    {
+        if (IsConstant && IsBuilt(owner))
+        {
+            return;
+        }
+
+        try
+        {
+            if (!_isPlain && value is not null && CurrentOf(owner) is { } current)
+            {
+                if (IsReadAs(current, value))
+                {
+                    return;
+                }
+
+                value = WithComparerOf(current, value);
+            }
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // The initial value cannot be inspected, so the stored value replaces it.
+        }
+
+        set(owner, value);
+    }
+
+    private object? CurrentOf(object owner) =>
+        state is null ? member.Get!(owner) : state.GetValue(owner);
+
+    private bool IsReadAs(object current, object stored)
+    {
+        if (
+            member.CustomConverter is not null
+            || (
+                options.ReferenceHandler is { } references
+                && references != ReferenceHandler.IgnoreCycles
+            )
+            || (
+                stored is not JsonElement
+                && IsBlank(current, typeof(object)) != IsBlank(stored, typeof(object))
+            )
+        )
+        {
+            return false;
+        }
+
+        var type = options.GetTypeInfo(member.PropertyType);
+        var own = JsonSerializer.SerializeToUtf8Bytes(current, type);
+        if (stored is JsonElement element)
+        {
+            return JsonElement.DeepEquals(JsonElement.Parse(own), element);
+        }
+
+        // Both values pass through a read, which can change them.
+        return JsonSerializer
+            .SerializeToUtf8Bytes(JsonSerializer.Deserialize(own, type), type)
+            .AsSpan()
+            .SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(stored, type));
+    }
+
+    /// <summary>Copies the items instead of refilling the initial collection, which can be shared.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Reason)]
+    private static object WithComparerOf(object current, object stored)
+    {
+        var type = current.GetType();
+        if (
+            stored is not IEnumerable items
+            || type.GetProperty("Comparer") is not { } property
+            || property.GetValue(current) is not { } comparer
+            || (stored.GetType() == type && comparer.Equals(property.GetValue(stored)))
+        )
+        {
+            return stored;
+        }
+
+        var copy = type.GetConstructors()
+            .FirstOrDefault(one =>
+                one.GetParameters() is [var first, var second]
+                && first.ParameterType.IsInstanceOfType(stored)
+                && second.ParameterType == property.PropertyType
+            )
+            ?.Invoke([stored, comparer]);
+        return
+            copy is IEnumerable kept
+            && kept.Cast<object?>().Count() == items.Cast<object?>().Count()
+            ? copy
+            : stored;
+    }
+}

@@ -1,0 +1,285 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Waverless.Entities;
+using Waverless.Hosting;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Workflows;
+
+namespace Waverless.Testing.Values;
+
+/// <summary>Values that System.Text.Json handles correctly give its result, and keep further state.</summary>
+public sealed class DomainModelTests
+{
+    private static Wallet Wallet => new([new(1, "EUR"), new(2, "USD")], "ann");
+
+    [Fact]
+    public async Task Constants_follow_the_code_instead_of_the_stored_values()
+    {
+        const string Stored = """
+            {"net":10,"gross":11,"unit":7,"rate":0.1,"term":"01:00:00","fee":{"amount":1},
+             "zones":["west"],"limit":1,"factor":1}
+            """;
+        foreach (var type in TypesOf<Tariff>())
+        {
+            var read = await ReadAsync(Stored, type);
+
+            Assert.Equal(Plain(JsonSerializer.Deserialize(Stored, type)), Plain(read));
+            Assert.Equal(1.5, read.Factor);
+        }
+    }
+
+    [Fact]
+    public async Task Get_only_state_gets_its_stored_value_and_keeps_its_comparer()
+    {
+        var stored =
+            $$"""{"title":"b","firstTitle":"a","id":"{{Guid.AllBitsSet}}","year":1999,"edition":7,"""
+            + """ "origin":3,"scores":[2],"words":{"b":2},"tags":["c"]}""".TrimStart();
+        foreach (var type in TypesOf<Draft>())
+        {
+            var read = await ReadAsync(stored, type);
+
+            Assert.Equal(stored, Plain(read));
+            Assert.True(read.Words.ContainsKey("B") && read.Tags.Contains("C"));
+        }
+    }
+
+    [Fact]
+    public Task Invalid_json_of_get_only_state_fails_the_read() =>
+        Assert.ThrowsAsync<JsonException>(() => ReadAsync("""{"tags":5}""", TypesOf<Draft>()[0]));
+
+    [Fact]
+    public Task Members_that_the_constructor_derives_stay_connected() =>
+        SendAsync(
+            Wallet,
+            one =>
+                (
+                    Plain(one),
+                    ReferenceEquals(one.ByCurrency["eur"], one.Notes[0]),
+                    one.Gate.GetType()
+                )
+        );
+
+    [Fact]
+    public Task An_index_that_a_callback_builds_is_not_filled_twice() =>
+        SendAsync(new Glossary { Terms = ["ab"], Lengths = { ["ab"] = 2 } }, Plain);
+
+    [Fact]
+    public Task A_proxy_with_callbacks_and_locks_is_accepted() =>
+        SendAsync<Gadget>(
+            new GadgetProxy { Name = "a" },
+            one => (one.Name, one.Slots.CurrentCount, one.Callback!())
+        );
+
+    [Fact]
+    public Task A_parent_that_the_type_links_again_is_accepted()
+    {
+        var book = new Chapter { Parts = [new(), new()] };
+        book.OnDeserialized();
+        return SendAsync(book, one => one.Parts.Count(part => part.Parent == one));
+    }
+
+    [Theory]
+    [InlineData("parent")]
+    [InlineData("kind")]
+    [InlineData("changes")]
+    [ExpectsLog(LogId.TrapMet)]
+    public async Task A_lossy_member_is_skipped_alone_or_refused_by_the_defaults(string member)
+    {
+        var folder = new Folder { Size = (1, 2), Kind = member == "kind" ? typeof(int) : null };
+        folder.Children.Add(new() { Parent = member == "parent" ? folder : null });
+        if (member == "changes")
+        {
+            folder.Rename();
+        }
+
+        await SendAsync(folder, one => (one.Id, one.Size, one.Children[0].Id), isLossy: true);
+
+        await using var host = await StartAsync<Folder>(isStrict: true);
+        foreach (var send in TypesOf<Folder>().SelectMany(type => ChannelsOf(host, folder, type)))
+        {
+            Assert.Contains(
+                $"'{member}'",
+                (await Assert.ThrowsAsync<NotSupportedException>(send)).Message
+            );
+        }
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.TrapMet)]
+    public async Task Lossy_entities_are_saved_with_one_warning()
+    {
+        using var log = new TrapLog();
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless.Services.AddSingleton<ILoggerProvider>(log)
+        );
+        var (store, gauge, folder) = (host.Store("a"), new Gauge { Id = "a" }, new Folder());
+        gauge.Annotate();
+        folder.Rename();
+
+        await store.SaveAsync(gauge);
+        await store.SaveAsync(new Purse(1, null, new GadgetForm(), folder));
+
+        Assert.Equal(folder.Id, (await store.GetAsync(Purse.KeyOf(1)))!.Folder!.Id);
+        Assert.Contains("'Note'", Assert.Single(log.Lines));
+    }
+
+    [Fact]
+    public async Task Entities_that_lose_nothing_are_accepted_by_the_defaults()
+    {
+        await using var host = await StartAsync<Gadget>(isStrict: true);
+        var store = host.Store("a");
+
+        await store.SaveAsync<Gauge>(new GaugeProxy { Id = "a" });
+        await store.SaveAsync(new Purse(1, Wallet, new GadgetProxy()));
+        await store.SetTextAsync("gauge_b", """{"id":"b","rate":0.1}""");
+
+        Assert.Equal("a", (await store.GetAsync(Gauge.KeyOf("a")))!.Id);
+        Assert.Equal(0.2m, (await store.GetAsync(Gauge.KeyOf("b")))!.Rate);
+        Assert.Equal(Plain(Wallet), Plain((await store.GetAsync(Purse.KeyOf(1)))!.Wallet));
+    }
+
+    [Fact]
+    public async Task A_receiver_that_rejects_unknown_members_accepts_a_discriminator()
+    {
+        await using var host = await StartAsync<Weighed>(isStrict: true);
+
+        Assert.Equal(new(3), await host.Invoke<Weighed>("a/echo", new Parcel(3)));
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.TrapMet)]
+    public async Task An_undeclared_subtype_reaches_a_parameter_of_its_own_type()
+    {
+        await using var host = await StartAsync<Pallet>(isStrict: false);
+
+        Assert.Equal(new(3, 2), await host.Invoke<Pallet>("a/echo", new Pallet(3, 2)));
+    }
+
+    [Theory]
+    [InlineData(null, "a_b")]
+    [InlineData(true, "--a-5Fb")]
+    public async Task An_option_keeps_the_parts_of_a_key_escaped(bool? isKept, string expected)
+    {
+        var seen = new List<string>();
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless
+                .AddFunction("a/changed", (string id) => seen.Add(id), f => f.OnSet("gauge_{id}"))
+                .Services.Configure<WaverlessOptions>(options =>
+                    options.Compatibility.KeepKeyPartsEscaped = isKept
+                )
+        );
+
+        await host.Store("a").SaveAsync(new Gauge { Id = "a_b" });
+        await host.RunUntilIdleAsync();
+
+        Assert.Equal([expected], seen);
+    }
+
+    private static string Plain<T>(T value) =>
+        JsonSerializer.Serialize(value, JsonSerializerOptions.Web);
+
+    private static JsonTypeInfo<T>[] TypesOf<T>() =>
+        [
+            (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T)),
+            (JsonTypeInfo<T>)ModelJson.Default.GetTypeInfo(typeof(T))!,
+        ];
+
+    private static async Task<WaverlessTestHost> StartAsync<T>(bool isStrict) =>
+        await WaverlessTestHost.StartAsync(waverless =>
+            (isStrict ? waverless.UseDefaults("1.2") : waverless)
+                .AddFunction("a/echo", (T value) => value, f => f.Rpc().OnMessage())
+                .AddWorkflow(
+                    "a/flow",
+                    (WorkflowContext flow, T value) => flow.Call<T>("a/echo", value)
+                )
+        );
+
+    private static async Task<T> ReadAsync<T>(string json, JsonTypeInfo<T> type)
+    {
+        await using var host = await WaverlessTestHost.StartAsync(_ => { });
+        await host.Store("a").SetTextAsync("key", json);
+        return (await host.Store("a").GetJsonAsync("key", type))!;
+    }
+
+    private static async Task SendAsync<T>(T value, Func<T, object> show, bool isLossy = false)
+    {
+        await using var host = await StartAsync<T>(isStrict: !isLossy);
+        foreach (var type in TypesOf<T>())
+        {
+            if (!isLossy)
+            {
+                Assert.Equal(
+                    show(JsonSerializer.Deserialize(Plain(value), type)!),
+                    show(await ReadAsync(Plain(value), type))
+                );
+            }
+
+            foreach (var send in ChannelsOf(host, value, type))
+            {
+                Assert.Equal(show(value), show((await send())!));
+            }
+        }
+    }
+
+    private static Func<Task<T?>>[] ChannelsOf<T>(
+        WaverlessTestHost host,
+        T value,
+        JsonTypeInfo<T> type
+    )
+    {
+        var store = host.Store("a");
+        var jobs = host.Services.GetRequiredService<IJobs>();
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+        return
+        [
+            () => host.Invoke<T>("a/echo", value),
+            async () =>
+                await host
+                    .Services.GetRequiredService<IFunctionInvoker>()
+                    .CallAsync("a/echo", value, type, type),
+            async () =>
+            {
+                await store.SetJsonAsync("key", value, type);
+                return await store.GetJsonAsync("key", type);
+            },
+            async () =>
+            {
+                await store.CommitAsync(new KvBatch().SetJson("batch", value, type));
+                return await store.GetJsonAsync("batch", type);
+            },
+            async () =>
+            {
+                await store.EnqueueJsonAsync("a/echo", value, type);
+                await host.RunUntilIdleAsync();
+                return host.Messages[^1].Read<T>();
+            },
+            async () =>
+            {
+                var id = await jobs.EnqueueJsonAsync("a/echo", value, type);
+                return (await jobs.WaitAsync(id))!.Result!.Value.ReadJson(type);
+            },
+            async () =>
+            {
+                var id = await workflows.StartAsync("a/flow", value, type);
+                return (await workflows.WaitAsync("a/flow", id))!.Result!.Value.ReadJson(type);
+            },
+        ];
+    }
+
+    private sealed class TrapLog : TextLog
+    {
+        public List<string> Lines { get; } = [];
+
+        protected override void Hear(LogLevel level, int id, string text, Exception? exception)
+        {
+            if (id == LogId.TrapMet)
+            {
+                Lines.Add(text);
+            }
+        }
+    }
+}
