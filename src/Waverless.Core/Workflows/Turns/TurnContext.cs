@@ -60,6 +60,11 @@ internal sealed class TurnContext
             || (Call.FairnessKey is { } key && Host.Rules.IsPaused(Address, key))
         );
 
+    /// <summary>Whether an earlier process or owner may have begun to handle the message.</summary>
+    public bool IsRecovered =>
+        Host.Source is var (lane, pending)
+        && pending.Position.Revision < lane.Inbox.FirstLiveRevision;
+
     public long NowMs => Now.ToUnixTimeMilliseconds();
 
     public DateTimeOffset Now => Host.Time.GetUtcNow();

@@ -28,6 +28,9 @@ internal sealed class TurnProgress(
 
     public RunningSteps Running { get; } = new();
 
+    /// <summary>Steps that may have taken effect before a crash, and so count as running.</summary>
+    public OpenStep[] Interrupted { get; set; } = [];
+
     /// <summary>Reason of a termination that has arrived. Null if there is none.</summary>
     public ReadOnlyMemory<byte>? Termination { get; set; }
 
@@ -38,7 +41,12 @@ internal sealed class TurnProgress(
     public HistoryItem WithAwaitedSteps(HistoryItem item) =>
         item.Kind == HistoryKind.Cancelled
         && run.CanBeCancelled
-        && string.Join(',', Running.Numbers.Concat(run.Cleanup.FindReady()))
+        && string.Join(
+            ',',
+            Running
+                .Numbers.Concat(Interrupted.Intersect(run.Open.Ready).Select(step => step.Number))
+                .Union(run.Cleanup.FindReady())
+        )
             is { Length: > 0 } steps
             ? item with
             {

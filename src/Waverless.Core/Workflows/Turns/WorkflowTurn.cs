@@ -220,6 +220,18 @@ internal sealed class WorkflowTurn(
         loaded.Context.Turn.IsReplaying = true;
         await progress.RestoreProgressAsync();
         loaded.Context.Turn.IsReplaying = false;
+        if (turn.IsRecovered)
+        {
+            // Most steps with limits were waiting, and must not start after a cancellation.
+            progress.Interrupted =
+            [
+                .. run.Open.Ready.Where(step =>
+                    step.Limits.IsEmpty
+                    && (step.Declaration is null || definition.LimitsOf(step.Declaration) is [])
+                ),
+            ];
+        }
+
         var isPaused = false;
         StepRunner? runner = null;
 
