@@ -22,7 +22,7 @@ public sealed partial class ReleasedRoutesTests
                     .DefaultIfEmpty("ANY")
                     .Select(method => $"{method} {route.RoutePattern.RawText}")
             );
-        await AssertStayAsync("routes.txt", routes);
+        ReleasedList.Verify("routes.txt", routes);
     }
 
     [Fact]
@@ -40,17 +40,7 @@ public sealed partial class ReleasedRoutesTests
                 .Select(parameter => $"{operation.Groups[1].Value} {parameter}".TrimEnd())
                 .Append(operation.Groups[1].Value)
             select line;
-        await AssertStayAsync("operations.txt", operations);
-    }
-
-    private static async Task AssertStayAsync(string file, IEnumerable<string> now)
-    {
-        var released = await File.ReadAllLinesAsync(
-            Path.Combine(AppContext.BaseDirectory, "Contracts", file),
-            TestContext.Current.CancellationToken
-        );
-        Assert.NotEmpty(released);
-        Assert.Empty(released.Except(now));
+        ReleasedList.Verify("operations.txt", operations);
     }
 
     [GeneratedRegex(@"^((?:GET|POST|PUT|DELETE) \S+)(?: \?(\S+))?", RegexOptions.Multiline)]

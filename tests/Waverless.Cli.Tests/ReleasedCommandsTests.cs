@@ -7,18 +7,8 @@ namespace Waverless.Cli;
 /// </summary>
 public sealed class ReleasedCommandsTests
 {
-    private const string Released = "tests/Waverless.Cli.Tests/Contracts/commands.txt";
-
     [Fact]
-    public async Task Released_commands_still_exist()
-    {
-        var released = await File.ReadAllLinesAsync(
-            Repository.PathOf(Released),
-            TestContext.Current.CancellationToken
-        );
-        Assert.NotEmpty(released);
-        Assert.Empty(released.Except(Lines()));
-    }
+    public void Released_commands_still_exist() => ReleasedList.Verify("commands.txt", Lines());
 
     /// <summary>Returns a line for each command, each name of an option, and each argument.</summary>
     private static IEnumerable<string> Lines() =>

@@ -13,9 +13,6 @@ namespace Waverless.Tidy;
 /// <summary>docs/reference/settings.md lists every setting of a host with its key and its default.</summary>
 public sealed partial class SettingsTests
 {
-    /// <summary>List of released settings, which must not be removed.</summary>
-    private const string Released = "Contracts/settings.txt";
-
     private static readonly (string Section, object Options)[] Classes =
     [
         ("Waverless", new WaverlessOptions()),
@@ -63,10 +60,7 @@ public sealed partial class SettingsTests
 
     [Fact]
     public void Released_settings_still_exist() =>
-        Assert.Superset(
-            Repository.Text($"tests/Waverless.Tidy.Tests/{Released}").Split('\n').ToHashSet(),
-            OfCode().Select(setting => setting.Split(" = ")[0]).Append("").ToHashSet()
-        );
+        ReleasedList.Verify("settings.txt", OfCode().Select(setting => setting.Split(" = ")[0]));
 
     private static IEnumerable<string> OfCode() =>
         (
