@@ -60,6 +60,7 @@
     - name: Deploy
       items:
         - { name: "Production checklist", href: guides/production.md }
+        - { name: "Upgrade", href: guides/upgrade.md }
         - { name: "Containers", href: ../deploy/container/README.md }
         - { name: "Kubernetes", href: ../deploy/kubernetes/README.md }
         - { name: "Ansible", href: ../deploy/ansible/README.md }

@@ -14,7 +14,7 @@ namespace Waverless.Crash;
 public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
 {
     private const StringComparison Ordinal = StringComparison.Ordinal;
-    private const int CrashesPerCheck = 5;
+    private const int CrashesPerCheck = 10;
     private const int CountMax = 12;
     private static readonly TimeSpan Enough = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

@@ -39,8 +39,7 @@ public sealed class RepartitionCrashTests : IDisposable
         await using var node = await StartAsync("--partitions=8");
         await node.Child.WaitForLineAsync("The app has 8 partitions");
         var keys = await Eventually.ReadAsync(
-            async () =>
-                (await node.Http.GetStringAsync("/keys?name=desk&partitions=8")).Split('\n'),
+            async () => (await node.Http.GetStringAsync("/keys?name=desk")).Split('\n'),
             found => found.Length >= expected.Count
         );
         Assert.Equal(expected.Order(), keys.Order());

@@ -35,22 +35,13 @@ internal static class Desk
                         .Writes("filed_{tenant}_{}")
             );
 
-    /// <summary>Lists up to 1,000 keys of each partition as lines of the form <c>key=value</c>.</summary>
-    public static async Task<string> ListAsync(IKvStore store, int partitions)
-    {
-        var lines = new List<string>();
-        for (var partition = 0; partition < partitions; partition++)
-        {
-            var page = await store.ScanAsync(KvRange.Prefix(default, 1_000), partition);
-            lines.AddRange(
-                page.Entries.Select(entry =>
-                    $"{entry.Key}={Encoding.UTF8.GetString(entry.Value.Span)}"
-                )
-            );
-        }
-
-        return string.Join('\n', lines);
-    }
+    /// <summary>Lists up to 1,000 keys of an app as lines of the form <c>key=value</c>.</summary>
+    public static async Task<string> ListAsync(IKvStore store) =>
+        string.Join(
+            '\n',
+            from entry in (await store.ScanAsync(KvRange.Prefix(default, 1_000))).Entries
+            select $"{entry.Key}={Encoding.UTF8.GetString(entry.Value.Span)}"
+        );
 
     private static async Task OpenAsync(Ticket ticket, FunctionContext context)
     {

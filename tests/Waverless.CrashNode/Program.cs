@@ -60,8 +60,7 @@ await using var app = builder.Build();
 app.MapWaverless(options => options.LoopbackRole = ManagementRole.Deploy);
 app.MapGet(
     "/keys",
-    (string name, int partitions = 1) =>
-        Desk.ListAsync(app.Services.GetRequiredKeyedService<IKvStore>(name), partitions)
+    (string name) => Desk.ListAsync(app.Services.GetRequiredKeyedService<IKvStore>(name))
 );
 app.MapPost("/remove", (string name, IApps apps) => apps.RemoveAsync(name, AppDataPolicy.Delete));
 app.MapPost(
