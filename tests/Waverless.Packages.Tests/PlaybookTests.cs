@@ -6,10 +6,6 @@ public sealed class PlaybookTests(Templates templates) : IClassFixture<Templates
     [DeepRunFact]
     public async Task Hosts_are_installed_updated_without_a_failed_request_and_removed()
     {
-        Assert.SkipWhen(
-            Environment.GetEnvironmentVariable("WAVERLESS_TEST_PLAYBOOKS") is null,
-            "Runs only with WAVERLESS_TEST_PLAYBOOKS=1, as in .ci/deep."
-        );
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "Namespaces need root.");
         Assert.SkipWhen(
             PostgresServer.MissingReason is not null,

@@ -43,7 +43,8 @@ internal static class SimSeeds
                     throw new InvalidOperationException(
                         $"""
                         Seed {seed} failed: {failure.Message}
-                        To repeat it: {TestSeed.Variable}={seed} {Count}=1 dotnet test \
+                        To repeat it: WAVERLESS_TEST_FULL={FullRun.Level} \
+                          {TestSeed.Variable}={seed} {Count}=1 dotnet test \
                           --project tests/Waverless.Core.Tests -- --filter-method '*{test}'
                         """,
                         failure

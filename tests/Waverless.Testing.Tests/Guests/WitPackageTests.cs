@@ -12,7 +12,7 @@ public sealed class WitPackageTests : GuestContract
 
     protected override async Task<GuestNode> StartAsync(string settings = "")
     {
-        Assert.SkipUnless(FullRun.IsSelected, FullRun.Only);
+        Assert.SkipUnless(DeepRun.IsSelected, DeepRun.Only);
         return await GuestNode.StartAsync(await (_component ??= BuildAsync()), _ => settings);
     }
 
