@@ -5,7 +5,7 @@ namespace Waverless.ClusterProcesses;
 [ExpectsLog(Faults.Functions | Faults.Store, LogId.DeploymentFailed)]
 public sealed class BadNetworkTests
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Links_that_drop_all_packets_in_one_or_both_directions_lose_no_work()
     {
         await using var network = await CreateAsync();
@@ -28,11 +28,7 @@ public sealed class BadNetworkTests
         );
     }
 
-    [Theory(
-        Skip = FullRun.Only,
-        SkipType = typeof(FullRun),
-        SkipUnless = nameof(FullRun.IsSelected)
-    )]
+    [DeepRunTheory]
     [InlineData("narrow links", "tbf rate 4mbit burst 32kb latency 200ms")]
     [InlineData("slow links that lose", "netem delay 40ms 20ms loss 2%")]
     [InlineData("all of it", "netem delay 20ms 10ms loss 1% rate 10mbit")]

@@ -64,7 +64,7 @@ public abstract class ClusterLoadContract
         await book.CheckAsync(cluster);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_node_joins_by_token_and_leaves_again_under_load_and_no_request_fails()
     {
         await using var cluster = await StartAsync(nodes: 3, ProcessCluster.Patient);

@@ -17,7 +17,7 @@ public sealed class PostgresLimitTests(ITestOutputHelper output)
     private readonly ConcurrentQueue<Request> _requests = new();
     private readonly Stopwatch _clock = Stopwatch.StartNew();
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Killed_hosts_exceed_no_limit_and_apply_each_effect_once()
     {
         DisposableHosts.Demand();

@@ -30,7 +30,7 @@ public sealed class ProcessOverloadTests(ITestOutputHelper output)
     private readonly WorkshopBook _book = new();
     private readonly List<Tally> _tallies = [];
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task An_overloaded_cluster_rejects_excess_requests_and_then_recovers()
     {
         await using var cluster = await ProcessCluster.StartAsync(

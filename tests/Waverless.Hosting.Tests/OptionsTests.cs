@@ -11,6 +11,9 @@ namespace Waverless.Hosting;
 public sealed class OptionsTests
 {
     [Theory]
+    [InlineData("Defaults", "1.3", "expected '1.2'")]
+    [InlineData("Defaults", "latest", "expected '1.2'")]
+    [InlineData("Compatibility:StrictStartp", "true", "expected StrictStartup")]
     [InlineData("AttemptsMax", "0", "expected 1 to 100")]
     [InlineData("AttemptsMax", "101", "expected 1 to 100")]
     [InlineData("BacklogMax", "0", "expected 1 or more")]

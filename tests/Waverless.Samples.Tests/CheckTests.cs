@@ -24,7 +24,7 @@ public sealed class CheckTests
     public async Task The_cluster_sample_passes_its_worker_failure_join_and_leave_steps()
     {
         // With one worker, the sample skips the frozen worker, which TcpClusterTests covers.
-        var workers = FullRun.Choose(1, 3);
+        var workers = DeepRun.Choose(1, 3);
         var output = await CheckAsync("Cluster", "--workers", $"{workers}");
 
         Assert.Contains("spec: [meta, master]", output);
@@ -39,7 +39,7 @@ public sealed class CheckTests
         Assert.Contains("All 8 steps passed.", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Cluster_with_PostgreSQL_loses_and_duplicates_nothing_when_hosts_are_killed()
     {
         await using var child = ChildProcess.Start(
@@ -47,7 +47,7 @@ public sealed class CheckTests
             "--postgres",
             "--check",
             "--kills",
-            $"{FullRun.Choose(1, 3)}"
+            "3"
         );
         var exitCode = await child.WaitForExitAsync(TimeSpan.FromMinutes(10));
         Assert.SkipWhen(exitCode == 2, child.Output);
@@ -211,7 +211,7 @@ public sealed class CheckTests
         Assert.SkipUnless(hasJava, "There is no 'java' in PATH.");
         var output = await CheckAsync(
             "BookStore",
-            FullRun.IsSelected ? [] : ["--buyers", "24", "--orders", "2"]
+            DeepRun.IsSelected ? [] : ["--buyers", "24", "--orders", "2"]
         );
 
         Assert.Contains("Every book and all money is accounted for.", output);

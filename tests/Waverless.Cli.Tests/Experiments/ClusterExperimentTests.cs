@@ -29,7 +29,7 @@ public sealed class ClusterExperimentTests : IDisposable
         Folder = Directory.CreateTempSubdirectory("waverless-experiments-").FullName,
     };
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_table_has_a_row_for_each_scheduler_and_no_call_fails()
     {
         var response = await RunAsync("--only notes --only cluster --network relay --out all.json");
@@ -57,7 +57,7 @@ public sealed class ClusterExperimentTests : IDisposable
     }
 
     /// <summary>Uses no delay, because many kernels have tbf but not netem.</summary>
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Nodes_in_network_namespaces_send_their_calls_through_tc()
     {
         var response = await RunAsync(
@@ -74,7 +74,7 @@ public sealed class ClusterExperimentTests : IDisposable
         AssertHashMovesTheTexts(runs);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Running_nodes_use_the_scheduler_that_was_selected_last()
     {
         var ct = TestContext.Current.CancellationToken;
@@ -102,7 +102,7 @@ public sealed class ClusterExperimentTests : IDisposable
         }
     }
 
-    [Theory]
+    [DeepRunTheory]
     [InlineData("--scheduler fastest", "expected one of adaptive, hash,")]
     [InlineData("--bandwidth 100", "such as 100mbit")]
     [InlineData("--bandwidth 0.5mbit", "from 1mbit to 10gbit")]
@@ -121,7 +121,7 @@ public sealed class ClusterExperimentTests : IDisposable
             StringComparison.Ordinal
         );
 
-    [Theory]
+    [DeepRunTheory]
     [InlineData("1mbit", 1_000_000)]
     [InlineData("2.5Mbit", 2_500_000)]
     [InlineData("10gbit", 10_000_000_000)]

@@ -15,7 +15,7 @@ public sealed partial class ExperimentsPageTests(ToolNode node) : IClassFixture<
             .Replace("\"GET\"", "\"POST\"", StringComparison.Ordinal)
     );
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_load_tests_run_with_shorter_times()
     {
         var profile = Time()

@@ -25,7 +25,7 @@ public sealed class CrashTests : IDisposable
     private static int Rounds =>
         Environment.GetEnvironmentVariable("WAVERLESS_CRASH_ROUNDS") is { Length: > 0 } rounds
             ? int.Parse(rounds, CultureInfo.InvariantCulture)
-            : 2;
+            : DeepRun.Choose(1, 2);
 
     public void Dispose()
     {

@@ -19,7 +19,7 @@ public sealed class BalancingTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Partitions_whose_functions_wait_move_to_an_idle_host_and_fail_no_call()
     {
         var database = SharedServer.NewSchema();

@@ -1,0 +1,64 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Compatibility;
+
+namespace Waverless.Hosting;
+
+/// <summary>How <c>Waverless:Defaults</c> and the compatibility options become behaviors.</summary>
+public sealed class DefaultsTests
+{
+    public static TheoryData<string> Options =>
+        [.. typeof(WaverlessCompatibilityOptions).GetProperties().Select(one => one.Name)];
+
+    [Fact]
+    public void Code_and_configuration_select_the_same_behaviors()
+    {
+        using var inCode = Build([], waverless => waverless.UseDefaults("1.2"));
+        using var configured = Build(["Defaults=1.2"]);
+        using var released = Build([]);
+
+        Assert.Equal(BehaviorsOf(inCode), BehaviorsOf(configured));
+        Assert.True(BehaviorsOf(inCode).StrictBinding);
+        Assert.Equal(new(), BehaviorsOf(released) with { Traps = TrapWarnings.None });
+    }
+
+    [Theory]
+    [MemberData(nameof(Options))]
+    public void An_option_overrides_the_defaults(string option)
+    {
+        using var on = Build([$"Compatibility:{option}=true"]);
+        using var off = Build(["Defaults=1.2", $"Compatibility:{option}=false"]);
+        var behavior = typeof(Behaviors).GetProperty(option)!;
+
+        Assert.Equal(true, behavior.GetValue(BehaviorsOf(on)));
+        Assert.Equal(false, behavior.GetValue(BehaviorsOf(off)));
+    }
+
+    [Theory]
+    [InlineData("Defaults=", 1)]
+    [InlineData("Defaults=1.2", 0)]
+    [InlineData("Compatibility:StrictStartup=false", 0)]
+    public void A_trap_is_logged_once_and_only_without_a_setting(string setting, int warnings)
+    {
+        using var services = Build([setting]);
+        var traps = BehaviorsOf(services).Traps;
+
+        traps.Report(nameof(Behaviors.StrictStartup), "First.");
+        traps.Report(nameof(Behaviors.StrictStartup), "Second.");
+
+        Assert.Equal(warnings, services.GetFakeLogCollector().Count);
+    }
+
+    private static Behaviors BehaviorsOf(ServiceProvider services) =>
+        services.GetRequiredService<Behaviors>();
+
+    private static ServiceProvider Build(
+        string[] settings,
+        Action<IWaverlessBuilder>? configure = null
+    ) =>
+        new ServiceCollection()
+            .AddFakeLogging()
+            .AddWaverless(new ConfigurationBuilder().AddCommandLine(settings).Build())
+            .AddWaverless(configure)
+            .BuildServiceProvider();
+}
