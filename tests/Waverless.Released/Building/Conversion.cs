@@ -1,0 +1,191 @@
+using System.Text.RegularExpressions;
+using System.Xml.Linq;
+
+namespace Waverless.Released.Building;
+
+/// <summary>Turns the samples and tests of a released commit into programs that use packages.</summary>
+internal sealed partial class Conversion(string root, Release release)
+{
+    private const string AssemblyPrefix = "Released.";
+
+    private const string Sdk = "Waverless.Functions";
+
+    private readonly HashSet<string> _packages = [.. Feed.Libraries(root).Select(Name)];
+
+    // The assemblies to which a library has made its internals visible.
+    private readonly HashSet<string> _friends =
+    [
+        .. Feed.Libraries(root)
+            .SelectMany(file =>
+                Items(XElement.Load(file), "InternalsVisibleTo").Append($"{Name(file)}.Tests")
+            ),
+    ];
+
+    /// <summary>Converts the files, and returns a line for each project that is left out.</summary>
+    public List<string> Run()
+    {
+        var leftOut = new List<string>();
+        foreach (var file in Repository.Files(root, "*.csproj", "tests"))
+        {
+            if (ReasonToLeaveOut(Name(file), XElement.Load(file)) is { } reason)
+            {
+                leftOut.Add($"{Name(file)} {reason}");
+                File.Delete(file);
+            }
+        }
+
+        foreach (var file in Repository.Files(root, "*.csproj", "tests", "samples"))
+        {
+            ConvertProject(file);
+        }
+
+        foreach (var file in Repository.Files(root, "*.cs", "tests", "samples"))
+        {
+            File.WriteAllText(
+                file,
+                ConvertCode(Path.GetRelativePath(root, file), File.ReadAllText(file))
+            );
+        }
+
+        AddUpdatedHost();
+        return leftOut;
+    }
+
+    private static string Name(string project) => Path.GetFileNameWithoutExtension(project);
+
+    private static IEnumerable<string> Items(XElement project, string type) =>
+        project.Descendants(type).Attributes("Include").Select(include => include.Value);
+
+    private static XElement Package(string name, string version = "$(WaverlessVersion)") =>
+        new(
+            "PackageReference",
+            new XAttribute("Include", name),
+            new XAttribute("VersionOverride", $"[{version}]")
+        );
+
+    private static bool IsTestProgram(XElement project) =>
+        project.Descendants("OutputType").Any(type => type.Value == "Exe");
+
+    private static string ConvertCode(string file, string code)
+    {
+        // A quick run would skip most samples and some examples.
+        if (
+            file.Contains(".Samples.Tests/", StringComparison.Ordinal)
+            || file.Contains("/Guides/", StringComparison.Ordinal)
+        )
+        {
+            code = code.Replace("[FullRun", "[", StringComparison.Ordinal);
+        }
+
+        // A host without Waverless:Defaults may log warnings that the released log checks do not expect.
+        const string IsOwn = "var isOwn = category.";
+        return RowWithRemoteAddress()
+            .Replace(code, "")
+            .Replace(
+                IsOwn,
+                """var isOwn = category != "Waverless.Defaults" && category.""",
+                StringComparison.Ordinal
+            );
+    }
+
+    // If the tested check were broken, such a row would connect to another machine.
+    [GeneratedRegex("""\[InlineData\("https?://(?!127\.|0\.)\d+\.\d+\.\d+\.\d+[^"]*"\)\]""")]
+    private static partial Regex RowWithRemoteAddress();
+
+    private string? ReasonToLeaveOut(string name, XElement project)
+    {
+        var references = project
+            .Descendants("ProjectReference")
+            .Where(item => item.Attribute("OutputItemType") is null)
+            .Attributes("Include")
+            .Select(include => include.Value)
+            .ToList();
+        var tool = references.Find(path =>
+            path.Contains("/src/", StringComparison.Ordinal) && !_packages.Contains(Name(path))
+        );
+        var names = references.ConvertAll(Name);
+        return name switch
+        {
+            "Waverless.Samples.Tests" => null,
+            "Waverless.Tidy.Tests" => "checks the repository",
+            _ when tool is not null => $"references {Name(tool)}, which is not a library",
+            _ when Items(project, "PackageReference").Contains("Microsoft.Playwright") =>
+                "needs a browser",
+            _ when IsTestProgram(project) && names is not [Sdk] => "is a node for fault injection",
+            _ when names.Contains("Waverless.SampleProcesses") =>
+                "needs a node for fault injection",
+            _ => null,
+        };
+    }
+
+    private void ConvertProject(string file)
+    {
+        var folder = Path.GetDirectoryName(file)!;
+        var project = XElement.Load(file);
+        var isTest = Path.GetDirectoryName(folder) == Path.Combine(root, "tests");
+
+        // The function process of the tests uses the SDK's internals, so it keeps the released SDK.
+        var isPinned = isTest && IsTestProgram(project);
+        var packages = new SortedSet<string>(StringComparer.Ordinal);
+        foreach (var item in project.Descendants("ProjectReference").ToList())
+        {
+            var path = item.Attribute("Include")!.Value;
+            var name = Name(path) == "Waverless.Generators" ? "Waverless.Hosting" : Name(path);
+            if (_packages.Contains(name))
+            {
+                packages.Add(name);
+                item.Remove();
+            }
+            else if (name != "*" && !File.Exists(Path.Combine(folder, path)))
+            {
+                item.Remove();
+            }
+        }
+
+        project.Add(
+            new XElement(
+                "ItemGroup",
+                packages.Select(name =>
+                    isPinned ? Package(name, release.PackageVersion) : Package(name)
+                )
+            )
+        );
+        if (isTest && !isPinned && _friends.Contains(Name(file)))
+        {
+            // With another name, the assembly loses its access. Removing members leaves unused fields.
+            project.Add(
+                new XElement(
+                    "PropertyGroup",
+                    new XElement("AssemblyName", AssemblyPrefix + Name(file)),
+                    new XElement("UsesInternals", true),
+                    new XElement("TreatWarningsAsErrors", false)
+                )
+            );
+        }
+
+        project.Save(file);
+        File.Delete(Path.Combine(folder, "packages.lock.json"));
+    }
+
+    private void AddUpdatedHost()
+    {
+        const string Postgres = "Waverless.Storage.Postgres";
+        var isVersion1 = _packages.Contains(Postgres);
+        var folder = Directory.CreateDirectory(
+            Path.Combine(root, "tests", ProgramTree.UpdatedHost)
+        );
+        new XElement(
+            "Project",
+            new XAttribute("Sdk", "Microsoft.NET.Sdk.Web"),
+            new XElement(
+                "PropertyGroup",
+                isVersion1 ? new XElement("DefineConstants", "SINCE_1_0") : null
+            ),
+            new XElement(
+                "ItemGroup",
+                Package("Waverless.AspNetCore"),
+                isVersion1 ? Package(Postgres) : null
+            )
+        ).Save(Path.Combine(folder.FullName, $"{folder.Name}.csproj"));
+    }
+}

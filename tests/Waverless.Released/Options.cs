@@ -1,0 +1,78 @@
+using System.Globalization;
+
+namespace Waverless.Released;
+
+/// <summary>A released commit.</summary>
+internal sealed record Release(string Name, string Commit)
+{
+    public static IReadOnlyList<Release> All { get; } =
+    [new("1.1.0", "dad11712"), new("1.0.0", "d34db605"), new("6924a7f", "6924a7f")];
+
+    /// <summary>The version of the release's packages in the local feed.</summary>
+    public string PackageVersion => $"0.0.1-r{Commit}";
+}
+
+/// <summary>A build of the released programs.</summary>
+internal enum Form
+{
+    /// <summary>Compiled and run with the packages of the release.</summary>
+    Original,
+
+    /// <summary>Compiled with the packages of the release, and run with today's.</summary>
+    Binary,
+
+    /// <summary>Compiled and run with today's packages.</summary>
+    Source,
+}
+
+internal sealed record Options
+{
+    public IReadOnlyList<Release> Releases { get; private init; } = Release.All;
+
+    public IReadOnlyList<Form> Forms { get; private init; } = [Form.Binary, Form.Source];
+
+    /// <summary>Names such as "Hosting", or "update". Empty selects all.</summary>
+    public IReadOnlyList<string> Projects { get; private init; } = [];
+
+    /// <summary>Pattern for the full names of test methods. Null selects all.</summary>
+    public string? Method { get; private init; }
+
+    public int Jobs { get; private init; } = Release.All.Count;
+
+    public string Cache { get; private init; } =
+        Path.GetFullPath(
+            Environment.GetEnvironmentVariable("WAVERLESS_RELEASED_CACHE")
+                ?? Path.Combine(Repository.Root, "artifacts", "released")
+        );
+
+    public static Options Parse(string[] arguments) =>
+        arguments.Chunk(2).Aggregate(new Options(), (options, pair) => options.With(pair));
+
+    public bool Includes(string project) => Projects.Count == 0 || Projects.Contains(project);
+
+    private static Release Find(string name) =>
+        Release.All.FirstOrDefault(release => release.Name == name)
+        ?? throw new CheckException(
+            $"'{name}' is not a release. Use {string.Join(", ", Release.All.Select(r => r.Name))}."
+        );
+
+    private Options With(string[] option) =>
+        option switch
+        {
+            ["--release", var names] => this with { Releases = [.. names.Split(',').Select(Find)] },
+            ["--form", "binary"] => this with { Forms = [Form.Binary] },
+            ["--form", "source"] => this with { Forms = [Form.Source] },
+            ["--project", var names] => this with { Projects = names.Split(',') },
+            ["--method", var pattern] => this with { Method = pattern },
+            ["--cache", var folder] => this with { Cache = Path.GetFullPath(folder) },
+            ["--jobs", var text]
+                when int.TryParse(text, CultureInfo.InvariantCulture, out var jobs) && jobs > 0 =>
+                this with
+                {
+                    Jobs = jobs,
+                },
+            _ => throw new CheckException(
+                $"'{string.Join(' ', option)}' is not an option. See docs/internals/released-programs.md."
+            ),
+        };
+}
