@@ -14,7 +14,6 @@ namespace Waverless.Binary;
 /// Comparing two new instances would not suffice: <c>DateTime.Today</c> is equal in both, but is state. A
 /// field whose initializer is not recognized counts as state.
 /// </remarks>
-[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Reason)]
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Reason)]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Reason)]
 internal static class ConstantFields
@@ -114,7 +113,7 @@ internal static class ConstantFields
         var readsArguments = owner == created && constructors.Length == 1;
         foreach (var constructor in constructors)
         {
-            var code = Decode(constructor);
+            var code = Instruction.Decode(constructor);
             var end = code.FindIndex(one => one.Writes(field));
             if (end < 0 && code.Exists(one => one.Constructs(owner)))
             {
@@ -232,109 +231,8 @@ internal static class ConstantFields
                     || (member is ConstructorInfo && PureConstructors.Contains(type.Name)),
             FieldInfo shared => depth < DepthMax && IsConstant(shared, depth + 1),
             MethodBase { IsVirtual: false } method => depth < DepthMax
-                && Decode(method) is [_, ..] code
+                && Instruction.Decode(method) is [_, ..] code
                 && code.TrueForAll(one => IsPure(one, depth + 1)),
             _ => false,
         };
-
-    private static List<Instruction> Decode(MethodBase method)
-    {
-        var bytes = method.GetMethodBody()?.GetILAsByteArray() ?? [];
-        var code = new List<Instruction>();
-        for (var at = 0; at < bytes.Length; at += code[^1].Size)
-        {
-            var (kind, start) =
-                bytes[at] == 0xFE
-                    ? ((ILOpCode)(0xFE00 | bytes[at + 1]), at + 2)
-                    : ((ILOpCode)bytes[at], at + 1);
-            var size =
-                kind == ILOpCode.Switch
-                    ? 4 + (4 * BitConverter.ToInt32(bytes, start))
-                    : OperandSizeOf(kind);
-            var operand = size switch
-            {
-                0 => 0,
-                1 => (sbyte)bytes[start],
-                2 => BitConverter.ToInt16(bytes, start),
-                4 => BitConverter.ToInt32(bytes, start),
-                _ => BitConverter.ToInt64(bytes, start),
-            };
-            var isBranch =
-                kind
-                is (>= ILOpCode.Br_s and <= ILOpCode.Blt_un)
-                    or ILOpCode.Leave
-                    or ILOpCode.Leave_s;
-            var member = kind
-                is ILOpCode.Call
-                    or ILOpCode.Callvirt
-                    or ILOpCode.Newobj
-                    or (>= ILOpCode.Ldfld and <= ILOpCode.Stsfld)
-                ? method.Module.ResolveMember(
-                    (int)operand,
-                    method.DeclaringType?.GenericTypeArguments,
-                    method.IsGenericMethod ? method.GetGenericArguments() : null
-                )
-                : null;
-            code.Add(
-                new(
-                    kind,
-                    start + size - at,
-                    operand,
-                    member,
-                    isBranch ? start + size + operand : null
-                )
-            );
-        }
-
-        return code;
-    }
-
-    /// <summary>Returns the size in bytes, according to ECMA-335, partition III.</summary>
-    private static int OperandSizeOf(ILOpCode code) =>
-        (int)code switch
-        {
-            (>= 0x0E and <= 0x13) or 0x1F or (>= 0x2B and <= 0x37) or 0xDE or 0xFE12 => 1,
-            >= 0xFE09 and <= 0xFE0E => 2,
-            0x20 or 0x22 or (>= 0x27 and <= 0x29) or (>= 0x38 and <= 0x44) => 4,
-            (>= 0x6F and <= 0x75) or 0x79 or (>= 0x7B and <= 0x81) or 0x8C or 0x8D or 0x8F => 4,
-            (>= 0xA3 and <= 0xA5) or 0xC2 or 0xC6 or 0xD0 or 0xDD => 4,
-            0xFE06 or 0xFE07 or 0xFE15 or 0xFE16 or 0xFE1C => 4,
-            0x21 or 0x23 => 8,
-            _ => 0,
-        };
-
-    private sealed record Instruction(
-        ILOpCode Code,
-        int Size,
-        long Operand,
-        MemberInfo? Member,
-        long? Target
-    )
-    {
-        public bool IsArgument =>
-            Code
-                is (>= ILOpCode.Ldarg_0 and <= ILOpCode.Ldarg_3)
-                    or (>= ILOpCode.Ldarg_s and <= ILOpCode.Starg_s)
-                    or (>= ILOpCode.Ldarg and <= ILOpCode.Starg);
-
-        public bool StoresLocal =>
-            Code is (>= ILOpCode.Stloc_0 and <= ILOpCode.Stloc_3) or ILOpCode.Stloc_s;
-
-        public long? Local =>
-            Code switch
-            {
-                >= ILOpCode.Ldloc_0 and <= ILOpCode.Stloc_3 => (Code - ILOpCode.Ldloc_0) % 4,
-                >= ILOpCode.Ldloc_s and <= ILOpCode.Stloc_s => Operand,
-                >= ILOpCode.Ldloc and <= ILOpCode.Stloc => Operand,
-                _ => null,
-            };
-
-        public bool Writes(FieldInfo target) =>
-            Code is not (ILOpCode.Ldfld or ILOpCode.Ldsfld)
-            && Member?.Name == target.Name
-            && Member.DeclaringType == target.DeclaringType;
-
-        public bool Constructs(Type? type) =>
-            Code == ILOpCode.Call && Member is ConstructorInfo && Member.DeclaringType == type;
-    }
 }

@@ -125,17 +125,11 @@ internal static class HiddenState
                 )
         );
 
-    /// <summary>Returns whether a subtype is generated at run time, or adds nothing to its base.</summary>
+    /// <summary>Returns whether a subtype is generated at run time.</summary>
     public static bool IsProxy(Type actual, Type declared) =>
         RuntimeFeature.IsDynamicCodeSupported
         && !declared.IsAbstract
-        && ClassesOf(actual)
-            .TakeWhile(one => one != declared)
-            .All(one =>
-                one.Assembly.IsDynamic
-                || one.GetMembers(Own)
-                    .All(member => member is ConstructorInfo own && ReadLogic.OnlyForwards(own))
-            );
+        && ClassesOf(actual).TakeWhile(one => one != declared).All(one => one.Assembly.IsDynamic);
 
     /// <summary>Returns the instance fields of a type, including private fields of its bases.</summary>
     public static IEnumerable<FieldInfo> FieldsOf(Type type) =>
@@ -165,7 +159,7 @@ internal static class HiddenState
                 state is not null
                 && !IsInfrastructure(state.FieldType)
                 && !member.IsDefined(typeof(JsonIgnoreAttribute))
-            select (member.Name, State: state)
+            select (member.Name, State: state, IsData: MemberRoles.IsDataOfCollection(member))
         ).ToList();
         if (members.Count == 0)
         {
@@ -175,14 +169,22 @@ internal static class HiddenState
         var (fresh, next) = (create(), info.OnSerializing);
         info.OnSerializing = value =>
         {
-            foreach (var (name, state) in members)
+            foreach (var (name, state, isData) in members)
             {
-                if (!Equals(state.GetValue(value), state.GetValue(fresh)))
+                var own = state.GetValue(value);
+                if (!Equals(own, state.GetValue(fresh)))
                 {
                     WriteScope.Current?.Omit(
                         $"This {info.Type.Name} loses state in JSON, because the JSON of a "
                             + $"collection has no place for '{name}'. Use a class that contains the "
-                            + "collection. To omit the member, add [JsonIgnore]."
+                            + "collection. To omit the member, add [JsonIgnore].",
+                        damaged: isData
+                        && !(
+                            RestoredMember.IsBlank(own, state.FieldType)
+                            && RestoredMember.IsBlank(state.GetValue(fresh), state.FieldType)
+                        )
+                            ? info.Type
+                            : null
                     );
                 }
             }
@@ -192,16 +194,21 @@ internal static class HiddenState
         return ContractTraits.IsChanged;
     }
 
-    /// <summary>Makes a value report a loss if its JSON would contain nothing of its content.</summary>
-    public static ContractTraits CheckOpaque(JsonTypeInfo info)
-    {
-        var isOpaque =
+    /// <summary>Returns whether the JSON of a type contains nothing of its content.</summary>
+    public static bool IsOpaque(JsonTypeInfo info) =>
+        info.Kind == JsonTypeInfoKind.Object
+        && (
             info.Type == typeof(StringBuilder)
             || (
                 info is { Type.IsValueType: true, Properties.Count: 0 }
                 && Nullable.GetUnderlyingType(info.Type) is null
-            );
-        if (!isOpaque || info.CreateObject is not { } create)
+            )
+        );
+
+    /// <summary>Makes an opaque value report a loss unless the value is empty.</summary>
+    public static ContractTraits CheckOpaque(JsonTypeInfo info)
+    {
+        if (!IsOpaque(info) || info.CreateObject is not { } create)
         {
             return ContractTraits.None;
         }
@@ -213,7 +220,8 @@ internal static class HiddenState
             {
                 WriteScope.Current?.Omit(
                     $"This {info.Type.Name} loses state in JSON, because no public member shows its "
-                        + "content. Use another type, or add a converter."
+                        + "content. Use another type, or add a converter.",
+                    damaged: info.Type
                 );
             }
 

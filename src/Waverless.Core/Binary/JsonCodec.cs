@@ -23,7 +23,7 @@ internal sealed class JsonCodec
     private readonly bool _canLoseState;
     private readonly bool _rebuildsState;
     private readonly PartialContracts? _partial;
-    private readonly string? _omittedField;
+    private readonly Loss? _omittedField;
     private readonly InitDefaults? _defaults;
     private readonly JsonDialect[] _dialects = [];
     private readonly Lazy<JsonTypeInfo?> _base;
@@ -85,8 +85,10 @@ internal sealed class JsonCodec
 
         (Contract, _canLoseState) = (declared, !isWriteOnly);
         _omittedField = FindOmittedField(declared) is { } field
-            ? $"A {declared.Type.Name} loses '{field}' in JSON: "
-                + $"{cause}. Make the field a property. To omit it, add [JsonIgnore]."
+            ? new(
+                $"A {declared.Type.Name} loses '{field}' in JSON: "
+                    + $"{cause}. Make the field a property. To omit it, add [JsonIgnore]."
+            )
             : null;
     }
 
@@ -177,16 +179,6 @@ internal sealed class JsonCodec
 
         return json;
     }
-
-    /// <summary>Describes the loss of a member that JSON does not restore.</summary>
-    /// <param name="type">Type of the value.</param>
-    /// <param name="member">Path of the member.</param>
-    /// <param name="fix">Start of a list of further suggestions. Empty if there are none.</param>
-    public static string LossOfMember(Type type, string member, string fix) =>
-        $"This {type.Name} loses state in JSON, because '{member}' would have another value "
-        + $"when it is read. To keep the value, {fix}use a type that JSON restores, and give "
-        + "the member a setter or a constructor parameter. Setters and constructors must not "
-        + "change a value that is read. To omit the member, add [JsonIgnore].";
 
     /// <inheritdoc cref="Read{T}(ReadOnlySpan{byte}, JsonTypeInfo{T})"/>
     public T? Read<T>(ReadOnlySpan<byte> json)
@@ -369,18 +361,29 @@ internal sealed class JsonCodec
             // Writing the copy fails if a context lacks JsonElement for its members of type object.
         }
 
-        if (scope?.FindLoss(ofCopy) is { } loss)
+        if (!losses.IsWatched)
         {
-            losses.Report(losses == LossPolicy.Refuse ? AddPath(value, loss) : loss);
+            return;
         }
-        else if (
-            !restored.AsSpan().SequenceEqual(json)
-            && losses.IsWatched
-            && FindDifference(Parse(json), Parse(restored), Parse(Serialize(value, out _)), "")
-                is { } path
-        )
+
+        var omitted = scope?.FindLoss(ofCopy, Contract);
+        losses.Report(
+            omitted is not null && (omitted.IsCorruption || losses == LossPolicy.Refuse)
+                ? omitted with
+                {
+                    Message = AddPath(value, omitted.Message),
+                }
+                : omitted
+        );
+        if (!restored.AsSpan().SequenceEqual(json))
         {
-            losses.Report(LossOfMember(_declared.Type, path.TrimStart('.'), ""));
+            losses.Report(
+                new LossFinder(Contract).Find(
+                    Parse(json),
+                    Parse(restored),
+                    Parse(Serialize(value, out _))
+                )
+            );
         }
 
         JsonNode? Parse(byte[] text) =>
@@ -402,32 +405,6 @@ internal sealed class JsonCodec
                 : loss;
         }
     }
-
-    /// <summary>
-    /// Returns the path of a value that the copy has lost. Ignores values that also differ between
-    /// two serializations of the original, such as those that are computed from the clock.
-    /// </summary>
-    private static string? FindDifference(
-        JsonNode? original,
-        JsonNode? copy,
-        JsonNode? repeated,
-        string path
-    ) =>
-        (original, copy, repeated) switch
-        {
-            (JsonObject first, JsonObject second, JsonObject third) => first
-                .Select(one =>
-                    FindDifference(one.Value, second[one.Key], third[one.Key], $"{path}.{one.Key}")
-                )
-                .FirstOrDefault(found => found is not null),
-            (JsonArray first, JsonArray second, JsonArray third)
-                when first.Count == second.Count && first.Count == third.Count => first
-                .Select((one, at) => FindDifference(one, second[at], third[at], $"{path}[{at}]"))
-                .FirstOrDefault(found => found is not null),
-            _ => !JsonNode.DeepEquals(original, copy) && JsonNode.DeepEquals(original, repeated)
-                ? path
-                : null,
-        };
 
     /// <summary>Avoids the table lookup. Most types have only one contract.</summary>
     private static class Last<T>

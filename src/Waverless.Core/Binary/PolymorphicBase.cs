@@ -48,7 +48,8 @@ internal static class PolymorphicBase
             ?? owners.Find(owner => !owner!.Type.IsAbstract);
     }
 
-    private static JsonTypeInfo? ContractOf(Type type, JsonSerializerOptions options)
+    /// <summary>Returns null if the options have no valid contract for the type.</summary>
+    public static JsonTypeInfo? ContractOf(Type type, JsonSerializerOptions options)
     {
         try
         {

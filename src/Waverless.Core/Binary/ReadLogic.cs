@@ -25,15 +25,12 @@ internal static class ReadLogic
 
     public static bool ExistsInSetters(Type type) =>
         RuntimeFeature.IsDynamicCodeSupported
-        && type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
-            .Any(property => property.SetMethod is { } setter && !OnlyStores(setter));
+        && type.GetProperties(BindingFlags.Instance | BindingFlags.Public).Any(ExistsInSetter);
 
-    /// <summary>Returns whether a constructor passes nothing but its arguments to its base.</summary>
-    public static bool OnlyForwards(ConstructorInfo constructor) =>
-        constructor
-            .GetMethodBody()
-            ?.GetILAsByteArray()
-            ?.FirstOrDefault(code => code > (byte)ILOpCode.Ldarg_s) == (byte)ILOpCode.Call;
+    public static bool ExistsInSetter(MemberInfo? member) =>
+        RuntimeFeature.IsDynamicCodeSupported
+        && member is PropertyInfo { SetMethod: { } setter }
+        && !OnlyStores(setter);
 
     /// <summary>Returns whether a getter only returns a field.</summary>
     public static bool OnlyLoads(PropertyInfo property) =>

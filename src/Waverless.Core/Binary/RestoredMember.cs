@@ -28,6 +28,11 @@ internal sealed class RestoredMember(
     private readonly bool _isPlain =
         member.PropertyType.IsValueType || member.PropertyType == typeof(string);
 
+    private readonly Lazy<bool> _isOpaque = new(() =>
+        member.CustomConverter is null
+        && HiddenState.IsOpaque(options.GetTypeInfo(member.PropertyType))
+    );
+
     /// <summary>Whether the value belongs to the code, and replaces the stored value.</summary>
     public bool IsConstant { get; init; }
 
@@ -49,6 +54,11 @@ internal sealed class RestoredMember(
 
         try
         {
+            if (_isOpaque.Value && value is not null && CurrentOf(owner) is not null)
+            {
+                return;
+            }
+
             if (!_isPlain && value is not null && CurrentOf(owner) is { } current)
             {
                 if (IsReadAs(current, value))

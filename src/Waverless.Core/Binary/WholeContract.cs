@@ -6,6 +6,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Compatibility;
 
 namespace Waverless.Binary;
 
@@ -52,15 +53,22 @@ internal sealed class WholeContract
     public PartialContracts Partial => field ??= new(this);
 
     /// <summary>Describes the loss if a subtype is read as its base. Null if nothing is lost.</summary>
-    public static string? LossOfSubtype(Type actual, Type declared) =>
+    public static Loss? LossOfSubtype(Type actual, Type declared) =>
         actual == declared || HiddenState.IsProxy(actual, declared)
             ? null
-            : $"An instance of {actual.Name} loses its type in JSON, because it would be read as "
-                + $"{declared.Name}. Add [JsonDerivedType(typeof({actual.Name}), \"{actual.Name}\")] "
-                + $"to {declared.Name}.";
+            : new(
+                $"An instance of {actual.Name} loses its type in JSON, because it would be read as "
+                    + $"{declared.Name}. Add [JsonDerivedType(typeof({actual.Name}), \"{actual.Name}\")] "
+                    + $"to {declared.Name}."
+            );
 
     /// <summary>Returns the contracts of all values that a value of a type can contain.</summary>
-    public static IEnumerable<JsonTypeInfo> PartsOf(JsonTypeInfo root)
+    /// <param name="root">Contract of the type.</param>
+    /// <param name="follows">Selects the members to search. Null selects all.</param>
+    public static IEnumerable<JsonTypeInfo> PartsOf(
+        JsonTypeInfo root,
+        Func<JsonPropertyInfo, JsonTypeInfo, bool>? follows = null
+    )
     {
         var seen = new HashSet<Type>();
         var open = new Queue<JsonTypeInfo>([root]);
@@ -68,6 +76,7 @@ internal sealed class WholeContract
         {
             var types = owner
                 .Properties.Where(one => one is { Get: not null, CustomConverter: null })
+                .Where(one => follows?.Invoke(one, owner) != false)
                 .Select(one => one.PropertyType)
                 .Concat(
                     owner.PolymorphismOptions?.DerivedTypes.Select(one => one.DerivedType) ?? []
@@ -136,7 +145,7 @@ internal sealed class WholeContract
             };
     }
 
-    private static bool IsStack(Type? type) =>
+    public static bool IsStack(Type? type) =>
         type is not null
         && (
             (type.IsGenericType && Stacks.Contains(type.GetGenericTypeDefinition()))
@@ -221,7 +230,7 @@ internal sealed class WholeContract
             | HiddenState.CheckMembersOfCollection(info);
     }
 
-    private static bool CanBeCreated(JsonTypeInfo info) =>
+    public static bool CanBeCreated(JsonTypeInfo info) =>
         info.CreateObject is not null
         || info.PolymorphismOptions is not null
         || (
@@ -274,19 +283,19 @@ internal sealed class WholeContract
                 && LossOfSubtype(actual, declared) is { } loss
             )
             {
-                scope.Omit(loss, canBeRebuilt: ConstantFields.IsImmutable(actual));
+                scope.Omit(loss.Message, canBeRebuilt: ConstantFields.IsImmutable(actual));
             }
 
             next?.Invoke(value);
         };
     }
 
-    private static bool IsRestored(JsonPropertyInfo property, JsonTypeInfo owner) =>
+    public static bool IsRestored(JsonPropertyInfo property, JsonTypeInfo owner) =>
         property.Set is not null
         || property.AssociatedParameter is not null
         || IsPopulated(property, owner);
 
-    private static bool IsPopulated(JsonPropertyInfo property, JsonTypeInfo owner) =>
+    public static bool IsPopulated(JsonPropertyInfo property, JsonTypeInfo owner) =>
         (
             property.ObjectCreationHandling
             ?? owner.PreferredPropertyObjectCreationHandling

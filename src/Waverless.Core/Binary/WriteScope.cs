@@ -1,10 +1,13 @@
+using System.Text.Json.Serialization.Metadata;
+using Waverless.Compatibility;
+
 namespace Waverless.Binary;
 
 /// <summary>Collects the state that one synchronous serialization omits.</summary>
 internal sealed class WriteScope : IDisposable
 {
     private readonly WriteScope? _outer = Current;
-    private List<(string Loss, bool CanBeRebuilt)>? _omitted;
+    private List<(string Loss, bool CanBeRebuilt, Type? Damaged)>? _omitted;
 
     public WriteScope() => Current = this;
 
@@ -25,23 +28,35 @@ internal sealed class WriteScope : IDisposable
 
     /// <param name="loss">Message for the user.</param>
     /// <param name="canBeRebuilt">Whether nothing is lost if a copy has the same omission.</param>
-    public void Omit(string loss, bool canBeRebuilt = false)
+    /// <param name="damaged">Type of a value that loses its data. Null for other omissions.</param>
+    public void Omit(string loss, bool canBeRebuilt = false, Type? damaged = null)
     {
         if (loss == Refused)
         {
             throw new NotSupportedException(loss);
         }
 
-        (_omitted ??= []).Add((loss, canBeRebuilt));
+        (_omitted ??= []).Add((loss, canBeRebuilt, damaged));
     }
 
     /// <summary>Returns an omission that reading does not rebuild. Null if there is none.</summary>
     /// <param name="copy">Scope in which the copy was written. Null if there is none.</param>
-    public string? FindLoss(WriteScope? copy) =>
-        _omitted
-            ?.Where((one, at) => !one.CanBeRebuilt || copy?._omitted?.ElementAtOrDefault(at) != one)
-            .Select(one => one.Loss)
-            .FirstOrDefault();
+    /// <param name="root">Contract of the value.</param>
+    public Loss? FindLoss(WriteScope? copy, JsonTypeInfo root) =>
+        _omitted is null
+            ? null
+            : Loss.Worst(
+                _omitted
+                    .Where(
+                        (one, at) =>
+                            !one.CanBeRebuilt || copy?._omitted?.ElementAtOrDefault(at) != one
+                    )
+                    .Distinct()
+                    .Select(one => new Loss(
+                        one.Loss,
+                        one.Damaged is { } type && MemberRoles.IsData(type, root)
+                    ))
+            );
 
     public void Dispose() => Current = _outer;
 }

@@ -10,16 +10,31 @@ internal sealed record Behaviors
     public TrapWarnings Traps { get; init; } = TrapWarnings.None;
 
     /// <summary>Whether writing a value throws if its JSON would be read as another value.</summary>
-    public bool RefuseLossyValues { get; init; }
+    /// <value>Null refuses only corruption.</value>
+    public bool? RefuseLossyValues { get; init; }
 
-    public LossPolicy Losses => RefuseLossyValues ? LossPolicy.Refuse : LossWarnings;
+    public LossPolicy Losses =>
+        RefuseLossyValues switch
+        {
+            true => LossPolicy.Refuse,
+            false => LossPolicy.Ignore,
+            null => DefaultLosses,
+        };
 
-    /// <summary>Accepts lossy values, and reports the first one as a trap.</summary>
-    public LossPolicy LossWarnings =>
-        field ??= new(
-            () => Traps.IsWatched(nameof(RefuseLossyValues)),
-            loss => Traps.Report(nameof(RefuseLossyValues), loss)
-        );
+    /// <summary>Refuses corruption, and reports other losses as a trap.</summary>
+    public LossPolicy DefaultLosses =>
+        field ??= new(loss =>
+        {
+            if (loss.IsCorruption)
+            {
+                throw new NotSupportedException(
+                    $"{loss.Message} To accept all losses, set "
+                        + "'Waverless:Compatibility:RefuseLossyValues' to false."
+                );
+            }
+
+            Traps.Report(nameof(RefuseLossyValues), loss.Message);
+        });
 
     /// <summary>Whether key triggers receive the parts of a key without unescaping.</summary>
     public bool KeepKeyPartsEscaped { get; init; }

@@ -1,31 +1,40 @@
 namespace Waverless.Compatibility;
 
 /// <summary>Handles values whose JSON would be read as another value.</summary>
-/// <param name="isWatched">Returns whether a report would have an effect.</param>
-/// <param name="report">Receives the description of a loss.</param>
-internal sealed class LossPolicy(Func<bool> isWatched, Action<string> report)
+/// <param name="report">Receives each loss.</param>
+internal sealed class LossPolicy(Action<Loss> report)
 {
     /// <summary>Throws <see cref="NotSupportedException"/>.</summary>
     public static LossPolicy Refuse { get; } =
-        new(static () => true, static loss => throw new NotSupportedException(loss));
+        new(static loss => throw new NotSupportedException(loss.Message));
 
     /// <summary>Writes values without checking them.</summary>
-    public static LossPolicy Ignore { get; } = new(static () => false, static _ => { });
+    public static LossPolicy Ignore { get; } = new(static _ => { });
 
     /// <summary>Whether values must be checked.</summary>
-    public bool IsWatched => isWatched();
+    public bool IsWatched => this != Ignore;
 
     /// <summary>Returns the policy of a service. Implementations by users have none.</summary>
     public static LossPolicy Of(object? service) => (service as IHasLossPolicy)?.Losses ?? Ignore;
 
     /// <summary>Reports a loss. Null has no effect.</summary>
-    public void Report(string? loss)
+    public void Report(Loss? loss)
     {
         if (loss is not null)
         {
             report(loss);
         }
     }
+}
+
+/// <summary>A difference between a value and the copy that is read from its JSON.</summary>
+/// <param name="Message">Description and suggested fix.</param>
+/// <param name="IsCorruption">False for an omission that a program can intend, such as a dirty flag.</param>
+internal sealed record Loss(string Message, bool IsCorruption = false)
+{
+    /// <summary>Returns the first corruption, or else the first loss. Null if there is none.</summary>
+    public static Loss? Worst(params IEnumerable<Loss?> losses) =>
+        losses.OfType<Loss>().MaxBy(loss => loss.IsCorruption);
 }
 
 /// <summary>A service whose extension methods write JSON.</summary>

@@ -390,6 +390,7 @@ public sealed class WorkflowContext
             );
         }
 
+        Serializer.Losses.Report(batch.Loss);
         Turn.Write(batch);
     }
 

@@ -18,7 +18,7 @@ internal readonly record struct WorkflowSerializer(bool IsPlain)
     /// <summary>Fixed at the start of the run, so that a replay refuses the same values.</summary>
     public LossPolicy Losses
     {
-        get => field ?? LossPolicy.Refuse;
+        get => IsPlain ? LossPolicy.Ignore : field ?? LossPolicy.Refuse;
         init;
     }
 

@@ -46,11 +46,7 @@ internal static class BehaviorSettings
             InterruptCancelledSteps = options.Compatibility.InterruptCancelledSteps ?? false,
             CancelOnlyAtWaits = options.Compatibility.CancelOnlyAtWaits ?? false,
             SharedBacklog = options.Compatibility.SharedBacklog ?? false,
-            RefuseLossyValues = Choose(
-                nameof(Behaviors.RefuseLossyValues),
-                options.Compatibility.RefuseLossyValues,
-                isLatest
-            ),
+            RefuseLossyValues = options.Compatibility.RefuseLossyValues ?? (isLatest ? true : null),
             KeepKeyPartsEscaped = options.Compatibility.KeepKeyPartsEscaped ?? false,
             StrictBinding = Choose(nameof(Behaviors.StrictBinding), null, isLatest),
             StrictStartup = Choose(

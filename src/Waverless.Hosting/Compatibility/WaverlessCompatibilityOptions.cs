@@ -69,7 +69,10 @@ public sealed class WaverlessCompatibilityOptions
     /// Whether saving or sending a value throws <see cref="NotSupportedException"/> if its JSON would be read
     /// as another value.
     /// </summary>
-    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    /// <value>
+    /// Default: true with the defaults of 1.2. Otherwise, corrupted data throws, and an omission that a
+    /// program can intend causes a warning.
+    /// </value>
     public bool? RefuseLossyValues { get; set; }
 
     /// <summary>Whether key triggers receive the escaped strings of an entity's key, as in 1.0.0.</summary>

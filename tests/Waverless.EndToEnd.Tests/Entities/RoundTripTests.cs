@@ -15,8 +15,7 @@ public sealed class RoundTripTests : IAsyncLifetime
 
     private IKvStore Store => _host.Store("shop");
 
-    public async ValueTask InitializeAsync() =>
-        _host = await GuideHost.StartAsync(waverless => waverless.UseDefaults("1.2"));
+    public async ValueTask InitializeAsync() => _host = await GuideHost.StartAsync();
 
     public ValueTask DisposeAsync() => _host.DisposeAsync();
 
@@ -56,7 +55,7 @@ public sealed class RoundTripTests : IAsyncLifetime
         await Store.SaveAsync<Vehicle>(new Truck(1, 3));
 
         Assert.Equal(new Truck(1, 3), await Store.GetAsync(Vehicle.KeyOf(1)));
-        Assert.Contains("typeof(Bicycle)", await RefusalAsync<Vehicle>(new Bicycle(2)));
+        Assert.Contains("typeof(Bicycle)", await StrictRefusalAsync<Vehicle>(new Bicycle(2)));
     }
 
     [Fact]
@@ -89,7 +88,7 @@ public sealed class RoundTripTests : IAsyncLifetime
 
         Assert.Contains(
             "Depot",
-            await RefusalAsync(new Tour(1, default) { Stops = { new Depot() } })
+            await StrictRefusalAsync(new Tour(1, default) { Stops = { new Depot() } })
         );
         Assert.Contains(
             "'stops[0].cargo'",
@@ -142,11 +141,20 @@ public sealed class RoundTripTests : IAsyncLifetime
         Assert.Equal("Name\n=Name 0=text", await Store.GetTextAsync("~index/compiled_*/.ready"));
     }
 
-    private async Task<string> RefusalAsync<T>(T entity)
+    private async Task<string> StrictRefusalAsync<T>(T entity)
+        where T : class, IEntity<T>
+    {
+        await using var strict = await GuideHost.StartAsync(waverless =>
+            waverless.UseDefaults("1.2")
+        );
+        return await RefusalAsync(entity, strict.Store("shop"));
+    }
+
+    private async Task<string> RefusalAsync<T>(T entity, IKvStore? store = null)
         where T : class, IEntity<T> =>
         (
             await Assert.ThrowsAsync<NotSupportedException>(async () =>
-                await Store.SaveAsync(entity)
+                await (store ?? Store).SaveAsync(entity)
             )
         ).Message;
 

@@ -40,9 +40,14 @@ public sealed class WorkflowRestartTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_replay_refuses_lossy_values_only_if_the_first_run_did(bool refuses)
+    [InlineData(false, true)]
+    [InlineData(false, null)]
+    [InlineData(true, false)]
+    [InlineData(null, false)]
+    public async Task A_replay_refuses_lossy_values_only_if_the_first_run_did(
+        bool? refuses,
+        bool? later
+    )
     {
         using var folder = new TempFolder();
         await using (var first = await StartWithAsync(refuses))
@@ -51,13 +56,13 @@ public sealed class WorkflowRestartTests
             await UntilAsync(first, "event 'go'");
         }
 
-        await using var second = await StartWithAsync(!refuses);
+        await using var second = await StartWithAsync(later);
         await Workflows(second).RaiseEventAsync("app/flow", "1", "go", ct: Ct);
         var ended = await Workflows(second).WaitAsync("app/flow", "1", Ct);
 
-        Assert.Equal(refuses ? "-1" : "3", ended!.Result!.Value.Text);
+        Assert.Equal(refuses != false ? "-1" : "3", ended!.Result!.Value.Text);
 
-        Task<TestNode> StartWithAsync(bool isRefused) =>
+        Task<TestNode> StartWithAsync(bool? isRefused) =>
             TestNode.StartAsync(waverless =>
                 waverless
                     .Configure(options => options.DataFolder = folder["data"])

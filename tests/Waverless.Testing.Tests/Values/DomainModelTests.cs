@@ -1,3 +1,5 @@
+using System.Reflection;
+using System.Reflection.Emit;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
@@ -69,8 +71,8 @@ public sealed class DomainModelTests
 
     [Fact]
     public Task A_proxy_with_callbacks_and_locks_is_accepted() =>
-        SendAsync<Gadget>(
-            new GadgetProxy { Name = "a" },
+        SendAsync(
+            ProxyOf<Gadget>(one => one.Name = "a"),
             one => (one.Name, one.Slots.CurrentCount, one.Callback!())
         );
 
@@ -133,8 +135,8 @@ public sealed class DomainModelTests
         await using var host = await StartAsync<Gadget>(isStrict: true);
         var store = host.Store("a");
 
-        await store.SaveAsync<Gauge>(new GaugeProxy { Id = "a" });
-        await store.SaveAsync(new Purse(1, Wallet, new GadgetProxy()));
+        await store.SaveAsync(ProxyOf<Gauge>(one => one.Id = "a"));
+        await store.SaveAsync(new Purse(1, Wallet, ProxyOf<Gadget>(_ => { })));
         await store.SetTextAsync("gauge_b", """{"id":"b","rate":0.1}""");
 
         Assert.Equal("a", (await store.GetAsync(Gauge.KeyOf("a")))!.Id);
@@ -177,6 +179,18 @@ public sealed class DomainModelTests
         await host.RunUntilIdleAsync();
 
         Assert.Equal([expected], seen);
+    }
+
+    private static T ProxyOf<T>(Action<T> fill)
+    {
+        var type = AssemblyBuilder
+            .DefineDynamicAssembly(new("Proxies"), AssemblyBuilderAccess.Run)
+            .DefineDynamicModule("Proxies")
+            .DefineType("Proxy", TypeAttributes.Public, typeof(T))
+            .CreateType();
+        var proxy = (T)Activator.CreateInstance(type)!;
+        fill(proxy);
+        return proxy;
     }
 
     private static string Plain<T>(T value) =>

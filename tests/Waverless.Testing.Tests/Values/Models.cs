@@ -100,8 +100,6 @@ internal class Gadget
     public string Name { get; set; } = "";
 }
 
-internal sealed class GadgetProxy : Gadget;
-
 internal sealed class GadgetForm : Gadget
 {
     public int Pin { get; set; }
@@ -165,8 +163,6 @@ internal partial class Gauge
 
     public void Annotate() => _note = "a";
 }
-
-internal sealed class GaugeProxy : Gauge;
 
 [Entity("purse_{Id}", Json = typeof(ModelJson))]
 internal sealed partial record Purse(int Id, Wallet? Wallet, Gadget? Gadget, Folder? Folder = null);

@@ -161,7 +161,7 @@ public sealed partial class PayloadRuleTests
         static async Task<string> RefusalOfAsync<T>(T value) =>
             (
                 await Assert.ThrowsAsync<NotSupportedException>(() =>
-                    CopyAsync(value, WebType<T>())
+                    CopyAsync(value, WebType<T>(), isStrict: false)
                 )
             ).Message;
 
@@ -191,17 +191,15 @@ public sealed partial class PayloadRuleTests
     private static JsonTypeInfo<T> WebType<T>() =>
         (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
 
-    private static async Task<T?> CopyAsync<T>(T value, JsonTypeInfo<T> type)
+    private static async Task<T?> CopyAsync<T>(T value, JsonTypeInfo<T> type, bool isStrict = true)
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless
-                .UseDefaults("1.2")
-                .AddFunction(
-                    "a/echo",
-                    (T input, FunctionContext _) => ValueTask.FromResult(input),
-                    type,
-                    type
-                )
+            (isStrict ? waverless.UseDefaults("1.2") : waverless).AddFunction(
+                "a/echo",
+                (T input, FunctionContext _) => ValueTask.FromResult(input),
+                type,
+                type
+            )
         );
         var invoker = host.Services.GetRequiredService<IFunctionInvoker>();
         return await invoker.CallAsync("a/echo", value, type, type);

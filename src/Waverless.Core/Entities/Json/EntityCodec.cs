@@ -28,16 +28,9 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json)
             json.Options.TypeInfoResolver is EntityContract { HasUnstoredMembers: true } generated
             && losses.IsWatched
             && Read(bytes) is { } copy
-            && generated.FindLostMember(entity, copy) is { } member
         )
         {
-            losses.Report(
-                JsonCodec.LossOfMember(
-                    typeof(T),
-                    member,
-                    "set Json in [Entity] to a JSON context, "
-                )
-            );
+            losses.Report(Loss.Worst(generated.FindLosses(entity, copy)));
         }
 
         return bytes;

@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
+using Waverless.Compatibility;
 
 namespace Waverless.Entities.Json;
 
@@ -223,33 +224,43 @@ public sealed class EntityContract : IJsonTypeInfoResolver
         return info;
     }
 
-    /// <summary>
-    /// Returns the name of a member that differs between an entity and its restored copy. Null if
-    /// there is none.
-    /// </summary>
-    internal string? FindLostMember(object entity, object copy)
+    /// <summary>Returns the members that differ between an entity and its restored copy.</summary>
+    internal IEnumerable<Loss> FindLosses(object entity, object copy)
     {
+        const string Fix = "set Json in [Entity] to a JSON context, ";
         foreach (var (owner, name, get) in _unstored)
         {
-            if (owner == copy.GetType() && Differs(get, entity, copy))
+            if (owner == copy.GetType() && Differs(get, entity, copy, out var shortened))
             {
-                return name;
+                yield return new(
+                    LossFinder.Describe(owner, name, Fix),
+                    shortened is not null && MemberRoles.IsDataList(name, shortened)
+                );
             }
         }
-
-        return null;
     }
 
-    private static bool Differs(Func<object, object?> get, object entity, object copy)
+    private static int CountOf(object? value) =>
+        (value as IEnumerable)?.Cast<object?>().Count() ?? 0;
+
+    private static bool Differs(
+        Func<object, object?> get,
+        object entity,
+        object copy,
+        out Type? shortened
+    )
     {
+        shortened = null;
         var hasValue = false;
         try
         {
             var value = get(entity);
             hasValue = true;
+            var restored = get(copy);
+            shortened = CountOf(value) > CountOf(restored) ? value!.GetType() : null;
 
             // A value that is computed from the clock also differs from itself.
-            return !AreEqual(value, get(copy))
+            return !AreEqual(value, restored)
                 && (value is not (ValueType or string) || Equals(value, get(entity)));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)

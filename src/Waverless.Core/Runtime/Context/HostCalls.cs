@@ -103,6 +103,7 @@ internal static class HostCalls
     /// </exception>
     public static async ValueTask WriteAsync(this FunctionContext context, KvBatch batch)
     {
+        context.Behaviors.Losses.Report(batch.Loss);
         await context.Gate.WaitAsync(context.Address);
         await context.CommitOneAsync(batch);
     }

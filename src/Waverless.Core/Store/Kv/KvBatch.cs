@@ -28,11 +28,11 @@ public sealed class KvBatch
     /// <summary>The cascade of the events, if host code commits the batch and waits for them.</summary>
     internal CascadeRef Cascade { get; set; }
 
-    /// <summary>Describes the first value that loses state in JSON. Null if there is none.</summary>
-    internal string? Loss { get; private set; }
+    /// <summary>The worst loss in the JSON of the values. Null if there is none.</summary>
+    internal Loss? Loss { get; private set; }
 
     /// <summary>Keeps a loss for the commit, because a batch belongs to no host until then.</summary>
-    internal LossPolicy Losses => field ??= new(() => Loss is null, loss => Loss ??= loss);
+    internal LossPolicy Losses => field ??= new(loss => Loss = Loss.Worst(Loss, loss));
 
     /// <summary>Number of conditions, writes, messages and timers.</summary>
     public int Count => Commit.OperationCount + _messages.Count + (Timers?.Count ?? 0);
@@ -401,6 +401,7 @@ public sealed class KvBatch
     internal void AppendAll(KvBatch other)
     {
         Append(other);
+        Losses.Report(other.Loss);
         IdempotencyKey = other.IdempotencyKey ?? IdempotencyKey;
         if (other.Timers is { Count: > 0 } timers)
         {

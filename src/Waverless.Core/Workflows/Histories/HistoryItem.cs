@@ -82,6 +82,9 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Value of <see cref="Name"/> at the start of a run that accepts lossy values.</summary>
     public const string LossyValues = "/lossy";
 
+    /// <summary>Value of <see cref="Name"/> at the start of a run that refuses only corruption.</summary>
+    public const string PartialValues = "/partial";
+
     /// <summary>Value of <see cref="Name"/> for a retry that does not count as an attempt.</summary>
     public const string Deferral = "/later";
 
@@ -132,13 +135,18 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     public static HistoryItem Start(
         long timeMs,
         ReadOnlyMemory<byte> input,
-        bool refusesLoss = true
+        bool? refusesLoss = true
     ) =>
         new(HistoryKind.Started, 0, timeMs)
         {
             Data = input,
             Type = WholeValues,
-            Name = refusesLoss ? "" : LossyValues,
+            Name = refusesLoss switch
+            {
+                true => "",
+                false => LossyValues,
+                null => PartialValues,
+            },
         };
 
     /// <summary>Creates the final error of a step.</summary>

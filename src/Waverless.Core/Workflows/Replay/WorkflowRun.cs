@@ -77,7 +77,7 @@ internal sealed class WorkflowRun
     /// <summary>Time of the last input in Unix milliseconds.</summary>
     public long NowMs { get; private set; }
 
-    public LossPolicy LossWarnings { get; init; } = LossPolicy.Ignore;
+    public LossPolicy DefaultLosses { get; init; } = LossPolicy.Ignore;
 
     public WorkflowSerializer Serializer { get; private set; }
 
@@ -296,8 +296,12 @@ internal sealed class WorkflowRun
             case HistoryKind.Started:
                 Serializer = new(IsPlain: item.Type != HistoryItem.WholeValues)
                 {
-                    Losses =
-                        item.Name == HistoryItem.LossyValues ? LossWarnings : LossPolicy.Refuse,
+                    Losses = item.Name switch
+                    {
+                        HistoryItem.LossyValues => LossPolicy.Ignore,
+                        HistoryItem.PartialValues => DefaultLosses,
+                        _ => LossPolicy.Refuse,
+                    },
                 };
                 _ = RunAsync(item.Data);
                 break;

@@ -38,7 +38,11 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     public WorkflowRun Fork(List<HistoryItem> history, TrialRun trial)
     {
         var flow = new WorkflowContext(turn.Address, turn.Id);
-        var fork = new WorkflowRun(history, 0, run.Code, flow) { Trial = trial };
+        var fork = new WorkflowRun(history, 0, run.Code, flow)
+        {
+            Trial = trial,
+            DefaultLosses = run.DefaultLosses,
+        };
         flow.Turn = new(turn, journal, fork) { IsReplaying = true };
         return fork;
     }

@@ -395,7 +395,7 @@ internal sealed class WorkflowTurn(
                 flow
             )
             {
-                LossWarnings = turn.Function.Behaviors.LossWarnings,
+                DefaultLosses = turn.Function.Behaviors.DefaultLosses,
             };
             loaded = new LoadedWorkflow(journal.Records, run, flow);
         }
