@@ -22,19 +22,29 @@ internal sealed partial class TrapWarnings(ILogger logger)
     /// <summary>Logs a warning, unless the behavior has had one.</summary>
     /// <param name="behavior">Name of the property of <see cref="Behaviors"/> that removes the trap.</param>
     /// <param name="trap">Sentences that say what has happened, and to which function or type.</param>
-    public void Report(string behavior, string trap)
+    /// <param name="advice">Clause that says how to avoid the trap.</param>
+    public void Report(
+        string behavior,
+        string trap,
+        string advice = "set 'Waverless:Defaults' to '1.2'"
+    )
     {
         if (_silenced.TryAdd(behavior, true))
         {
-            TrapMet(logger, trap, behavior);
+            TrapMet(logger, trap, advice, behavior);
         }
     }
 
     [LoggerMessage(
         1300,
         LogLevel.Warning,
-        "{Trap} To prevent this, set 'Waverless:Defaults' to '1.2'. See '{Behavior}' in "
+        "{Trap} To prevent this, {Advice}. See '{Behavior}' in "
             + "docs/guides/upgrade.md. This warning appears only once."
     )]
-    private static partial void TrapMet(ILogger logger, string trap, string behavior);
+    private static partial void TrapMet(
+        ILogger logger,
+        string trap,
+        string advice,
+        string behavior
+    );
 }

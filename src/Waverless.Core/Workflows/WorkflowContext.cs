@@ -124,7 +124,7 @@ public sealed class WorkflowContext
         Func<CancellationToken, Task<T>> run,
         JsonTypeInfo<T> type,
         StepOptions? options = null
-    ) => RunStep(name, run, run, type, options);
+    ) => Turn.RunStep(name, run, run, type, options);
 
     /// <inheritdoc
     /// cref="Step{T}(string, Func{CancellationToken, Task{T}}, JsonTypeInfo{T}, StepOptions?)"/>
@@ -159,7 +159,7 @@ public sealed class WorkflowContext
     public Task<T> Step<T>(string name, Func<Task<T>> run, StepOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(run);
-        return RunStep(name, run, _ => run(), WebJson.TypeOf<T>(), options);
+        return Turn.RunStep(name, run, _ => run(), WebJson.TypeOf<T>(), options);
     }
 
     /// <summary>
@@ -186,18 +186,24 @@ public sealed class WorkflowContext
     /// <param name="outputType">JSON metadata of the response.</param>
     /// <returns>The response. The default value of the type if it has no body.</returns>
     /// <inheritdoc cref="Call(string, ReadOnlyMemory{byte})" path="/exception"/>
-    public async Task<TOut?> Call<TIn, TOut>(
+    public Task<TOut?> Call<TIn, TOut>(
         string function,
         TIn input,
         JsonTypeInfo<TIn> inputType,
         JsonTypeInfo<TOut> outputType
     )
     {
-        var json = Serializer;
-        var result = await TurnScheduler.ContinueInline(
-            Turn.Call(function, json.Write(input, inputType), isJson: true)
-        );
-        return json.ReadResponse(result, outputType);
+        _turn?.Run.ThrowAtTrialPoint();
+        return RunAsync();
+
+        async Task<TOut?> RunAsync()
+        {
+            var json = Serializer;
+            var result = await TurnScheduler.ContinueInline(
+                Turn.Call(function, json.Write(input, inputType), isJson: true)
+            );
+            return json.ReadResponse(result, outputType);
+        }
     }
 
     /// <inheritdoc cref="Call(string, ReadOnlyMemory{byte})"/>
@@ -218,13 +224,19 @@ public sealed class WorkflowContext
     /// <inheritdoc cref="Call(string, ReadOnlyMemory{byte})" path="/exception"/>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
-    public async Task<TOut?> Call<TOut>(string function, object? input)
+    public Task<TOut?> Call<TOut>(string function, object? input)
     {
-        var json = Serializer;
-        var result = await TurnScheduler.ContinueInline(
-            Turn.Call(function, json.Write(input), isJson: true)
-        );
-        return json.ReadResponse(result, WebJson.TypeOf<TOut>());
+        _turn?.Run.ThrowAtTrialPoint();
+        return RunAsync();
+
+        async Task<TOut?> RunAsync()
+        {
+            var json = Serializer;
+            var result = await TurnScheduler.ContinueInline(
+                Turn.Call(function, json.Write(input), isJson: true)
+            );
+            return json.ReadResponse(result, WebJson.TypeOf<TOut>());
+        }
     }
 
     /// <summary>
@@ -287,8 +299,14 @@ public sealed class WorkflowContext
     /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
     /// <returns>Data of the event. Null after the timeout.</returns>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
-    public async Task<ReadOnlyMemory<byte>?> WaitForEvent(string name, TimeSpan? timeout = null) =>
-        (await TurnScheduler.ContinueInline(Turn.BeginWait(name, timeout, refuse: null)))?.Data;
+    public Task<ReadOnlyMemory<byte>?> WaitForEvent(string name, TimeSpan? timeout = null)
+    {
+        _turn?.Run.ThrowAtTrialPoint();
+        return RunAsync();
+
+        async Task<ReadOnlyMemory<byte>?> RunAsync() =>
+            (await TurnScheduler.ContinueInline(Turn.BeginWait(name, timeout, refuse: null)))?.Data;
+    }
 
     /// <summary>
     /// Waits for an event with JSON data. Events whose data cannot be read as this type are ignored.
@@ -299,11 +317,14 @@ public sealed class WorkflowContext
     /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
     /// <returns>Data of the event. The default value of the type after the timeout.</returns>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
-    public async Task<T?> WaitForEvent<T>(
-        string name,
-        JsonTypeInfo<T> type,
-        TimeSpan? timeout = null
-    ) => (await TurnScheduler.ContinueInline(TryWaitForEvent(name, type, timeout))).Value;
+    public Task<T?> WaitForEvent<T>(string name, JsonTypeInfo<T> type, TimeSpan? timeout = null)
+    {
+        _turn?.Run.ThrowAtTrialPoint();
+        return RunAsync();
+
+        async Task<T?> RunAsync() =>
+            (await TurnScheduler.ContinueInline(TryWaitForEvent(name, type, timeout))).Value;
+    }
 
     /// <summary>Waits for an event with JSON data.</summary>
     /// <typeparam name="T">Type of the data.</typeparam>
@@ -323,30 +344,36 @@ public sealed class WorkflowContext
     /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
     /// <param name="ct">Ends the wait. Only the workflow's own code may cancel this token.</param>
     /// <exception cref="OperationCanceledException">The workflow or the wait was cancelled.</exception>
-    public async Task<(bool HasArrived, T? Value)> TryWaitForEvent<T>(
+    public Task<(bool HasArrived, T? Value)> TryWaitForEvent<T>(
         string name,
         JsonTypeInfo<T> type,
         TimeSpan? timeout = null,
         CancellationToken ct = default
     )
     {
-        ArgumentNullException.ThrowIfNull(type);
-        var (received, json) = (default(T), Serializer);
-        var raised = await TurnScheduler.ContinueInline(
-            Turn.Run.Branches.Cancellable(() => Turn.BeginWait(name, timeout, Receive), ct)
-        );
-        return (raised is not null, received);
+        _turn?.Run.ThrowAtTrialPoint();
+        return RunAsync();
 
-        string? Receive(ReadOnlyMemory<byte> data)
+        async Task<(bool HasArrived, T? Value)> RunAsync()
         {
-            try
+            ArgumentNullException.ThrowIfNull(type);
+            var (received, json) = (default(T), Serializer);
+            var raised = await TurnScheduler.ContinueInline(
+                Turn.Run.Branches.Cancellable(() => Turn.BeginWait(name, timeout, Receive), ct)
+            );
+            return (raised is not null, received);
+
+            string? Receive(ReadOnlyMemory<byte> data)
             {
-                received = json.ReadInput(data.Span, type);
-                return null;
-            }
-            catch (Exception malformed) when (malformed is not OutOfMemoryException)
-            {
-                return WorkflowLimits.Truncate(malformed.Message);
+                try
+                {
+                    received = json.ReadInput(data.Span, type);
+                    return null;
+                }
+                catch (Exception malformed) when (malformed is not OutOfMemoryException)
+                {
+                    return WorkflowLimits.Truncate(malformed.Message);
+                }
             }
         }
     }
@@ -470,25 +497,4 @@ public sealed class WorkflowContext
             },
             options
         );
-
-    private async Task<T> RunStep<T>(
-        string name,
-        Delegate declaration,
-        Func<CancellationToken, Task<T>> run,
-        JsonTypeInfo<T> type,
-        StepOptions? options
-    )
-    {
-        ArgumentNullException.ThrowIfNull(run);
-        var json = Serializer;
-        var ended = await TurnScheduler.ContinueInline(
-            Turn.BeginStep(
-                name,
-                declaration,
-                async ct => WorkflowOperations.SerializeResult(json, name, await run(ct), type),
-                options
-            )
-        );
-        return json.Read(ended!.Data.Span, type);
-    }
 }

@@ -44,7 +44,11 @@ internal static class BehaviorSettings
                 isLatest
             ),
             InterruptCancelledSteps = options.Compatibility.InterruptCancelledSteps ?? false,
-            CancelOnlyAtWaits = options.Compatibility.CancelOnlyAtWaits ?? false,
+            CancelOnlyAtWaits = Choose(
+                nameof(Behaviors.CancelOnlyAtWaits),
+                options.Compatibility.CancelOnlyAtWaits,
+                false
+            ),
             SharedBacklog = options.Compatibility.SharedBacklog ?? false,
             RefuseLossyValues = options.Compatibility.RefuseLossyValues ?? (isLatest ? true : null),
             KeepKeyPartsEscaped = options.Compatibility.KeepKeyPartsEscaped ?? false,

@@ -1,15 +1,17 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Waverless.Workflows;
 
 namespace Waverless.Testing.Workflows;
 
 /// <summary>A cancellation lets the running step finish, and then runs only the cleanup.</summary>
-public sealed class CleanupTests
+public sealed partial class CleanupTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentQueue<string> _log = [];
+    private readonly ConcurrentQueue<string> _warnings = [];
 
     [Fact]
     public Task A_charge_that_uses_its_token_is_refunded() =>
@@ -33,7 +35,10 @@ public sealed class CleanupTests
     [InlineData("b+slow", "a+a c", "b slow a a c")]
     [InlineData("work", "a slow b", "work a slow b")]
     [InlineData("slow", "a a a a a a a a a a a b", "slow a a a a a a a a a a a b")]
-    [InlineData("work", "a a a a a a a slow b", "work a a a a a a a slow")]
+    [InlineData("work", "a a a a a a a slow b", "work a a a a a a a slow b")]
+    [InlineData("work", "a a a a a a a a a a slow b c", "work a a a a a a a a a a slow b c")]
+    [InlineData("?slow next", "a", "slow a")]
+    [InlineData("work", "slow flaky b", "work slow flaky flaky b")]
     [InlineData("?slow", "a b", "slow a b")]
     [InlineData("slow ?next", "a", "slow a")]
     [InlineData("cancel", "a b", "cancel a b")]
@@ -180,6 +185,140 @@ public sealed class CleanupTests
             onlyAtWaits: true
         );
 
+    [Theory]
+    [InlineData("step", "slow a b")]
+    [InlineData("call", "slow a b")]
+    [InlineData("method", "slow a b")]
+    [InlineData("event", "a b")]
+    public async Task Only_cleanup_follows_a_WhenAny_without_a_timeout(string kind, string expected)
+    {
+        foreach (var hasNext in new[] { false, true })
+        {
+            await ExpectAsync(
+                expected,
+                async flow =>
+                {
+                    try
+                    {
+                        var first = kind switch
+                        {
+                            "step" => Step(flow, "slow"),
+                            "call" => flow.Call("note", "slow"),
+                            "method" => StepsAsync(flow, "slow"),
+                            _ => flow.WaitForEvent<int>("stop"),
+                        };
+                        await Task.WhenAny(first, flow.WaitForEvent("go"));
+                        if (hasNext)
+                        {
+                            await Step(flow, "next");
+                        }
+                    }
+                    finally
+                    {
+                        await StepsAsync(flow, "a b");
+                    }
+
+                    await flow.Sleep(Second);
+                }
+            );
+        }
+    }
+
+    [Fact]
+    public Task Nested_finally_blocks_continue_after_a_pause() =>
+        ExpectAsync(
+            "work slow a b",
+            flow =>
+                GuardAsync(
+                    async () =>
+                    {
+                        await GuardAsync(
+                            () => Step(flow, "work"),
+                            async () =>
+                            {
+                                await flow.Sleep(Second / 2);
+                                await StepsAsync(flow, "slow a");
+                            }
+                        );
+                        await Step(flow, "next");
+                    },
+                    () => Step(flow, "b")
+                )
+        );
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(100)]
+    public Task An_earlier_catch_block_admits_no_step(int steps) =>
+        ExpectAsync(
+            "a slow",
+            async flow =>
+            {
+                try
+                {
+                    await Step(flow, "a");
+                }
+                catch (Exception)
+                {
+                    // The step is optional.
+                }
+
+                for (var step = 0; step < steps; step++)
+                {
+                    await flow.Step("work", () => Task.CompletedTask);
+                }
+
+                await StepsAsync(flow, "slow next");
+            }
+        );
+
+    [Theory]
+    [InlineData("a slow b", "a slow undo-slow undo-a")]
+    [InlineData("slow+slow b", "slow slow undo-slow undo-slow")]
+    public async Task Each_charge_is_refunded_without_a_warning(string charges, string expected)
+    {
+        await ExpectAsync(
+            expected,
+            async flow =>
+            {
+                foreach (var group in charges.Split(' '))
+                {
+                    await Task.WhenAll(
+                        group
+                            .Split('+')
+                            .Select(async name =>
+                            {
+                                await Step(flow, name);
+                                flow.OnFailure(() => Step(flow, $"undo-{name}"));
+                            })
+                    );
+                }
+            }
+        );
+
+        Assert.Empty(_warnings);
+    }
+
+    [Fact]
+    public async Task A_late_compensation_causes_a_warning_whose_advice_works()
+    {
+        await ExpectAsync("slow", RunAsync);
+        await ExpectAsync("slow", RunAsync, onlyAtWaits: false);
+        await ExpectAsync("slow other refund", RunAsync, onlyAtWaits: true);
+
+        Assert.Matches(
+            "'app/flow'.*'other'.*CancelOnlyAtWaits' to 'true'",
+            Assert.Single(_warnings)
+        );
+
+        async Task RunAsync(WorkflowContext flow)
+        {
+            await StepsAsync(flow, "slow other");
+            flow.OnFailure(() => Step(flow, "refund"));
+            await flow.Sleep(Second);
+        }
+    }
+
     private static async Task GuardAsync(Func<Task> body, Func<Task> cleanup)
     {
         try
@@ -210,6 +349,8 @@ public sealed class CleanupTests
                     return await Step(context, "after");
                 },
                 waverless =>
+                {
+                    waverless.Services.AddSingleton<ILoggerProvider>(_ => new Recorder(this));
                     waverless
                         .Configure(options =>
                             (options.Defaults, options.Compatibility.CancelOnlyAtWaits) = (
@@ -220,7 +361,8 @@ public sealed class CleanupTests
                         .AddFunction(
                             "app/note",
                             (string name, TimeProvider time) => NoteAsync(name, time, default)
-                        )
+                        );
+                }
             );
             var id = await flow.Workflows.StartAsync(FlowHost.Function, "");
             await flow.AdvanceAsync(
@@ -283,6 +425,32 @@ public sealed class CleanupTests
         return name == "flaky" && _log.Count(one => one == name) == 1
             ? throw new IOException("The service is down.")
             : Task.Delay(name == "slow" ? Second * 5 : TimeSpan.Zero, time, ct);
+    }
+
+    private sealed class Recorder(CleanupTests test) : ILoggerProvider, ILogger
+    {
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel == LogLevel.Warning;
+
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        )
+        {
+            if (IsEnabled(logLevel))
+            {
+                test._warnings.Enqueue(formatter(state, exception));
+            }
+        }
+
+        public void Dispose() { }
     }
 
     private sealed class Lease(Func<Task> release) : IAsyncDisposable

@@ -1,3 +1,5 @@
+using Waverless.Compatibility;
+
 namespace Waverless.Workflows;
 
 /// <summary>Finds the steps and calls that clean up, and therefore begin despite a cancellation.</summary>
@@ -9,9 +11,6 @@ namespace Waverless.Workflows;
 /// </remarks>
 internal sealed class CleanupSteps(WorkflowRun run, WorkflowContext flow)
 {
-    /// <summary>Number of earlier steps among which the end of a <c>try</c> block is searched.</summary>
-    public const int LookbackMax = 8;
-
     /// <summary>Number of history items that the trials of one run replay.</summary>
     public const int ReplayedItemsMax = 200_000;
 
@@ -20,10 +19,19 @@ internal sealed class CleanupSteps(WorkflowRun run, WorkflowContext flow)
     /// </summary>
     public const string Marker = "/cleanup ";
 
+    // Trials beyond this number of earlier steps have their own budget, so that the search through a long
+    // history does not leave the following steps in doubt.
+    private const int NearSteps = 8;
+
     private (int Continuation, bool IsCleanup) _last = (-1, false);
     private readonly Dictionary<string, bool> _verdicts = [];
     private int _candidates;
     private long _replayed;
+    private long _replayedFar;
+    private bool _isStuck;
+
+    // Positions at which an exception leads to no cleanup.
+    private readonly HashSet<(int Position, bool FollowsCaller)> _unguarded = [];
 
     private List<HistoryItem> History => run.History;
 
@@ -37,7 +45,8 @@ internal sealed class CleanupSteps(WorkflowRun run, WorkflowContext flow)
 
         var marker = $"{Marker}{++_candidates}";
         var isAdmitted = run.Cursor.Next is null
-            ? flow.Turn.CanAddCleanup && IsCleanup(name, History.Count, run.Scheduler.Continuations)
+            ? flow.Turn.CanAddCleanup
+                && MayStart(name, History.Count, run.Scheduler.Continuations, run.Cursor.Inputs)
             : run.Cursor.TrySeekChange(marker) && run.Cursor.Next is not null;
         if (isAdmitted)
         {
@@ -50,17 +59,38 @@ internal sealed class CleanupSteps(WorkflowRun run, WorkflowContext flow)
     /// <summary>Returns the numbers of the steps that clean up, and have begun but not started.</summary>
     public IEnumerable<long> FindReady() =>
         run
-            .Open.Ready.Where(step => IsCleanup(step.Item.Name, step.Position, step.Continuation))
+            .Open.Ready.Where(step =>
+                MayStart(step.Item.Name, step.Position, step.Continuation, step.InputsAtStart)
+            )
             .Select(step => step.Number);
 
-    // Steps that begin together, as for Task.WhenAll, share the decision.
-    private bool IsCleanup(string name, int position, int continuation)
+    private bool MayStart(string name, int position, int continuation, int inputs)
     {
-        if (flow.Turn.Behaviors.CancelOnlyAtWaits)
+        if (flow.Turn.Behaviors.CancelOnlyAtWaits || IsCleanup(name, position, continuation))
         {
             return true;
         }
 
+        if (
+            run.Compensations.InputsAtLastAdd < inputs
+            && History[InputBefore(position)].Kind == HistoryKind.Completed
+        )
+        {
+            flow.Turn.Behaviors.Traps.Report(
+                nameof(Behaviors.CancelOnlyAtWaits),
+                $"The cancelled workflow '{flow.Id}' of '{flow.Function}' skipped the step '{name}'. If "
+                    + "the code adds a compensation only after that step, the earlier steps are not undone.",
+                "call OnFailure directly after the step that it undoes, or set "
+                    + "'Waverless:Compatibility:CancelOnlyAtWaits' to 'true'"
+            );
+        }
+
+        return false;
+    }
+
+    // Steps that begin together, as for Task.WhenAll, share the decision.
+    private bool IsCleanup(string name, int position, int continuation)
+    {
         if (_replayed > ReplayedItemsMax)
         {
             // In doubt, the step runs. Trials for each branch of a fan-out would take quadratic time.
@@ -69,41 +99,19 @@ internal sealed class CleanupSteps(WorkflowRun run, WorkflowContext flow)
 
         if (_last.Continuation != continuation)
         {
-            _last = (
-                continuation,
-                EarlierPoints(position).Any(point => Skips(point, false) && Skips(point, true))
-            );
+            _last = (continuation, Search(name, new(position, continuation, [])) || _isStuck);
         }
 
         _verdicts[name] = _last.IsCleanup || _verdicts.GetValueOrDefault(name);
         return _last.IsCleanup;
-
-        // Unlike most catch blocks, a finally block runs for both kinds of exception.
-        bool Skips(TrialPoint point, bool isCancellation) =>
-            Try(point, isCancellation, out var trial) is [_, ..] earlier
-            && !trial.IsUnrelated(name)
-            && Try(new(position, continuation, []), isCancellation, out _) is { } later
-            && (
-                earlier.Count(one => one == name) > later.Count(one => one == name)
-                || (
-                    earlier.Count > later.Count && History[point.Position].Kind != HistoryKind.Sleep
-                )
-            );
     }
 
-    private List<string>? Try(TrialPoint point, bool isCancellation, out TrialRun trial)
-    {
-        _replayed += point.Position;
-        trial = new TrialRun(History, point, isCancellation);
-        return trial.Run(flow.Turn.Fork(History[..point.Position], trial));
-    }
-
-    /// <summary>Returns the outcomes and pauses that have led to a position, the latest first.</summary>
-    private IEnumerable<TrialPoint> EarlierPoints(int position)
+    /// <summary>Tries an exception in each step that has led to a new step, the latest first.</summary>
+    private bool Search(string name, TrialPoint next)
     {
         List<int> since = [];
-        var (input, tried) = (InputBefore(position), 0);
-        while (input > 0 && tried < LookbackMax)
+        var (input, tried) = (InputBefore(next.Position), 0);
+        while (input > 0 && !_isStuck && (tried < NearSteps || _replayedFar < ReplayedItemsMax))
         {
             var item = History[input];
             var begun = History.FindLastIndex(
@@ -119,23 +127,75 @@ internal sealed class CleanupSteps(WorkflowRun run, WorkflowContext flow)
             if (since is [] || !History[begun - 1].IsCleanupMarker)
             {
                 tried++;
-                if (item.Kind != HistoryKind.Cancelled)
-                {
-                    yield return new(input, null, since);
-                }
+                var (end, hasEnded) = (
+                    new TrialPoint(input, null, since),
+                    item.Kind != HistoryKind.Cancelled
+                );
 
-                // Task.WhenAny hides the exception of a task, but not that of the call that sets the timeout.
+                // Task.WhenAny hides the exception of a task, but not that of the call that creates the
+                // task. A timeout is the call that is least likely to be in another method.
                 var pause = History.FindIndex(
                     cause + 1,
                     one => !one.IsStep || one.Kind == HistoryKind.Sleep
                 );
-                if (History[pause].IsStep)
+                var start = end with { Position = History[pause].IsStep ? pause : begun };
+                if (
+                    (hasEnded && Guards(end, out _))
+                    || Guards(start, out var isHidden)
+                    || (hasEnded && isHidden && Guards(end with { FollowsCaller = true }, out _))
+                )
                 {
-                    yield return new(pause, null, since);
+                    return true;
                 }
             }
 
             since.Add(input = cause);
+        }
+
+        return false;
+
+        // Unlike most catch blocks, a finally block runs for both kinds of exception.
+        bool Guards(TrialPoint point, out bool isHidden)
+        {
+            isHidden = false;
+            if (_unguarded.Contains((point.Position, point.FollowsCaller)))
+            {
+                return false;
+            }
+
+            var skips = Skips(point, false, out var trial);
+            isHidden =
+                History[point.Position].IsStep
+                && trial.HasUnrelatedSteps
+                && !_unguarded.Contains((input, true));
+            if (!trial.MayCleanUp && !isHidden)
+            {
+                _unguarded.Add((point.Position, point.FollowsCaller));
+            }
+
+            return skips && Skips(point, true, out _);
+        }
+
+        bool Skips(TrialPoint point, bool isCancellation, out TrialRun trial) =>
+            Try(point, isCancellation, out trial) is [_, ..] earlier
+            && trial.MayCleanUp
+            && !trial.IsUnrelated(name)
+            && Try(next, isCancellation, out _) is { } later
+            && (later is [] || !point.FollowsCaller)
+            && (
+                earlier.Count(one => one == name) > later.Count(one => one == name)
+                || (earlier.Count > later.Count && !History[point.Position].IsStep)
+            );
+
+        List<string>? Try(TrialPoint point, bool isCancellation, out TrialRun trial)
+        {
+            (tried > NearSteps ? ref _replayedFar : ref _replayed) += point.Position;
+            trial = new TrialRun(History, point, isCancellation);
+            var steps = _isStuck
+                ? null
+                : trial.Run(flow.Turn.Fork(History[..point.Position], trial));
+            _isStuck |= trial.IsStuck;
+            return steps;
         }
     }
 

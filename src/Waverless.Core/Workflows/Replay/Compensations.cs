@@ -17,8 +17,12 @@ internal sealed class Compensations(ReplayCursor cursor)
     /// <summary>Range of steps that the compensations undo. Null if no compensation has started.</summary>
     public StepRange? Undone { get; private set; }
 
+    /// <summary>Number of inputs that the code had received when it last added a compensation.</summary>
+    public int InputsAtLastAdd { get; private set; }
+
     public void Add(Func<Task> undo)
     {
+        InputsAtLastAdd = cursor.Inputs;
         _firstUndone ??= cursor.LastBegun;
         (_pending ??= new()).Push(undo);
     }

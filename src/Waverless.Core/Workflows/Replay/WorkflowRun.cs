@@ -151,6 +151,9 @@ internal sealed class WorkflowRun
     /// <summary>Throws if the calling code is not the workflow's own code.</summary>
     public void EnsureCurrent() => Scheduler.EnsureCurrent();
 
+    /// <summary>Lets a trial throw. An asynchronous caller would hide the exception in its task.</summary>
+    public void ThrowAtTrialPoint() => Trial?.ThrowAtPoint(this);
+
     /// <summary>
     /// Passes all remaining history items to the workflow's code, and resumes the code after each
     /// one.

@@ -80,6 +80,33 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         ).Ended;
     }
 
+    public Task<T> RunStep<T>(
+        string name,
+        Delegate declaration,
+        Func<CancellationToken, Task<T>> run,
+        JsonTypeInfo<T> type,
+        StepOptions? options
+    )
+    {
+        Run.ThrowAtTrialPoint();
+        return RunAsync();
+
+        async Task<T> RunAsync()
+        {
+            ArgumentNullException.ThrowIfNull(run);
+            var json = Run.Serializer;
+            var ended = await TurnScheduler.ContinueInline(
+                BeginStep(
+                    name,
+                    declaration,
+                    async ct => SerializeResult(json, name, await run(ct), type),
+                    options
+                )
+            );
+            return json.Read(ended!.Data.Span, type);
+        }
+    }
+
     public Task<HistoryItem?> BeginWait(
         string name,
         TimeSpan? timeout,
@@ -106,24 +133,26 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 ),
             };
 
-    public async Task<InvocationResult> Call(
-        string function,
-        ReadOnlyMemory<byte> payload,
-        bool isJson
-    )
+    public Task<InvocationResult> Call(string function, ReadOnlyMemory<byte> payload, bool isJson)
     {
-        ArgumentException.ThrowIfNullOrEmpty(function);
-        var ended = await TurnScheduler.ContinueInline(
-            BeginCall(function, payload.ToArray(), isJson).Ended
-        );
-        var result = WorkflowJson.ResultOf(ended!.Data, ended.Type);
-        return result.HttpStatus < 400
-            ? result
-            : throw new StepFailedException(
-                function,
-                $"'{function}' responded with status {result.HttpStatus}: "
-                    + WorkflowLimits.Truncate(result.Text)
+        run.ThrowAtTrialPoint();
+        return RunAsync();
+
+        async Task<InvocationResult> RunAsync()
+        {
+            ArgumentException.ThrowIfNullOrEmpty(function);
+            var ended = await TurnScheduler.ContinueInline(
+                BeginCall(function, payload.ToArray(), isJson).Ended
             );
+            var result = WorkflowJson.ResultOf(ended!.Data, ended.Type);
+            return result.HttpStatus < 400
+                ? result
+                : throw new StepFailedException(
+                    function,
+                    $"'{function}' responded with status {result.HttpStatus}: "
+                        + WorkflowLimits.Truncate(result.Text)
+                );
+        }
     }
 
     /// <summary>Sets the input of the next run, which has the same partition key.</summary>
