@@ -1,5 +1,3 @@
-using Waverless.Cli.Hosts;
-
 namespace Waverless.Cli;
 
 /// <summary>

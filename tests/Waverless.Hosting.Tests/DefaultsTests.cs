@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Waverless.Compatibility;
 
 namespace Waverless.Hosting;
@@ -7,6 +8,8 @@ namespace Waverless.Hosting;
 /// <summary>How <c>Waverless:Defaults</c> and the compatibility options become behaviors.</summary>
 public sealed class DefaultsTests
 {
+    private readonly TrapLog _log = new();
+
     public static TheoryData<string> Options =>
         [.. typeof(WaverlessCompatibilityOptions).GetProperties().Select(one => one.Name)];
 
@@ -46,19 +49,24 @@ public sealed class DefaultsTests
         traps.Report(nameof(Behaviors.StrictStartup), "First.");
         traps.Report(nameof(Behaviors.StrictStartup), "Second.");
 
-        Assert.Equal(warnings, services.GetFakeLogCollector().Count);
+        Assert.Equal(warnings, _log.Count);
     }
 
     private static Behaviors BehaviorsOf(ServiceProvider services) =>
         services.GetRequiredService<Behaviors>();
 
-    private static ServiceProvider Build(
-        string[] settings,
-        Action<IWaverlessBuilder>? configure = null
-    ) =>
+    private ServiceProvider Build(string[] settings, Action<IWaverlessBuilder>? configure = null) =>
         new ServiceCollection()
-            .AddFakeLogging()
+            .AddSingleton<ILoggerProvider>(_log)
             .AddWaverless(new ConfigurationBuilder().AddCommandLine(settings).Build())
             .AddWaverless(configure)
             .BuildServiceProvider();
+
+    private sealed class TrapLog : TextLog
+    {
+        public int Count { get; private set; }
+
+        protected override void Hear(LogLevel level, int id, string text, Exception? exception) =>
+            Count += (level, id) is (LogLevel.Warning, LogId.TrapMet) ? 1 : 0;
+    }
 }
