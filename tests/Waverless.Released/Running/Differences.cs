@@ -14,7 +14,9 @@ internal sealed record Difference(
 {
     public bool IsHang => Outcome == "hangs";
 
-    public int Rows => IsHang ? 1 : int.Parse(Outcome, CultureInfo.InvariantCulture);
+    public bool CanPass => Outcome == "varies";
+
+    public int Rows => IsHang || CanPass ? 1 : int.Parse(Outcome, CultureInfo.InvariantCulture);
 
     public bool AppliesTo(Form form) =>
         Forms == "both" || Forms.Equals($"{form}", StringComparison.OrdinalIgnoreCase);
@@ -43,7 +45,7 @@ internal sealed partial class Differences(string file)
             );
 
     [GeneratedRegex(
-        @"^(\S+) (both|binary|source) (\S+) (\S+) ([1-9]\d*|hangs) (?:correction|wording|option): \S"
+        @"^(\S+) (both|binary|source) (\S+) (\S+) ([1-9]\d*|hangs|varies) (?:correction|wording|option): \S"
     )]
     private static partial Regex Line();
 }

@@ -156,6 +156,14 @@ internal sealed class ReleaseCheck(
         unusable.ForEach(method =>
             report.Print($"{title}: left out {method}, which also fails with {_release}")
         );
+        foreach (var line in lines.Where(line => line.CanPass))
+        {
+            if (results.GetValueOrDefault(line.Method) is { Failures: [] })
+            {
+                accepted.Remove(line.Method);
+            }
+        }
+
         Judge(title, results, accepted);
 
         async Task<Dictionary<string, MethodResult>> RepeatAsync(Form repeated)

@@ -45,6 +45,9 @@ internal sealed class TestRun
                 [
                     program,
                     "-automated",
+                    // These tests check the released SDKs against a fake node, and use no package.
+                    "-class-",
+                    "*.Sdks.SdkTests",
                     "-printMaxStringLength",
                     "400",
                     .. included.SelectMany(method => new[] { "-method", method }),
