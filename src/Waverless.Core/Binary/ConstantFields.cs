@@ -65,6 +65,15 @@ internal static class ConstantFields
         }
     }
 
+    /// <summary>Returns whether every constructor puts a new or empty object in a read-only field.</summary>
+    public static bool IsAlwaysCreated(FieldInfo field) =>
+        RuntimeFeature.IsDynamicCodeSupported
+        && field is { IsInitOnly: true, DeclaringType: { IsValueType: false } owner }
+        && owner
+            .GetConstructors(Instance)
+            .Where(one => !one.IsDefined(typeof(CompilerGeneratedAttribute)))
+            .All(one => Creates(field, Instruction.Decode(one)));
+
     /// <summary>Returns whether a read-only field of a type always shows the same content.</summary>
     public static bool IsImmutable(Type type, int depth = 0) =>
         type.IsPrimitive
@@ -80,6 +89,26 @@ internal static class ConstantFields
                     (type.IsValueType || one.IsInitOnly) && IsImmutable(one.FieldType, depth + 1)
                 )
         );
+
+    private static bool Creates(FieldInfo field, List<Instruction> code)
+    {
+        var end = code.FindIndex(one => one.Writes(field));
+        if (end <= 0)
+        {
+            return code.Exists(one => one.Constructs(field.DeclaringType));
+        }
+
+        return end == code.FindLastIndex(one => one.Writes(field))
+            && InitializerOf(field, code, end) is [.., var last]
+            && (
+                last.Code == ILOpCode.Newobj
+                || (
+                    last.Member is { Name: nameof(Array.Empty) } empty
+                    && empty.DeclaringType == typeof(Array)
+                )
+                || (last.Member is MethodInfo { Name: "Add" } add && add.ReturnType == typeof(void))
+            );
+    }
 
     private static bool IsReadOnlyCollection(Type type) =>
         IsCollection(type)

@@ -101,10 +101,11 @@ internal static class HiddenState
                 }.Set;
     }
 
-    /// <summary>Returns whether values of a type are callbacks, locks or services instead of data.</summary>
+    /// <summary>Returns whether values of a type are callbacks, caches, locks or services.</summary>
     public static bool IsInfrastructure(Type type) =>
         type.IsAssignableTo(typeof(Delegate))
         || type == typeof(IServiceProvider)
+        || IsLazy(type)
         || type
             is {
                 IsEnum: false,
@@ -124,6 +125,8 @@ internal static class HiddenState
                             or "Microsoft.EntityFrameworkCore"
                 )
         );
+
+    public static bool IsLazy(Type type) => type is { Namespace: "System", Name: "Lazy`1" };
 
     /// <summary>Returns whether a subtype is generated at run time.</summary>
     public static bool IsProxy(Type actual, Type declared) =>
@@ -221,7 +224,9 @@ internal static class HiddenState
                 WriteScope.Current?.Omit(
                     $"This {info.Type.Name} loses state in JSON, because no public member shows its "
                         + "content. Use another type, or add a converter.",
-                    damaged: info.Type
+                    canBeRebuilt: value is StringBuilder,
+                    damaged: info.Type,
+                    content: (value as StringBuilder)?.ToString()
                 );
             }
 
@@ -236,7 +241,7 @@ internal static class HiddenState
             ? ContractTraits.None
             : ContractTraits.RebuildsState;
 
-    private static void Refill(object? target, object? source)
+    public static void Refill(object? target, object? source)
     {
         if (target is IList { IsFixedSize: false } list && source is IEnumerable items)
         {

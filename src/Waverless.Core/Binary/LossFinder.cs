@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Compatibility;
@@ -31,6 +32,7 @@ internal sealed class LossFinder(JsonTypeInfo root)
             (JsonObject first, JsonObject second, JsonObject third) => Loss.Worst(
                 first
                     .Where(one => !JsonNode.DeepEquals(one.Value, second[one.Key]))
+                    .Where(one => !place.IsIncidental(one.Key))
                     .Select(one =>
                         Find(one.Value, second[one.Key], third[one.Key], MemberOf(place, one.Key))
                     )
@@ -94,7 +96,10 @@ internal sealed class LossFinder(JsonTypeInfo root)
         var isOpaque =
             type.Type.IsValueType
             && !type.Properties.Any(one => WholeContract.IsRestored(one, type));
-        return new(path, null, place.IsData && isOpaque, isList);
+        return new(path, null, place.IsData && isOpaque, isList)
+        {
+            IsLazy = HiddenState.IsLazy(member.PropertyType),
+        };
     }
 
     private JsonTypeInfo? ContractOf(Type? type) =>
@@ -113,6 +118,15 @@ internal sealed class LossFinder(JsonTypeInfo root)
         bool IsDataList = false
     )
     {
+        public bool IsLazy { get; init; }
+
+        /// <summary>Returns whether a member can differ between values with the same content.</summary>
+        public bool IsIncidental(string name) =>
+            IsLazy
+                ? name.EndsWith("created", StringComparison.OrdinalIgnoreCase)
+                : Type?.Type == typeof(StringBuilder)
+                    && name.Equals("capacity", StringComparison.OrdinalIgnoreCase);
+
         public bool IsCorrupted(JsonNode? original, JsonNode? copy) =>
             (IsData && original is not null)
             || (IsDataList && (original as JsonArray)?.Count > ((copy as JsonArray)?.Count ?? 0));

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.ObjectModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
@@ -23,7 +24,7 @@ internal sealed class RestoredMember(
 )
 {
     private const string Reason =
-        "A collection whose members were trimmed gets the default comparer.";
+        "A collection whose members were trimmed is replaced by the stored one.";
 
     private readonly bool _isPlain =
         member.PropertyType.IsValueType || member.PropertyType == typeof(string);
@@ -33,8 +34,15 @@ internal sealed class RestoredMember(
         && HiddenState.IsOpaque(options.GetTypeInfo(member.PropertyType))
     );
 
+    private readonly Lazy<bool> _isCreated = new(() =>
+        state is not null && ConstantFields.IsAlwaysCreated(state)
+    );
+
     /// <summary>Whether the value belongs to the code, and replaces the stored value.</summary>
     public bool IsConstant { get; init; }
+
+    private bool KeepsReferences =>
+        options.ReferenceHandler is { } references && references != ReferenceHandler.IgnoreCycles;
 
     /// <summary>Returns whether a value is zero, null or empty, as in a member that awaits data.</summary>
     public static bool IsBlank([NotNullWhen(false)] object? value, Type type) =>
@@ -54,6 +62,11 @@ internal sealed class RestoredMember(
 
         try
         {
+            if (value is null && _isCreated.Value)
+            {
+                return;
+            }
+
             if (_isOpaque.Value && value is not null && CurrentOf(owner) is not null)
             {
                 return;
@@ -61,7 +74,7 @@ internal sealed class RestoredMember(
 
             if (!_isPlain && value is not null && CurrentOf(owner) is { } current)
             {
-                if (IsReadAs(current, value))
+                if (IsReadAs(current, value) || TryRefill(current, value))
                 {
                     return;
                 }
@@ -84,10 +97,7 @@ internal sealed class RestoredMember(
     {
         if (
             member.CustomConverter is not null
-            || (
-                options.ReferenceHandler is { } references
-                && references != ReferenceHandler.IgnoreCycles
-            )
+            || KeepsReferences
             || (
                 stored is not JsonElement
                 && IsBlank(current, typeof(object)) != IsBlank(stored, typeof(object))
@@ -109,6 +119,31 @@ internal sealed class RestoredMember(
             .SerializeToUtf8Bytes(JsonSerializer.Deserialize(own, type), type)
             .AsSpan()
             .SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(stored, type));
+    }
+
+    /// <summary>
+    /// Keeps the handlers of an observable collection. Raises no events, because the other stored members
+    /// already contain their effects.
+    /// </summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Reason)]
+    private bool TryRefill(object current, object stored)
+    {
+        var type = current.GetType();
+        if (
+            !type.IsGenericType
+            || type.GetGenericTypeDefinition() != typeof(ObservableCollection<>)
+            || stored is not IList
+            || KeepsReferences
+            || !_isCreated.Value
+            || type.GetProperty("Items", BindingFlags.Instance | BindingFlags.NonPublic)
+                is not { } items
+        )
+        {
+            return false;
+        }
+
+        HiddenState.Refill(items.GetValue(current), stored);
+        return true;
     }
 
     /// <summary>Copies the items instead of refilling the initial collection, which can be shared.</summary>

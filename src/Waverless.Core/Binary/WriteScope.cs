@@ -7,7 +7,7 @@ namespace Waverless.Binary;
 internal sealed class WriteScope : IDisposable
 {
     private readonly WriteScope? _outer = Current;
-    private List<(string Loss, bool CanBeRebuilt, Type? Damaged)>? _omitted;
+    private List<(string Loss, bool CanBeRebuilt, Type? Damaged, string? Content)>? _omitted;
 
     public WriteScope() => Current = this;
 
@@ -29,14 +29,20 @@ internal sealed class WriteScope : IDisposable
     /// <param name="loss">Message for the user.</param>
     /// <param name="canBeRebuilt">Whether nothing is lost if a copy has the same omission.</param>
     /// <param name="damaged">Type of a value that loses its data. Null for other omissions.</param>
-    public void Omit(string loss, bool canBeRebuilt = false, Type? damaged = null)
+    /// <param name="content">Omitted text, which a copy must also have. Null if there is none.</param>
+    public void Omit(
+        string loss,
+        bool canBeRebuilt = false,
+        Type? damaged = null,
+        string? content = null
+    )
     {
         if (loss == Refused)
         {
             throw new NotSupportedException(loss);
         }
 
-        (_omitted ??= []).Add((loss, canBeRebuilt, damaged));
+        (_omitted ??= []).Add((loss, canBeRebuilt, damaged, content));
     }
 
     /// <summary>Returns an omission that reading does not rebuild. Null if there is none.</summary>
@@ -51,7 +57,7 @@ internal sealed class WriteScope : IDisposable
                         (one, at) =>
                             !one.CanBeRebuilt || copy?._omitted?.ElementAtOrDefault(at) != one
                     )
-                    .Distinct()
+                    .DistinctBy(one => (one.Loss, one.Damaged))
                     .Select(one => new Loss(
                         one.Loss,
                         one.Damaged is { } type && MemberRoles.IsData(type, root)
