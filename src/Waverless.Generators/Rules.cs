@@ -233,8 +233,9 @@ internal static class Rules
 
     public static readonly DiagnosticDescriptor SkippedCleanup = Warning(
         "WVL034",
-        "A lost race can skip a step that cleans up",
-        "A lost race skips this step; run it after the race, and in '{0}.OnFailure'"
+        "A cancellation can skip a step that cleans up",
+        "A lost race, or a cancellation during the previous call, skips this step; run it after the 'try' "
+            + "block or the race, and in '{0}.OnFailure'"
     );
 
     public static readonly DiagnosticDescriptor UnstableHash = Warning(

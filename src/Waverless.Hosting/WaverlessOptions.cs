@@ -319,6 +319,8 @@ public sealed class WaverlessOptions
     /// </summary>
     internal IReadOnlyList<(string Found, string Meant)> Misspelled { get; private set; } = [];
 
+    internal bool HasNestedDefaults { get; private set; }
+
     /// <summary>Names of the compatibility options in the configuration.</summary>
     internal HashSet<string> CompatibilityKeys { get; } = [];
 
@@ -329,6 +331,7 @@ public sealed class WaverlessOptions
         CompatibilityKeys.UnionWith(
             section.GetSection(nameof(Compatibility)).GetChildren().Select(one => one.Key)
         );
+        HasNestedDefaults |= section.GetSection(nameof(Defaults)).GetChildren().Any();
         section.Bind(this);
         Packages = Read(section.GetSection(nameof(Packages)), Packages);
         var nodes = section.GetSection(NodesSection);

@@ -135,12 +135,6 @@ internal sealed class LogScope(LogScope? parent)
             return;
         }
 
-        // Any test that cancels a workflow can meet a running step.
-        if (id == LogId.TrapMet && text.Contains("'CancelOnlyAtWaits'", StringComparison.Ordinal))
-        {
-            return;
-        }
-
         // Declared for all tests, because most of them pass text to a host with lenient binding.
         if (id == LogId.TrapMet && text.Contains("'StrictBinding'", StringComparison.Ordinal))
         {

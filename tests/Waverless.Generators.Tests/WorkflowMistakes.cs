@@ -118,6 +118,12 @@ public static class WorkflowMistakes
                 "flow.Call(id)",
                 "OnFailure"
             },
+            {
+                "WVL034",
+                "try { await flow.Call(id); } finally { await flow.Step(id, Pay); }",
+                "flow.Step(id, Pay)",
+                "OnFailure"
+            },
             { "WVL030", "s_runs++;", "s_runs", "flow.Step" },
             {
                 "WVL031",

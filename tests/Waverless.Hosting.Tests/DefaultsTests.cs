@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Waverless.Compatibility;
 
 namespace Waverless.Hosting;
@@ -23,6 +24,15 @@ public sealed class DefaultsTests
         Assert.Equal(BehaviorsOf(inCode), BehaviorsOf(configured));
         Assert.True(BehaviorsOf(inCode).StrictBinding);
         Assert.Equal(new(), BehaviorsOf(released) with { Traps = TrapWarnings.None });
+    }
+
+    [Fact]
+    public void A_list_of_defaults_is_refused()
+    {
+        using var services = Build(["Defaults:0=1.2"]);
+
+        var failure = Assert.Throws<OptionsValidationException>(() => BehaviorsOf(services));
+        Assert.Contains("Waverless:Defaults is a list", failure.Message);
     }
 
     [Theory]

@@ -59,11 +59,11 @@ internal sealed record Behaviors
     /// <summary>Whether the unfiltered list of timers omits the waits of workflows.</summary>
     public bool HideWorkflowTimers { get; init; }
 
-    /// <summary>Whether cancelling a workflow cancels the tokens of its running steps.</summary>
+    /// <summary>Whether cancelling a workflow cancels its running steps and skips the next ones.</summary>
     public bool InterruptCancelledSteps { get; init; }
 
-    /// <summary>Whether a cancelled workflow runs all steps and calls up to its next wait.</summary>
-    public bool CancelOnlyAtWaits { get; init; }
+    /// <summary>Whether steps run after a semaphore or WhenAny has hidden a cancellation.</summary>
+    public bool ResumeCancelledBranches { get; init; }
 
     /// <summary>Whether the events of all keys count toward one backlog limit of their app.</summary>
     public bool SharedBacklog { get; init; }

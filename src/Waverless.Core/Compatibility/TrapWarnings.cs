@@ -22,11 +22,11 @@ internal sealed partial class TrapWarnings(ILogger logger)
     /// <summary>Logs a warning, unless the behavior has had one.</summary>
     /// <param name="behavior">Name of the property of <see cref="Behaviors"/> that removes the trap.</param>
     /// <param name="trap">Sentences that say what has happened, and to which function or type.</param>
-    /// <param name="advice">Clause that says how to avoid the trap.</param>
+    /// <param name="advice">Sentence that says how to avoid the trap.</param>
     public void Report(
         string behavior,
         string trap,
-        string advice = "set 'Waverless:Defaults' to '1.2'"
+        string advice = "For the safer behavior, set 'Waverless:Defaults' to '1.2'"
     )
     {
         if (_silenced.TryAdd(behavior, true))
@@ -38,7 +38,7 @@ internal sealed partial class TrapWarnings(ILogger logger)
     [LoggerMessage(
         1300,
         LogLevel.Warning,
-        "{Trap} To prevent this, {Advice}. See '{Behavior}' in "
+        "{Trap} {Advice}. See '{Behavior}' in "
             + "docs/guides/upgrade.md. This warning appears only once."
     )]
     private static partial void TrapMet(

@@ -124,7 +124,7 @@ public sealed class WorkflowContext
         Func<CancellationToken, Task<T>> run,
         JsonTypeInfo<T> type,
         StepOptions? options = null
-    ) => Turn.RunStep(name, run, run, type, options);
+    ) => RunStep(name, run, run, type, options);
 
     /// <inheritdoc
     /// cref="Step{T}(string, Func{CancellationToken, Task{T}}, JsonTypeInfo{T}, StepOptions?)"/>
@@ -159,7 +159,7 @@ public sealed class WorkflowContext
     public Task<T> Step<T>(string name, Func<Task<T>> run, StepOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(run);
-        return Turn.RunStep(name, run, _ => run(), WebJson.TypeOf<T>(), options);
+        return RunStep(name, run, _ => run(), WebJson.TypeOf<T>(), options);
     }
 
     /// <summary>
@@ -186,24 +186,18 @@ public sealed class WorkflowContext
     /// <param name="outputType">JSON metadata of the response.</param>
     /// <returns>The response. The default value of the type if it has no body.</returns>
     /// <inheritdoc cref="Call(string, ReadOnlyMemory{byte})" path="/exception"/>
-    public Task<TOut?> Call<TIn, TOut>(
+    public async Task<TOut?> Call<TIn, TOut>(
         string function,
         TIn input,
         JsonTypeInfo<TIn> inputType,
         JsonTypeInfo<TOut> outputType
     )
     {
-        _turn?.Run.ThrowAtTrialPoint();
-        return RunAsync();
-
-        async Task<TOut?> RunAsync()
-        {
-            var json = Serializer;
-            var result = await TurnScheduler.ContinueInline(
-                Turn.Call(function, json.Write(input, inputType), isJson: true)
-            );
-            return json.ReadResponse(result, outputType);
-        }
+        var json = Serializer;
+        var result = await TurnScheduler.ContinueInline(
+            Turn.Call(function, json.Write(input, inputType), isJson: true)
+        );
+        return json.ReadResponse(result, outputType);
     }
 
     /// <inheritdoc cref="Call(string, ReadOnlyMemory{byte})"/>
@@ -224,19 +218,13 @@ public sealed class WorkflowContext
     /// <inheritdoc cref="Call(string, ReadOnlyMemory{byte})" path="/exception"/>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
-    public Task<TOut?> Call<TOut>(string function, object? input)
+    public async Task<TOut?> Call<TOut>(string function, object? input)
     {
-        _turn?.Run.ThrowAtTrialPoint();
-        return RunAsync();
-
-        async Task<TOut?> RunAsync()
-        {
-            var json = Serializer;
-            var result = await TurnScheduler.ContinueInline(
-                Turn.Call(function, json.Write(input), isJson: true)
-            );
-            return json.ReadResponse(result, WebJson.TypeOf<TOut>());
-        }
+        var json = Serializer;
+        var result = await TurnScheduler.ContinueInline(
+            Turn.Call(function, json.Write(input), isJson: true)
+        );
+        return json.ReadResponse(result, WebJson.TypeOf<TOut>());
     }
 
     /// <summary>
@@ -299,14 +287,8 @@ public sealed class WorkflowContext
     /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
     /// <returns>Data of the event. Null after the timeout.</returns>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
-    public Task<ReadOnlyMemory<byte>?> WaitForEvent(string name, TimeSpan? timeout = null)
-    {
-        _turn?.Run.ThrowAtTrialPoint();
-        return RunAsync();
-
-        async Task<ReadOnlyMemory<byte>?> RunAsync() =>
-            (await TurnScheduler.ContinueInline(Turn.BeginWait(name, timeout, refuse: null)))?.Data;
-    }
+    public async Task<ReadOnlyMemory<byte>?> WaitForEvent(string name, TimeSpan? timeout = null) =>
+        (await TurnScheduler.ContinueInline(Turn.BeginWait(name, timeout, refuse: null)))?.Data;
 
     /// <summary>
     /// Waits for an event with JSON data. Events whose data cannot be read as this type are ignored.
@@ -317,14 +299,11 @@ public sealed class WorkflowContext
     /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
     /// <returns>Data of the event. The default value of the type after the timeout.</returns>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
-    public Task<T?> WaitForEvent<T>(string name, JsonTypeInfo<T> type, TimeSpan? timeout = null)
-    {
-        _turn?.Run.ThrowAtTrialPoint();
-        return RunAsync();
-
-        async Task<T?> RunAsync() =>
-            (await TurnScheduler.ContinueInline(TryWaitForEvent(name, type, timeout))).Value;
-    }
+    public async Task<T?> WaitForEvent<T>(
+        string name,
+        JsonTypeInfo<T> type,
+        TimeSpan? timeout = null
+    ) => (await TurnScheduler.ContinueInline(TryWaitForEvent(name, type, timeout))).Value;
 
     /// <summary>Waits for an event with JSON data.</summary>
     /// <typeparam name="T">Type of the data.</typeparam>
@@ -344,36 +323,30 @@ public sealed class WorkflowContext
     /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
     /// <param name="ct">Ends the wait. Only the workflow's own code may cancel this token.</param>
     /// <exception cref="OperationCanceledException">The workflow or the wait was cancelled.</exception>
-    public Task<(bool HasArrived, T? Value)> TryWaitForEvent<T>(
+    public async Task<(bool HasArrived, T? Value)> TryWaitForEvent<T>(
         string name,
         JsonTypeInfo<T> type,
         TimeSpan? timeout = null,
         CancellationToken ct = default
     )
     {
-        _turn?.Run.ThrowAtTrialPoint();
-        return RunAsync();
+        ArgumentNullException.ThrowIfNull(type);
+        var (received, json) = (default(T), Serializer);
+        var raised = await TurnScheduler.ContinueInline(
+            Turn.Run.Branches.Cancellable(() => Turn.BeginWait(name, timeout, Receive), ct)
+        );
+        return (raised is not null, received);
 
-        async Task<(bool HasArrived, T? Value)> RunAsync()
+        string? Receive(ReadOnlyMemory<byte> data)
         {
-            ArgumentNullException.ThrowIfNull(type);
-            var (received, json) = (default(T), Serializer);
-            var raised = await TurnScheduler.ContinueInline(
-                Turn.Run.Branches.Cancellable(() => Turn.BeginWait(name, timeout, Receive), ct)
-            );
-            return (raised is not null, received);
-
-            string? Receive(ReadOnlyMemory<byte> data)
+            try
             {
-                try
-                {
-                    received = json.ReadInput(data.Span, type);
-                    return null;
-                }
-                catch (Exception malformed) when (malformed is not OutOfMemoryException)
-                {
-                    return WorkflowLimits.Truncate(malformed.Message);
-                }
+                received = json.ReadInput(data.Span, type);
+                return null;
+            }
+            catch (Exception malformed) when (malformed is not OutOfMemoryException)
+            {
+                return WorkflowLimits.Truncate(malformed.Message);
             }
         }
     }
@@ -497,4 +470,25 @@ public sealed class WorkflowContext
             },
             options
         );
+
+    private async Task<T> RunStep<T>(
+        string name,
+        Delegate declaration,
+        Func<CancellationToken, Task<T>> run,
+        JsonTypeInfo<T> type,
+        StepOptions? options
+    )
+    {
+        ArgumentNullException.ThrowIfNull(run);
+        var json = Serializer;
+        var ended = await TurnScheduler.ContinueInline(
+            Turn.BeginStep(
+                name,
+                declaration,
+                async ct => WorkflowOperations.SerializeResult(json, name, await run(ct), type),
+                options
+            )
+        );
+        return json.Read(ended!.Data.Span, type);
+    }
 }

@@ -57,6 +57,15 @@ internal static class LostSteps
             .Any(one =>
                 one.Parent is ITryOperation block
                 && block.Finally == one
-                && step.ReceiverOfLambda().CallsContext("Race")
+                && (step.ReceiverOfLambda().CallsContext("Race") || EndsWithCall(block.Body))
             );
+
+    // A running call may finish, so the next step receives the cancellation.
+    private static bool EndsWithCall(IOperation block) =>
+        block
+            .OwnOperations()
+            .LastOrDefault(one =>
+                one.Type.IsAwaitable() && MemberUse.Of(one) is { IsRecorded: true }
+            )
+            .CallsContext("Call");
 }

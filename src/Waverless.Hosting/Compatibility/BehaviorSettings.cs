@@ -43,10 +43,10 @@ internal static class BehaviorSettings
                 options.Compatibility.HideWorkflowTimers,
                 isLatest
             ),
-            InterruptCancelledSteps = options.Compatibility.InterruptCancelledSteps ?? false,
-            CancelOnlyAtWaits = Choose(
-                nameof(Behaviors.CancelOnlyAtWaits),
-                options.Compatibility.CancelOnlyAtWaits,
+            ResumeCancelledBranches = options.Compatibility.ResumeCancelledBranches ?? false,
+            InterruptCancelledSteps = Choose(
+                nameof(Behaviors.InterruptCancelledSteps),
+                options.Compatibility.InterruptCancelledSteps,
                 false
             ),
             SharedBacklog = options.Compatibility.SharedBacklog ?? false,
@@ -77,6 +77,11 @@ internal static class BehaviorSettings
     /// <summary>Returns a message for each invalid value and each unknown option.</summary>
     public static IEnumerable<string> Validate(WaverlessOptions options)
     {
+        if (options.HasNestedDefaults)
+        {
+            yield return $"Waverless:Defaults is a list or a section; expected '{Latest}'.";
+        }
+
         if (options.Defaults is not (null or "" or Latest))
         {
             yield return $"Waverless:Defaults is '{options.Defaults}'; expected '{Latest}', or no value "

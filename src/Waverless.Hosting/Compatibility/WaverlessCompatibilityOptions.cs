@@ -28,13 +28,11 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? HideWorkflowTimers { get; set; }
 
-    /// <summary>Whether cancelling a workflow cancels the tokens of its running steps.</summary>
-    /// <value>Default: false.</value>
+    /// <summary>Whether cancelling a workflow cancels its running steps and skips the next ones.</summary>
     public bool? InterruptCancelledSteps { get; set; }
 
-    /// <summary>Whether a cancelled workflow runs all steps and calls up to its next wait.</summary>
-    /// <value>Default: false.</value>
-    public bool? CancelOnlyAtWaits { get; set; }
+    /// <summary>Whether steps run after a semaphore or WhenAny has hidden a cancellation.</summary>
+    public bool? ResumeCancelledBranches { get; set; }
 
     /// <summary>Whether the events of all keys count toward one backlog limit of their app.</summary>
     /// <value>Default: false.</value>

@@ -9,10 +9,8 @@ public sealed class CancelAfterCrashTests
     private readonly Sim _sim = new();
     private readonly List<string> _log = [];
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void A_step_that_a_crash_has_interrupted_is_finished_and_compensated(int commits)
+    [Fact]
+    public void A_step_that_a_crash_has_interrupted_is_finished_and_compensated()
     {
         var functions = new ManagedFunctions(
             [WorkflowFunction.Create("app/pay", PayAsync, null)],
@@ -36,8 +34,8 @@ public sealed class CancelAfterCrashTests
             var id = await node.Node.Workflows.StartAsync("app/pay", "");
             await _sim.DelayAsync(100);
 
-            // The first commit queues the cancellation, and the second adds it to the history.
-            node.Engine.CrashAfter = (_, _) => --commits == 0;
+            // The next commit queues the cancellation.
+            node.Engine.CrashAfter = (_, _) => true;
             _ = node.Node.Workflows.CancelAsync("app/pay", id).AsTask();
             await _sim.UntilAsync(() => node.IsDead);
             node = await _sim.BootAsync();
@@ -64,7 +62,7 @@ public sealed class CancelAfterCrashTests
 
         await Step("charge");
         flow.OnFailure(() => Step("refund"));
-        await Step("ship");
+        await flow.Sleep(TimeSpan.FromDays(1));
         return InvocationResult.Completed();
     }
 }

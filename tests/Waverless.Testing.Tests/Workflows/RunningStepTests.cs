@@ -64,12 +64,11 @@ public sealed class RunningStepTests
     }
 
     [Theory]
-    [InlineData(true, "held finally undo", WorkflowState.Cancelled)]
-    [InlineData(false, "held finally", WorkflowState.Succeeded)]
-    public async Task A_step_in_finally_runs_whether_or_not_the_interrupted_step_throws(
+    [InlineData(true, "held finally undo")]
+    [InlineData(false, "held undo")]
+    public async Task A_step_in_finally_runs_only_if_the_cancelled_step_throws(
         bool throws,
-        string expected,
-        WorkflowState state
+        string expected
     )
     {
         await using var flow = await FlowHost.StartAsync(
@@ -106,7 +105,7 @@ public sealed class RunningStepTests
         _release.SetResult();
         await flow.Host.RunUntilIdleAsync(Ct);
 
-        Assert.Equal(state, (await flow.FindAsync(id)).State);
+        Assert.Equal(WorkflowState.Cancelled, (await flow.FindAsync(id)).State);
         Assert.Equal(expected, string.Join(' ', _log));
     }
 

@@ -85,6 +85,9 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Value of <see cref="Name"/> at the start of a run that refuses only corruption.</summary>
     public const string PartialValues = "/partial";
 
+    /// <summary>Value of <see cref="Name"/> for a cancellation that lets resumed branches run.</summary>
+    public const string ResumedBranches = "/resume";
+
     /// <summary>Value of <see cref="Name"/> for a retry that does not count as an attempt.</summary>
     public const string Deferral = "/later";
 
@@ -118,10 +121,6 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
 
     /// <summary>Whether the item is the error of an attempt of a step, or of a call.</summary>
     public bool IsError => Kind is HistoryKind.Failed or HistoryKind.Retrying;
-
-    public bool IsCleanupMarker =>
-        Kind == HistoryKind.Change
-        && Name.StartsWith(CleanupSteps.Marker, StringComparison.Ordinal);
 
     public bool IsDeferral => Kind == HistoryKind.Retrying && Name == Deferral;
 

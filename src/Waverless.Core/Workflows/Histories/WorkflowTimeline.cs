@@ -22,7 +22,7 @@ internal sealed class WorkflowTimeline
     public static IReadOnlyList<WorkflowStep> Of(IEnumerable<HistoryItem> history)
     {
         var timeline = new WorkflowTimeline();
-        foreach (var item in history.Where(item => !item.IsCleanupMarker))
+        foreach (var item in history)
         {
             timeline.Add(item);
         }
@@ -110,7 +110,7 @@ internal sealed class WorkflowTimeline
                 HistoryKind.Cancelled or HistoryKind.Abandoned => "cancel",
                 var other => other.ToString().ToLowerInvariant(),
             },
-            Name = item.Kind == HistoryKind.Started ? "" : item.Name,
+            Name = item.Kind is HistoryKind.Started or HistoryKind.Cancelled ? "" : item.Name,
             Child = item.Child,
             StartedAt = Time(item.TimeMs),
             EndedAt = item.IsInstant || !item.IsStep ? Time(item.TimeMs) : null,

@@ -82,15 +82,6 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Number of inputs that the workflow's code had received when the step began.</summary>
     public int InputsAtStart { get; set; }
 
-    /// <summary>Index of the step in the history.</summary>
-    public int Position { get; set; }
-
-    /// <summary>Value of <see cref="TurnScheduler.Continuations"/> when the step began.</summary>
-    public int Continuation { get; set; }
-
-    /// <summary>Whether the step has begun despite a cancellation, which does not affect it.</summary>
-    public bool IsCleanup { get; set; }
-
     /// <summary>Number of failed attempts.</summary>
     public int FailedAttempts { get; set; }
 
@@ -148,8 +139,6 @@ internal sealed class OpenStep(HistoryItem item)
         _ = token.IsCancellationRequested
             ? _ended.TrySetCanceled(token)
             : _ended.TrySetException(new OperationCanceledException(CancelledText));
-
-    public void Fail(Exception failure) => _ended.TrySetException(failure);
 
     public override string ToString()
     {

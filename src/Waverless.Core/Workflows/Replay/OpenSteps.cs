@@ -15,8 +15,6 @@ internal sealed class OpenSteps
     /// <summary>The steps in the order in which they began.</summary>
     public IReadOnlyCollection<OpenStep> All => _open.Values;
 
-    public IEnumerable<OpenStep> Ready => _ready.Values;
-
     public bool IsEmpty => _open.Count == 0;
 
     /// <summary>Whether steps wait for named limits.</summary>

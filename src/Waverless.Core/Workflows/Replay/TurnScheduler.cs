@@ -24,9 +24,6 @@ internal sealed class TurnScheduler : SynchronizationContext
     /// </summary>
     public bool WasResumedExternally { get; private set; }
 
-    /// <summary>Number of continuations that have begun. Identifies the running one in a replay.</summary>
-    public int Continuations { get; private set; }
-
     /// <summary>Whether the calling code belongs to the workflow.</summary>
     public bool IsCurrent => t_current == this;
 
@@ -139,13 +136,11 @@ internal sealed class TurnScheduler : SynchronizationContext
         try
         {
             SetSynchronizationContext(this);
-            Continuations++;
             code();
             while (Take() is { } next)
             {
                 SetSynchronizationContext(this);
                 HasMissedCancellation = _isCancelling;
-                Continuations++;
                 next.Callback(next.State);
             }
         }

@@ -4,8 +4,8 @@ using System.Globalization;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Handles the cancellation of a workflow. Only steps that clean up start. Cancellation waits for the
-/// results of running steps and calls, so that the workflow can compensate for them.
+/// Handles the cancellation of a workflow. No new steps start. Cancellation waits for the results of
+/// running steps and calls, so that the workflow can compensate for them.
 /// </summary>
 [SuppressMessage(
     "Design",
@@ -15,6 +15,7 @@ namespace Waverless.Workflows;
 internal sealed class WorkflowCancellation(OpenSteps open)
 {
     private readonly CancellationTokenSource _cancellation = new();
+    private bool _isAbandoned;
 
     // Cancelled steps whose exceptions are still pending. The exceptions are delayed while the
     // workflow waits for running function calls. Null if no cancellation is pending.
@@ -30,11 +31,6 @@ internal sealed class WorkflowCancellation(OpenSteps open)
     /// <summary>Whether the cancellation has reached the workflow's code.</summary>
     public bool IsDelivered { get; private set; }
 
-    /// <summary>Whether the workflow was cancelled because its code does not match its history.</summary>
-    public bool IsAbandoned { get; private set; }
-
-    public void CancelToken() => _cancellation.Cancel();
-
     public void Request() => (IsRequested, _stopped) = (true, []);
 
     /// <summary>Closes the open steps that a pending cancellation does not wait for.</summary>
@@ -47,7 +43,7 @@ internal sealed class WorkflowCancellation(OpenSteps open)
             return;
         }
 
-        IsAbandoned |= abandonsCalls;
+        _isAbandoned |= abandonsCalls;
         var awaited = running
             ?.Split(',')
             .Select(number => long.Parse(number, CultureInfo.InvariantCulture))
@@ -82,7 +78,7 @@ internal sealed class WorkflowCancellation(OpenSteps open)
         if (
             _stopped is null
             || kind is HistoryKind.Change or HistoryKind.Version
-            || (kind == HistoryKind.Write && !IsAbandoned)
+            || (kind == HistoryKind.Write && !_isAbandoned)
         )
         {
             return null;
@@ -109,7 +105,7 @@ internal sealed class WorkflowCancellation(OpenSteps open)
     /// <param name="isAbandoned">Whether the history was abandoned at the end of the code.</param>
     public bool End(bool isAbandoned)
     {
-        isAbandoned |= IsAbandoned && IsPending;
+        isAbandoned |= _isAbandoned && IsPending;
         IsDelivered |= isAbandoned;
         _stopped = null;
         return isAbandoned;

@@ -18,41 +18,31 @@ internal sealed class WorkflowRun
         "A token of a wait was cancelled outside of the workflow's code. Pass only tokens that the "
         + "workflow's own code cancels.";
 
-    private readonly WorkflowContext _flow;
+    private readonly Func<ReadOnlyMemory<byte>, Task<InvocationResult>> _code;
+    private readonly TurnScheduler _scheduler = new();
     private readonly UnreadEvents _events = new();
     private RunFailures? _failures;
-    private bool _readsToken;
+    private bool _resumesBranches;
 
     /// <param name="history">Steps and inputs so far. This class appends new ones to the list.</param>
     /// <param name="lastStep">Highest step number that earlier histories of the workflow used.</param>
-    /// <param name="code">Code of the workflow.</param>
-    /// <param name="flow">Context that the code receives.</param>
+    /// <param name="code">Starts the code with its input.</param>
     public WorkflowRun(
         List<HistoryItem> history,
         long lastStep,
-        WorkflowCode code,
-        WorkflowContext flow
+        Func<ReadOnlyMemory<byte>, Task<InvocationResult>> code
     )
     {
-        (History, Code, _flow) = (history, code, flow);
+        (History, _code) = (history, code);
         Cursor = new(history, lastStep);
         Compensations = new(Cursor);
         Cancellation = new(Open);
-        Branches = new(Scheduler, Cancellation.Token);
+        Branches = new(_scheduler, Cancellation.Token);
     }
 
     public List<HistoryItem> History { get; }
 
-    public WorkflowCode Code { get; }
-
-    public TurnScheduler Scheduler { get; } = new();
-
     public CodeChanges Changes => field ??= new(this);
-
-    public CleanupSteps Cleanup => field ??= new(this, _flow);
-
-    /// <summary>Null unless this run is a trial, which has no effects.</summary>
-    public TrialRun? Trial { get; init; }
 
     public ReplayCursor Cursor { get; }
 
@@ -72,7 +62,7 @@ internal sealed class WorkflowRun
     public long EarliestMs { get; set; }
 
     /// <summary>Whether the calling code is the workflow's own code, and not a step.</summary>
-    public bool IsCurrent => Scheduler.IsCurrent;
+    public bool IsCurrent => _scheduler.IsCurrent;
 
     /// <summary>Time of the last input in Unix milliseconds.</summary>
     public long NowMs { get; private set; }
@@ -132,8 +122,8 @@ internal sealed class WorkflowRun
     /// token decides for itself, and histories of earlier releases contain the steps that followed.
     /// </summary>
     private bool HasMissedCancellation =>
-        Scheduler.HasMissedCancellation
-        && !_readsToken
+        _scheduler.HasMissedCancellation
+        && !_resumesBranches
         && !Serializer.IsPlain
         && Compensations.Cause is null;
 
@@ -142,17 +132,14 @@ internal sealed class WorkflowRun
     {
         if (IsCurrent)
         {
-            _readsToken = true;
+            _resumesBranches = true;
         }
 
         return Cancellation.Token;
     }
 
     /// <summary>Throws if the calling code is not the workflow's own code.</summary>
-    public void EnsureCurrent() => Scheduler.EnsureCurrent();
-
-    /// <summary>Lets a trial throw. An asynchronous caller would hide the exception in its task.</summary>
-    public void ThrowAtTrialPoint() => Trial?.ThrowAtPoint(this);
+    public void EnsureCurrent() => _scheduler.EnsureCurrent();
 
     /// <summary>
     /// Passes all remaining history items to the workflow's code, and resumes the code after each
@@ -169,13 +156,13 @@ internal sealed class WorkflowRun
             }
 
             Cursor.MoveNext();
-            Scheduler.Run(() => Receive(item));
-            if (Cancellation.IsPending && Open.IsEmpty && !HasEnded && Trial?.HasBegun != true)
+            _scheduler.Run(() => Receive(item));
+            if (Cancellation.IsPending && Open.IsEmpty && !HasEnded)
             {
-                Scheduler.RunCancellation(Cancellation.Deliver);
+                _scheduler.RunCancellation(Cancellation.Deliver);
             }
 
-            if (Scheduler.WasResumedExternally)
+            if (_scheduler.WasResumedExternally)
             {
                 BlockedReason ??= ForeignTaskMessage;
             }
@@ -221,25 +208,16 @@ internal sealed class WorkflowRun
             RequestCancellation(abandonsCalls: true);
         }
 
-        if (Trial?.Intercept(this, kind, name) is { } tried)
-        {
-            return tried;
-        }
-
         var token = Branches.Current;
-        var isCleanup =
-            (Cancellation.IsPending || HasMissedCancellation)
-            && !token.IsCancellationRequested
-            && Cleanup.Admit(kind, name);
         if (
-            (token.IsCancellationRequested || (HasMissedCancellation && !isCleanup))
+            (token.IsCancellationRequested || HasMissedCancellation)
             && kind is HistoryKind.Step or HistoryKind.Call or HistoryKind.Sleep or HistoryKind.Wait
         )
         {
             return Branches.Skip(kind, Cursor.Position, token);
         }
 
-        if (!isCleanup && Cancellation.Intercept(kind) is { } stopped)
+        if (Cancellation.Intercept(kind) is { } stopped)
         {
             return stopped;
         }
@@ -254,7 +232,7 @@ internal sealed class WorkflowRun
             {
                 Name = name,
             };
-            item = create is null || Trial is not null ? item : create(item);
+            item = create?.Invoke(item) ?? item;
             Cursor.Append(item);
         }
         else if (item.Kind != kind || item.Name != name)
@@ -275,8 +253,7 @@ internal sealed class WorkflowRun
         }
         else
         {
-            (step.InputsAtStart, step.IsCleanup) = (Cursor.Inputs, isCleanup);
-            (step.Position, step.Continuation) = (Cursor.Position - 1, Scheduler.Continuations);
+            step.InputsAtStart = Cursor.Inputs;
             Open.Add(step);
             DropOnCancellation(step, token);
         }
@@ -323,6 +300,7 @@ internal sealed class WorkflowRun
                 _events.Add(Cursor.Position, item);
                 break;
             case HistoryKind.Cancelled:
+                _resumesBranches |= item.Name == HistoryItem.ResumedBranches;
                 RequestCancellation(abandonsCalls: false, running: item.Type);
                 break;
             case HistoryKind.Abandoned:
@@ -351,7 +329,7 @@ internal sealed class WorkflowRun
             case HistoryKind.Fired:
                 End(step, null);
                 break;
-            case HistoryKind.Failed when Cancellation.IsPending && !step.IsCleanup:
+            case HistoryKind.Failed when Cancellation.IsPending:
                 // The workflow is being cancelled, so treat the failed step as cancelled. Such a step
                 // usually failed because its child workflow was cancelled too.
                 Cancellation.Stop(step);
@@ -365,17 +343,6 @@ internal sealed class WorkflowRun
     private void End(OpenStep step, HistoryItem? result)
     {
         Open.Close(step);
-        if (
-            step.IsCleanup
-            && !Cancellation.IsPending
-            && Compensations.Cause is null
-            && Open.IsEmpty
-        )
-        {
-            // The code has missed the cancellation, and receives it after its cleanup.
-            Cancellation.Request();
-        }
-
         TurnScheduler.Continue(() => step.End(result));
     }
 
@@ -385,7 +352,7 @@ internal sealed class WorkflowRun
         string? error = null;
         try
         {
-            var returned = await Code(_flow, input);
+            var returned = await _code(input);
             if (Open.HasReadySteps)
             {
                 await Open.FinishNewStepsAsync(Cursor.Inputs);
@@ -404,7 +371,7 @@ internal sealed class WorkflowRun
         }
 
         // Awaited here, because another asynchronous method would change the order of a replay.
-        foreach (var undo in error is null || Trial is not null ? [] : Compensations.Unwind(error))
+        foreach (var undo in error is null ? [] : Compensations.Unwind(error))
         {
             try
             {

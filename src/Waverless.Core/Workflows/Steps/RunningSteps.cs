@@ -24,8 +24,6 @@ internal sealed class RunningSteps
 
     public void Add(long step, StepAttempt attempt) => _running.Add(step, attempt);
 
-    public void Cancel(long step) => _running[step].Cancel();
-
     /// <summary>Stops waiting for all attempts, and cancels those that outlast a timeout.</summary>
     public void DetachAll(TimeSpan timeout, TimeProvider time)
     {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Waverless.Compatibility;
 using Waverless.Diagnostics;
 using Waverless.Events;
@@ -7,7 +8,7 @@ namespace Waverless.Workflows;
 
 /// <summary>
 /// Runs the steps of a turn, and meanwhile receives the messages that wait behind the turn's message.
-/// Otherwise, a workflow would notice neither a cancellation nor a timer until all its steps had ended.
+/// Otherwise, a workflow would notice neither an event nor a timer until all its steps had ended.
 /// </summary>
 internal sealed class StepLoop(
     TurnContext turn,
@@ -17,6 +18,8 @@ internal sealed class StepLoop(
     TurnProgress progress
 )
 {
+    private bool _hasWaitingCancellation;
+
     private RunningSteps Running => progress.Running;
 
     /// <summary>
@@ -62,6 +65,11 @@ internal sealed class StepLoop(
 
                 if (mayStart)
                 {
+                    if (_hasWaitingCancellation)
+                    {
+                        ReportLateStep();
+                    }
+
                     runner.StartSteps();
                 }
 
@@ -90,9 +98,6 @@ internal sealed class StepLoop(
         }
     }
 
-    private bool IsCancelled(long step) =>
-        run.Cancellation.IsPending && run.Open.Find(step) is not { IsCleanup: true };
-
     /// <summary>Stops the running steps that the workflow no longer needs.</summary>
     /// <param name="hadEnded">Whether the code had ended before the latest messages arrived.</param>
     private void StopSteps(bool hadEnded)
@@ -107,15 +112,20 @@ internal sealed class StepLoop(
             );
             Running.DetachAll(turn.Call.Function.Limits.Timeout, turn.Host.Time);
         }
-        else if (progress.IsEnding)
+        else if (
+            progress.IsEnding || (run.Cancellation.IsPending && behaviors.InterruptCancelledSteps)
+        )
         {
             Running.CancelAll(abandons: isOver);
         }
-        else if (run.Cancellation.IsPending && behaviors.InterruptCancelledSteps)
-        {
-            Running.Numbers.Where(IsCancelled).ToList().ForEach(Running.Cancel);
-        }
     }
+
+    private void ReportLateStep() =>
+        turn.Host.Behaviors.Traps.Report(
+            nameof(Behaviors.InterruptCancelledSteps),
+            $"A workflow of '{turn.Address}' was cancelled, but runs further steps until its next wait.",
+            "To stop them as 1.1.0 did, set 'Waverless:Compatibility:InterruptCancelledSteps'"
+        );
 
     /// <summary>
     /// Waits for the steps that are running after a commit has failed. The next attempt uses their results,
@@ -156,15 +166,14 @@ internal sealed class StepLoop(
         }
 
         outcome = TurnInputs.LimitOutcome(outcome, run.Cursor.Bytes, turn.NowMs);
-        var isCancelled = IsCancelled(outcome.Step);
-        if (outcome.Kind == HistoryKind.Retrying && isCancelled)
+        if (outcome.Kind == HistoryKind.Retrying && run.Cancellation.IsPending)
         {
             outcome = outcome with { Kind = HistoryKind.Failed, DueMs = 0 };
         }
 
         if (
             outcome.Kind != HistoryKind.Completed
-            && !isCancelled
+            && !run.Cancellation.IsPending
             && !(outcome.IsDeferral && end.Thrown is null)
         )
         {
@@ -240,8 +249,24 @@ internal sealed class StepLoop(
                 continue;
             }
 
+            // A cancellation gets its own turn after the steps, because the next step may clean up or
+            // complete the running one. No later input may overtake the cancellation.
+            _hasWaitingCancellation |=
+                message.Kind == WorkflowInputKind.Cancel
+                && run.CanBeCancelled
+                && !turn.Host.Behaviors.InterruptCancelledSteps;
+            if (
+                _hasWaitingCancellation
+                && message.Kind is not (WorkflowInputKind.Terminate or WorkflowInputKind.Rewind)
+            )
+            {
+                continue;
+            }
+
             while (
-                !progress.IsEnding && timers.FindOverdue(run, message, waiting.Record) is { } fired
+                !progress.IsEnding
+                && !_hasWaitingCancellation
+                && timers.FindOverdue(run, message, waiting.Record) is { } fired
             )
             {
                 await progress.AcceptAsync(fired, null);
@@ -260,7 +285,7 @@ internal sealed class StepLoop(
             }
             else if (InputOf(message, waiting.Record) is { } item)
             {
-                await progress.AcceptAsync(progress.WithAwaitedSteps(item), waiting);
+                await progress.AcceptAsync(item, waiting);
             }
         }
     }
@@ -284,8 +309,17 @@ internal sealed class StepLoop(
                 && timers.TimeLeft(message) is null,
             _ => false,
         };
-        return isUsable
+        var item = isUsable
             ? TurnInputs.ToHistoryItem(journal, turn.NowMs, message, record.Payload)
             : null;
+        return item is { Kind: HistoryKind.Cancelled } && Running.Count > 0
+            ? item with
+            {
+                Type = string.Join(
+                    ',',
+                    Running.Numbers.Select(step => step.ToString(CultureInfo.InvariantCulture))
+                ),
+            }
+            : item;
     }
 }

@@ -48,11 +48,7 @@ internal sealed class StepRunner(
                 Permit = permit,
             };
             steps.Add(step.Number, attempt);
-            if (
-                run.Cancellation.IsPending
-                && !step.IsCleanup
-                && turn.Host.Behaviors.InterruptCancelledSteps
-            )
+            if (run.Cancellation.IsPending && turn.Host.Behaviors.InterruptCancelledSteps)
             {
                 attempt.Cancel();
             }

@@ -13,7 +13,6 @@ namespace Waverless.Workflows;
 internal sealed class TurnContext
 {
     private StepScope? _ownScope;
-    private List<StepScope>? _trialScopes;
 
     public TurnContext(FunctionContext context, WorkflowInput input)
     {
@@ -60,11 +59,6 @@ internal sealed class TurnContext
             || (Call.FairnessKey is { } key && Host.Rules.IsPaused(Address, key))
         );
 
-    /// <summary>Whether an earlier process or owner may have begun to handle the message.</summary>
-    public bool IsRecovered =>
-        Host.Source is var (lane, pending)
-        && pending.Position.Revision < lane.Inbox.FirstLiveRevision;
-
     public long NowMs => Now.ToUnixTimeMilliseconds();
 
     public DateTimeOffset Now => Host.Time.GetUtcNow();
@@ -81,21 +75,7 @@ internal sealed class TurnContext
         return services;
     }
 
-    /// <summary>Creates the scope of a trial, which must not change the services of the real run.</summary>
-    public StepScope AddTrialScope()
-    {
-        (_trialScopes ??= []).Add(new(Function, isOfStep: false));
-        return _trialScopes[^1];
-    }
-
-    public async ValueTask ReleaseAsync()
-    {
-        await (_ownScope?.ReleaseAsync() ?? default);
-        for (var index = 0; index < _trialScopes?.Count; index++)
-        {
-            await _trialScopes[index].ReleaseAsync();
-        }
-    }
+    public ValueTask ReleaseAsync() => _ownScope?.ReleaseAsync() ?? default;
 
     /// <summary>Commits the outbox without completing the message.</summary>
     public async ValueTask CommitBatchAsync(ISharedTransaction? transaction)

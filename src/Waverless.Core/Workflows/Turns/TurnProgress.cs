@@ -28,31 +28,11 @@ internal sealed class TurnProgress(
 
     public RunningSteps Running { get; } = new();
 
-    /// <summary>Steps that may have taken effect before a crash, and so count as running.</summary>
-    public OpenStep[] Interrupted { get; set; } = [];
-
     /// <summary>Reason of a termination that has arrived. Null if there is none.</summary>
     public ReadOnlyMemory<byte>? Termination { get; set; }
 
     public bool IsEnding =>
         run.HasEnded || run.BlockedReason is not null || Termination is not null;
-
-    /// <summary>Adds to a cancellation the steps that it waits for. Returns other items as is.</summary>
-    public HistoryItem WithAwaitedSteps(HistoryItem item) =>
-        item.Kind == HistoryKind.Cancelled
-        && run.CanBeCancelled
-        && string.Join(
-            ',',
-            Running
-                .Numbers.Concat(Interrupted.Intersect(run.Open.Ready).Select(step => step.Number))
-                .Union(run.Cleanup.FindReady())
-        )
-            is { Length: > 0 } steps
-            ? item with
-            {
-                Type = steps,
-            }
-            : item;
 
     /// <summary>Marks a waiting message as seen. Returns false if it was seen or recorded before.</summary>
     public bool TryMarkSeen(PendingEvent message) =>
@@ -67,6 +47,10 @@ internal sealed class TurnProgress(
         if (item.Kind == HistoryKind.Cancelled && run.CanBeCancelled)
         {
             await journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
+            if (turn.Host.Behaviors.ResumeCancelledBranches)
+            {
+                item = item with { Name = HistoryItem.ResumedBranches };
+            }
         }
 
         if (item.Step == 0 || run.Open.Contains(item.Step))

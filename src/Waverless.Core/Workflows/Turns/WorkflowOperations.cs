@@ -2,9 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
 
@@ -13,15 +11,7 @@ namespace Waverless.Workflows;
 /// <summary>Implements the operations of <see cref="WorkflowContext"/> during one turn.</summary>
 internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journal, WorkflowRun run)
 {
-    private StepScope? _trialScope;
-
     public WorkflowRun Run => run;
-
-    public Behaviors Behaviors => turn.Host.Behaviors;
-
-    /// <summary>False in a trial, and while a retry replays a history that may have ended.</summary>
-    public bool CanAddCleanup =>
-        run.Trial is null && !(IsReplaying && turn.Input.Kind == WorkflowInputKind.Rewind);
 
     /// <summary>Whether the workflow's code is repeating what it has done before.</summary>
     public bool IsReplaying { get; set; }
@@ -31,21 +21,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         run.IsCurrent ? null : StepScope.Of(turn.Function)?.Services;
 
     /// <inheritdoc cref="TurnContext.ScopeOf"/>
-    public IServiceProvider ScopeOf(Type? type) =>
-        run.Trial is null ? turn.ScopeOf(type) : (_trialScope ??= turn.AddTrialScope()).Services;
-
-    /// <summary>Creates another run of the workflow's code for a trial.</summary>
-    public WorkflowRun Fork(List<HistoryItem> history, TrialRun trial)
-    {
-        var flow = new WorkflowContext(turn.Address, turn.Id);
-        var fork = new WorkflowRun(history, 0, run.Code, flow)
-        {
-            Trial = trial,
-            DefaultLosses = run.DefaultLosses,
-        };
-        flow.Turn = new(turn, journal, fork) { IsReplaying = true };
-        return fork;
-    }
+    public IServiceProvider ScopeOf(Type? type) => turn.ScopeOf(type);
 
     /// <summary>
     /// Returns the bytes from which an id or random numbers are derived. The seed is different for
@@ -80,33 +56,6 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         ).Ended;
     }
 
-    public Task<T> RunStep<T>(
-        string name,
-        Delegate declaration,
-        Func<CancellationToken, Task<T>> run,
-        JsonTypeInfo<T> type,
-        StepOptions? options
-    )
-    {
-        Run.ThrowAtTrialPoint();
-        return RunAsync();
-
-        async Task<T> RunAsync()
-        {
-            ArgumentNullException.ThrowIfNull(run);
-            var json = Run.Serializer;
-            var ended = await TurnScheduler.ContinueInline(
-                BeginStep(
-                    name,
-                    declaration,
-                    async ct => SerializeResult(json, name, await run(ct), type),
-                    options
-                )
-            );
-            return json.Read(ended!.Data.Span, type);
-        }
-    }
-
     public Task<HistoryItem?> BeginWait(
         string name,
         TimeSpan? timeout,
@@ -133,26 +82,24 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 ),
             };
 
-    public Task<InvocationResult> Call(string function, ReadOnlyMemory<byte> payload, bool isJson)
+    public async Task<InvocationResult> Call(
+        string function,
+        ReadOnlyMemory<byte> payload,
+        bool isJson
+    )
     {
-        run.ThrowAtTrialPoint();
-        return RunAsync();
-
-        async Task<InvocationResult> RunAsync()
-        {
-            ArgumentException.ThrowIfNullOrEmpty(function);
-            var ended = await TurnScheduler.ContinueInline(
-                BeginCall(function, payload.ToArray(), isJson).Ended
+        ArgumentException.ThrowIfNullOrEmpty(function);
+        var ended = await TurnScheduler.ContinueInline(
+            BeginCall(function, payload.ToArray(), isJson).Ended
+        );
+        var result = WorkflowJson.ResultOf(ended!.Data, ended.Type);
+        return result.HttpStatus < 400
+            ? result
+            : throw new StepFailedException(
+                function,
+                $"'{function}' responded with status {result.HttpStatus}: "
+                    + WorkflowLimits.Truncate(result.Text)
             );
-            var result = WorkflowJson.ResultOf(ended!.Data, ended.Type);
-            return result.HttpStatus < 400
-                ? result
-                : throw new StepFailedException(
-                    function,
-                    $"'{function}' responded with status {result.HttpStatus}: "
-                        + WorkflowLimits.Truncate(result.Text)
-                );
-        }
     }
 
     /// <summary>Sets the input of the next run, which has the same partition key.</summary>

@@ -214,24 +214,12 @@ internal sealed class WorkflowTurn(
         journal.Records.RemoveWaiting();
         foreach (var item in inputs)
         {
-            await progress.DeliverAsync(progress.WithAwaitedSteps(item));
+            await progress.DeliverAsync(item);
         }
 
         loaded.Context.Turn.IsReplaying = true;
         await progress.RestoreProgressAsync();
         loaded.Context.Turn.IsReplaying = false;
-        if (turn.IsRecovered)
-        {
-            // Most steps with limits were waiting, and must not start after a cancellation.
-            progress.Interrupted =
-            [
-                .. run.Open.Ready.Where(step =>
-                    step.Limits.IsEmpty
-                    && (step.Declaration is null || definition.LimitsOf(step.Declaration) is [])
-                ),
-            ];
-        }
-
         var isPaused = false;
         StepRunner? runner = null;
 
@@ -388,11 +376,11 @@ internal sealed class WorkflowTurn(
         if (loaded is null)
         {
             var flow = new WorkflowContext(turn.Address, turn.Id);
+            var code = definition.Code;
             var run = new WorkflowRun(
                 journal.History,
                 journal.Status.LastStep,
-                definition.Code,
-                flow
+                payload => code(flow, payload)
             )
             {
                 DefaultLosses = turn.Function.Behaviors.DefaultLosses,

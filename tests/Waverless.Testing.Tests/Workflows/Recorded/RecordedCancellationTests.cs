@@ -8,7 +8,6 @@ public sealed class RecordedCancellationTests
     [Theory]
     [InlineData("1.0.0", "Succeeded", "Cancelled release undo")]
     [InlineData("1.1.0", "Cancelled undo", "Cancelled")]
-    [InlineData("1.2.0", "Cancelled undo", "Cancelled release undo")]
     public async Task Histories_replay_with_any_options(
         string version,
         string any,
@@ -30,7 +29,7 @@ public sealed class RecordedCancellationTests
                     {
                         options.Defaults = setting == 1 ? "1.2" : null;
                         options.Compatibility.InterruptCancelledSteps = setting == 2;
-                        options.Compatibility.CancelOnlyAtWaits = setting == 3;
+                        options.Compatibility.ResumeCancelledBranches = setting == 3;
                     })
                 )
             );
