@@ -51,6 +51,7 @@ public sealed class DefaultsTests
     [InlineData("Defaults=", 1)]
     [InlineData("Defaults=1.2", 0)]
     [InlineData("Compatibility:StrictStartup=false", 0)]
+    [ExpectsLog(LogId.TrapMet)]
     public void A_trap_is_logged_once_and_only_without_a_setting(string setting, int warnings)
     {
         using var services = Build([setting]);

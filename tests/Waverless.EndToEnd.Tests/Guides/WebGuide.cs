@@ -30,7 +30,7 @@ public sealed class WebGuide : IDisposable
             Readme,
             async client =>
             {
-                using var answer = await client.PostAsync("/hello/greet", new StringContent("tea"));
+                using var answer = await client.GetAsync("/hello/greet?name=tea");
                 Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
                 Assert.Equal("hello tea", await answer.Content.ReadAsStringAsync());
             }
@@ -149,7 +149,9 @@ public sealed class WebGuide : IDisposable
     {
         var builder = WebApplication.CreateBuilder(args);
         builder.Services.AddWaverless(waverless =>
-            waverless.AddFunction("hello/greet", (string name) => $"hello {name}")
+            waverless
+                .UseDefaults("1.2")
+                .AddFunction("hello/greet", (string name) => $"hello {name}")
         );
         var app = builder.Build();
         app.MapWaverless();

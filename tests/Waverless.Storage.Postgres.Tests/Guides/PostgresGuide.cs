@@ -14,7 +14,9 @@ public sealed class PostgresGuide
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddWaverless(waverless =>
-            waverless.UsePostgres("Host=db;Username=app;Password=...;Database=app")
+            waverless
+                .UseDefaults("1.2")
+                .UsePostgres("Host=db;Username=app;Password=...;Database=app")
         );
         Assert.Contains(builder.Services, service => service.ServiceType == typeof(Nodes.Node));
     }
