@@ -45,7 +45,8 @@ internal sealed partial class Differences(string file)
             );
 
     [GeneratedRegex(
-        @"^(\S+) (both|binary|source) (\S+) (\S+) ([1-9]\d*|hangs|varies) (?:correction|wording|option): \S"
+        @"^(\S+) (both|binary|source) (\S+) (\S+) ([1-9]\d*|hangs|varies) "
+            + @"(?:correction|wording|option|addition): \S"
     )]
     private static partial Regex Line();
 }
