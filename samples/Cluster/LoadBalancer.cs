@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace ClusterSample;
 
@@ -33,7 +34,8 @@ internal sealed class LoadBalancer(LocalCluster cluster)
 
                     answer.Dispose();
                 }
-                catch (HttpRequestException) when (round < RoundsMax)
+                catch (Exception lost)
+                    when (lost is HttpRequestException or SocketException && round < RoundsMax)
                 {
                     // The process has ended. Another node answers.
                 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 
 namespace Waverless.ClusterProcesses;
@@ -66,11 +67,13 @@ internal sealed class Tally
 
             CountRefusal(node, path, response, text);
         }
-        catch (HttpRequestException) when (mayBeAway || node.MayBeAway)
+        catch (Exception e)
+            when (e is HttpRequestException or SocketException && (mayBeAway || node.MayBeAway))
         {
             Count("not running");
         }
-        catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
+        catch (Exception e)
+            when (e is HttpRequestException or SocketException or OperationCanceledException)
         {
             Wrong($"node {node.Id} {path}: {e.Message}");
         }

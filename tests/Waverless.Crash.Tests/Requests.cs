@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace Waverless.Crash;
 
@@ -17,7 +18,7 @@ internal static class Requests
             Assert.True(response.StatusCode == HttpStatusCode.OK, $"{response.StatusCode} {body}");
             return body;
         }
-        catch (Exception e) when (e is HttpRequestException or IOException)
+        catch (Exception e) when (e is HttpRequestException or SocketException or IOException)
         {
             return null;
         }

@@ -43,7 +43,7 @@ public sealed class PayloadOracleTests
     {
         var seed = TestSeed.Value;
         var source = new PayloadShapes(seed);
-        var assembly = Load(source.Write(FullRun.Choose(12, 24)));
+        var assembly = Load(source.Write(DeepRun.Choose(12, 24)));
         var json = (JsonSerializerContext)
             assembly.GetType("OracleJson")!.GetProperty("Default")!.GetValue(null)!;
         var shapes = source

@@ -24,7 +24,7 @@ public sealed class WaitingGuestTests
             w.AddFunction("net/ping", () => "pong")
         );
         using var sleepers = new CancellationTokenSource();
-        var (apps, held) = (FullRun.Choose(3, 8), $"{server.Url}/held\n");
+        var (apps, held) = (DeepRun.Choose(3, 8), $"{server.Url}/held\n");
         var (calls, sleeps) = (new List<Task<string>>(), new List<Task<string>>());
         for (var app = 0; app <= apps; app++)
         {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
 
 namespace Waverless.Released.Updating;
 
@@ -143,7 +144,7 @@ internal sealed class Hosts(string? database, string log) : IDisposable
             return (response.StatusCode, await response.Content.ReadAsStringAsync());
         }
         catch (Exception exception)
-            when (exception is HttpRequestException or TaskCanceledException)
+            when (exception is HttpRequestException or SocketException or TaskCanceledException)
         {
             return (HttpStatusCode.ServiceUnavailable, exception.Message);
         }

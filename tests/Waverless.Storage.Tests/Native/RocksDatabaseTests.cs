@@ -26,6 +26,9 @@ public sealed class RocksDatabaseTests : IDisposable
                             while (true)
                             {
                                 database.Get("k"u8, buffer);
+
+                                // The database closes only while no reader is inside.
+                                Thread.Yield();
                             }
                         },
                         CancellationToken.None,

@@ -53,7 +53,7 @@ public sealed partial class OddArgumentTests
     /// <summary>
     /// Each parameter gets every n-th value, beginning with another one than the previous parameter.
     /// </summary>
-    private static readonly int Stride = FullRun.Choose(5, 1);
+    private static readonly int Stride = DeepRun.Choose(5, 1);
 
     private int _parameters;
 

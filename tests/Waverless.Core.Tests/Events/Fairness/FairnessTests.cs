@@ -179,7 +179,7 @@ public sealed class FairnessTests
         });
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(1, 0)]
     [InlineData(300, 0)]
     [InlineData(1, 1)]

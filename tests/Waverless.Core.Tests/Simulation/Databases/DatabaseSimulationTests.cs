@@ -50,7 +50,7 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
         Assert.True(begun > count, $"only {begun} chains were begun");
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(SimDatabaseDefect.NoEpochCheck, 39)]
     [InlineData(SimDatabaseDefect.NoRevisionCheck, 58)]
     [ExpectsLog(LogId.DeploymentRestored)]
