@@ -16,10 +16,14 @@ find_program() {
 }
 CLANG=${CLANG:-$(find_program clang CLANG)}
 WASM_LD=${WASM_LD:-$(find_program wasm-ld WASM_LD)}
+# If clang finds wasm-opt in the PATH, it runs that on the stripped module, whose bulk memory operations
+# wasm-opt then rejects.
+CLANG=$(command -v "$CLANG" || echo "$CLANG")
+search=$(IFS=:; for folder in $PATH; do [ -x "$folder/wasm-opt" ] || printf '%s:' "$folder"; done)
 # Freestanding and without a C library: the module has no start-up code and only a few hundred
 # bytes. The stack and the initial memory are small, because each invocation gets its own instance.
 # The stack is below the data, so that a stack overflow traps instead of overwriting the data.
-"$CLANG" --target=wasm32-wasi -mexec-model=reactor \
+PATH=${search%:} "$CLANG" --target=wasm32-wasi -mexec-model=reactor \
   -fuse-ld="$WASM_LD" -nostdlib -ffreestanding -std=c17 -O3 -flto \
   -Wall -Wextra -Werror -fno-ident -msimd128 -mbulk-memory -I "$sdk" \
   -Wl,--no-entry,--strip-all,--gc-sections,--lto-O3,--stack-first,-z,stack-size=8192 \
