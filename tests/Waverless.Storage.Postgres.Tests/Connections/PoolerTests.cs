@@ -28,7 +28,9 @@ public sealed class PoolerTests
             "CREATE TABLE orders (id integer); CREATE TABLE mails (id integer)"
         );
         using var pooler = await Pooler.StartAsync(name);
-        await using var source = NpgsqlDataSource.Create(pooler.ConnectionString);
+        await using var source = NpgsqlDataSource.Create(
+            $"{pooler.ConnectionString};No Reset On Close=true"
+        );
         void Configure(IWaverlessBuilder waverless) =>
             (
                 isShared
