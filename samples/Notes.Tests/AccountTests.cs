@@ -7,7 +7,7 @@ namespace Notes;
 
 public sealed class AccountTests
 {
-    [Fact]
+    [FullRunFact]
     public async Task A_session_ends_14_days_after_the_last_visit()
     {
         await using var site = new Site();
@@ -22,7 +22,7 @@ public sealed class AccountTests
         Assert.Equal(HttpStatusCode.Unauthorized, await GetAsync(ann, "lists/mine"));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Ten_wrong_passwords_lock_an_account_for_15_minutes()
     {
         await using var site = new Site();
@@ -39,7 +39,7 @@ public sealed class AccountTests
         Assert.Equal(HttpStatusCode.OK, await SignInAsync(thief, Site.Password));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_new_password_ends_the_sessions_of_other_browsers()
     {
         await using var site = new Site();
@@ -59,7 +59,7 @@ public sealed class AccountTests
         Assert.Equal(HttpStatusCode.OK, await SignInAsync(phone, "battery staple"));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_user_sees_and_ends_only_own_sessions()
     {
         await using var site = new Site();
@@ -77,7 +77,7 @@ public sealed class AccountTests
         Assert.Equal(HttpStatusCode.OK, await GetAsync(bob, "lists/mine"));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_closed_account_leaves_no_notes_and_cannot_be_opened_again()
     {
         await using var site = new Site();
@@ -98,7 +98,7 @@ public sealed class AccountTests
         Assert.Equal(HttpStatusCode.Unauthorized, await SignInAsync(anybody, Site.Password));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Registration_rejects_a_duplicate_or_invalid_user_name()
     {
         await using var site = new Site();

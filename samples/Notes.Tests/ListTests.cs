@@ -7,7 +7,7 @@ namespace Notes;
 
 public sealed class ListTests
 {
-    [Fact]
+    [FullRunFact]
     public async Task Search_results_reflect_edits_and_deletions()
     {
         await using var site = new Site();
@@ -29,7 +29,7 @@ public sealed class ListTests
         Assert.Empty(await SearchAsync(ann, "wine"));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_shared_note_is_in_the_lists_of_its_reader()
     {
         await using var site = new Site();
@@ -49,7 +49,7 @@ public sealed class ListTests
         Assert.Equal(new TagCount("tea", 2), tag);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_nightly_digest_lists_newly_shared_notes()
     {
         await using var site = new Site();
@@ -67,7 +67,7 @@ public sealed class ListTests
         Assert.Empty((await ann.GetFromJsonAsync<Digest[]>("lists/digests"))!);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_feed_contains_public_notes_as_safe_html()
     {
         await using var site = new Site();

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 namespace Waverless.Shared;
 
 /// <summary>
-/// The run of .ci/run, with WAVERLESS_TEST_FULL=1. It adds the tests that take more than about a second.
+/// The run of .ci/run, with WAVERLESS_TEST_FULL=1. It adds the tests that take more than half a second.
 /// </summary>
 internal static class FullRun
 {

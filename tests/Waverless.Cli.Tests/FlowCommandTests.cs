@@ -6,7 +6,7 @@ namespace Waverless.Cli;
 
 public sealed class FlowCommandTests(ToolNode node) : IClassFixture<ToolNode>
 {
-    [Fact]
+    [FullRunFact]
     public async Task A_key_is_paused_inspected_and_resumed()
     {
         var jobs = node.Services.GetRequiredService<IJobs>();

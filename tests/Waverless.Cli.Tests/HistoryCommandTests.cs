@@ -71,7 +71,7 @@ public sealed class HistoryCommandTests(ToolNode node) : IClassFixture<ToolNode>
         Assert.Equal("      at line 3", lines[first + 1].TrimEnd());
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Logs_with_follow_prints_new_lines_without_duplicates()
     {
         using var stop = new CancellationTokenSource();

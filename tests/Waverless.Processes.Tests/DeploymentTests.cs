@@ -27,7 +27,7 @@ public sealed class DeploymentTests
         Assert.Equal("you", await node.TextAsync("echo", "you"));
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.ProcessOutput)]
     public async Task A_cluster_rejects_a_version_that_fails_to_start_even_if_the_app_is_idle()
     {

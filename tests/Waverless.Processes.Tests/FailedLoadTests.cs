@@ -22,7 +22,7 @@ public sealed class FailedLoadTests : IDisposable
         Assert.Empty(Directory.EnumerateFileSystemEntries(Path.Combine(Apps, "tested")));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_cancelled_load_leaves_no_unpacked_files()
     {
         using var runtime = new ProcessFunctionRuntime(

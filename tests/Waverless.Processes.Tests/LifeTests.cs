@@ -25,7 +25,7 @@ public sealed class LifeTests
         Assert.Contains(node.Logs.GetSnapshot(), log => log.Message.Contains("exit code 3"));
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.ProcessEnded, LogId.ProcessSilent)]
     public async Task A_process_that_hangs_is_killed_and_started_again()
     {

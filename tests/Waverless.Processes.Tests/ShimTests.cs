@@ -11,7 +11,7 @@ public sealed class ShimTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("waverless-shims-").FullName;
 
-    [Fact]
+    [FullRunFact]
     public async Task A_shim_is_resolved_only_once_across_deployments()
     {
         ProcessPackage.RequireProgram("python3");

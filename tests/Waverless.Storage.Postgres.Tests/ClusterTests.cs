@@ -112,7 +112,7 @@ public sealed class ClusterTests
     /// <summary>
     /// For example after the machine was suspended for days, or the database was restored.
     /// </summary>
-    [Fact]
+    [FullRunFact]
     public async Task A_host_registers_again_if_its_registration_is_deleted()
     {
         var database = SharedServer.NewSchema();
@@ -148,7 +148,7 @@ public sealed class ClusterTests
         Assert.Equal("3", await host.Store("shop").GetTextAsync("tea", Ct));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Adding_and_stopping_hosts_loses_no_data()
     {
         var database = SharedServer.NewSchema();
@@ -221,7 +221,7 @@ public sealed class ClusterTests
         }
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_drained_host_hands_over_all_its_shards_while_still_running()
     {
         var database = SharedServer.NewSchema();

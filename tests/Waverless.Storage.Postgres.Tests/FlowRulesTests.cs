@@ -14,7 +14,7 @@ public sealed class FlowRulesTests : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    [Fact]
+    [FullRunFact]
     public async Task A_pause_survives_attach_a_takeover_and_detach()
     {
         var (database, shop) = (SharedServer.NewSchema(), FlowTarget.ForApp("shop"));

@@ -15,7 +15,7 @@ public sealed class WorkflowTransferTests : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    [Fact]
+    [FullRunFact]
     public async Task Workflows_continue_after_attach()
     {
         var database = SharedServer.NewSchema();

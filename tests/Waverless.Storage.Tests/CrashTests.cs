@@ -17,7 +17,7 @@ public sealed class CrashTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _place.DisposeAsync();
 
-    [Fact]
+    [FullRunFact]
     public async Task Killing_the_process_loses_no_acknowledged_commit()
     {
         ulong newest = 0;

@@ -186,7 +186,7 @@ public sealed class TestHostTests
         await host.RunUntilIdleAsync(Ct);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_host_stops_while_a_function_waits_for_the_clock()
     {
         var started = new TaskCompletionSource();

@@ -9,7 +9,7 @@ namespace Waverless.Wasm;
 /// <summary>The guests in <c>tests/guests</c>, which are compiled from C with the SDK.</summary>
 public sealed class CompiledGuestTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData("trap", InvocationStatus.Trapped)]
     [InlineData("fail", InvocationStatus.Trapped)]
     [InlineData("stray", InvocationStatus.Trapped)]
@@ -62,7 +62,7 @@ public sealed class CompiledGuestTests
         Assert.Equal(text.ToUpperInvariant(), result.Text);
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("exit 0", InvocationStatus.Completed, "")]
     [InlineData("exit 7", InvocationStatus.Failed, null)]
     [InlineData("abort", InvocationStatus.Trapped, null)]

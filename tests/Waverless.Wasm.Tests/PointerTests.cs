@@ -39,7 +39,7 @@ public sealed class PointerTests
         (2, Gen.Int)
     );
 
-    [Fact]
+    [FullRunFact]
     public async Task Random_arguments_never_reach_outside_the_guest()
     {
         await using var app = await WasmApp.LoadTextAsync(Caller, Functions);

@@ -31,7 +31,7 @@ public sealed class DirectFailureTests
         Assert.Equal("1", await after.Content.ReadAsStringAsync());
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_process_that_accepts_no_connections_causes_a_503()
     {
         await using var node = await DirectNode.StartAsync();
@@ -44,7 +44,7 @@ public sealed class DirectFailureTests
         Assert.Contains("does not accept connections", problem.Detail(), StringComparison.Ordinal);
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("http://0.0.0.0:1")]
     [InlineData("https://127.0.0.1:1")]
     [ExpectsLog(LogId.UploadRejected)]

@@ -18,7 +18,7 @@ public sealed class CarriedValueTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("north & s%C3%BCd=1", null)]
     [InlineData("north", "respond-async")]
     [InlineData(null, null)]

@@ -14,7 +14,7 @@ public sealed class ForwardedBodyTests
 {
     private readonly ConcurrentQueue<ushort> _streams = new();
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(RequestBody.BufferedBytesMax, 0)]
     [InlineData(RequestBody.BufferedBytesMax + 1, 1)]
     public async Task Only_a_long_body_needs_its_own_connection(int length, int streams)
@@ -33,7 +33,7 @@ public sealed class ForwardedBodyTests
         Assert.Equal(streams, _streams.Count(kind => kind == ClusterMessages.LargeCall));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_short_body_that_stops_arriving_gets_504_at_the_deadline()
     {
         await using var cluster = await WebCluster.StartAsync(2, Add);

@@ -15,7 +15,7 @@ namespace Waverless.AspNetCore.Functions;
 /// <summary>Routes of .NET functions, and the parts of requests that the functions receive.</summary>
 public sealed class OwnRoutesTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData("GET", "/hr/employees/7/claims", null, "7 page 1")]
     [InlineData("GET", "/hr/employees/7/claims?page=2", null, "7 page 2")]
     [InlineData("POST", "/hr/employees/7/claims", """{"Text":"taxi"}""", "7 taxi")]
@@ -55,7 +55,7 @@ public sealed class OwnRoutesTests
         Assert.Contains("needs the header 'X-Tenant'", problem.Detail(), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Route_values_query_headers_and_body_are_forwarded_to_another_node()
     {
         await using var cluster = await WebCluster.StartAsync(2, Add);

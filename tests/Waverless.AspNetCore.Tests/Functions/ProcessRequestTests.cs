@@ -55,7 +55,7 @@ public sealed class ProcessRequestTests
         Assert.Contains("x-tenant", text, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_request_and_the_status_pass_between_nodes()
     {
         await using var cluster = await WebCluster.StartAsync(

@@ -106,7 +106,7 @@ public sealed class QueryParametersTests
         Assert.Contains(expected, problem.Detail(), StringComparison.Ordinal);
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("GET", "/shop/order?id=7", null, "7")]
     [InlineData("GET", "/shop/order?7", null, "7")]
     [InlineData("POST", "/shop/order", "7", "7")]

@@ -8,7 +8,7 @@ namespace Waverless.AspNetCore.Functions;
 
 public sealed class ResponseWritingTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData("""{"a":1}""", null, "application/json")]
     [InlineData("[1]", null, "application/json")]
     [InlineData("plain", null, "text/plain; charset=utf-8")]
@@ -101,7 +101,7 @@ public sealed class ResponseWritingTests
         Assert.Null(response.Content.Headers.ContentType);
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(InvocationStatus.NotFound, 404, "not_found")]
     [InlineData(InvocationStatus.NotCallable, 405, "method_not_allowed")]
     [InlineData(InvocationStatus.BadPayload, 400, "bad_payload")]

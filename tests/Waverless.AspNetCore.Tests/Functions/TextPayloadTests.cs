@@ -171,7 +171,7 @@ public sealed class TextPayloadTests
         await response.ProblemAsync(413, "payload_too_large");
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_compressed_body_may_exceed_the_default_server_limit()
     {
         await using var node = await EchoAsync();

@@ -109,7 +109,7 @@ public sealed class GuestPathTests
         Assert.Equal("422", await PostAsync("b"));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("GET", "none")]
     [InlineData("POST", "none")]
     [InlineData("POST", "respond-async")]
@@ -164,7 +164,7 @@ public sealed class GuestPathTests
         Assert.Equal("404", await node.Client.AskAsync("GET /app/web"));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Direct_calls_with_any_method_reach_a_process_and_a_guest()
     {
         const string Direct = "fns: {shown: {http.any: {call: direct}}}";

@@ -32,7 +32,7 @@ public sealed class GuestReplayTests
             i32.const 2 i32.const 0 local.get 0 call $write drop))
         """;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("imports", "X-Tenant", "none", Refused)]
     [InlineData("component", "Cookie", "none", Refused)]
     [InlineData("component", "X-Tenant", "respond-async", Refused)]

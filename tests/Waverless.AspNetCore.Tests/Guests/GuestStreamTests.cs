@@ -97,7 +97,7 @@ public sealed class GuestStreamTests
         Assert.True(await unfinished.ReceivesAsync("a"));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("sleep=600000")]
     [InlineData("spin")]
     [InlineData("fill=2000000000")]
@@ -131,7 +131,7 @@ public sealed class GuestStreamTests
         Assert.Equal("TimedOut", await OutcomeAsync(node));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_failure_has_its_status_until_the_response_starts_and_then_aborts_it()
     {
         await using var node = await WebGuest.StartAsync(Manifest);

@@ -16,7 +16,7 @@ public sealed class ClusterDeadLetterRoutesTests
     private const string Manifest =
         "fns: {fail: {condition: {kv_set: 0}, kvs: {'bad_{}': [set]}, retry: {attempts: 1}}}";
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task Any_node_lists_and_drops_each_dead_letter_exactly_once()
     {
@@ -31,7 +31,7 @@ public sealed class ClusterDeadLetterRoutesTests
         Assert.Empty(await KeysAsync(cluster.Clients[2]));
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task Each_node_shows_replays_and_drops_single_dead_letters()
     {
@@ -58,7 +58,7 @@ public sealed class ClusterDeadLetterRoutesTests
         Assert.Equal(404, (int)gone.StatusCode);
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task Dead_letter_views_requested_by_nodes_of_the_previous_version_are_still_served()
     {

@@ -38,7 +38,7 @@ public sealed class ClusterRoutesTests
         Assert.NotEqual(one.GetProperty("life").GetString(), two.GetProperty("life").GetString());
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Placement_names_the_owner_of_every_partition()
     {
         await using var cluster = await WebCluster.StartAsync(3);

@@ -103,7 +103,7 @@ public sealed class HistoryRoutesTests
         Assert.False(entry.GetProperty("redacted").GetBoolean());
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("?app=shop", 4)]
     [InlineData("?app=other", 0)]
     [InlineData("?function=pack", 2)]

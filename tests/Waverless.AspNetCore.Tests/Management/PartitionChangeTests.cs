@@ -7,7 +7,7 @@ namespace Waverless.AspNetCore.Management;
 
 public sealed class PartitionChangeTests
 {
-    [Fact]
+    [FullRunFact]
     public async Task A_cluster_changes_the_partition_count_of_an_app_that_has_data()
     {
         await using var cluster = await WebCluster.StartAsync(3);

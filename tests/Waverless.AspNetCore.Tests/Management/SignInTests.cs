@@ -10,7 +10,7 @@ public sealed class SignInTests
 {
     private const string Session = "/_waverless/api/v1/session";
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("/health/live", null, 200)]
     [InlineData("/health/ready", null, 200)]
     [InlineData("/metrics", "right", 200)]
@@ -45,7 +45,7 @@ public sealed class SignInTests
         Assert.Equal(200, await StatusAsync(node, Session, user: "ann"));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("/app/it", "customer", 200)]
     [InlineData("/app/it", "operator", 403)]
     [InlineData("/app/it", null, 401)]

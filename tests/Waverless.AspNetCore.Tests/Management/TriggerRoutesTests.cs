@@ -72,7 +72,7 @@ public sealed class TriggerRoutesTests
         await UntilAsync(cluster.Clients[0], ["1 paused", "2 paused"]);
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.TriggersPaused)]
     public async Task A_single_node_stays_paused_across_a_restart_until_the_cluster_resumes()
     {

@@ -9,7 +9,7 @@ public sealed class VersionRoutesTests
 {
     private const string Apps = "/_waverless/api/v1/apps/";
 
-    [Fact]
+    [FullRunFact]
     public async Task A_rollback_on_one_node_applies_to_all_nodes()
     {
         await using var cluster = await WebCluster.StartAsync(2);
@@ -85,7 +85,7 @@ public sealed class VersionRoutesTests
         Assert.Contains("ghost", problem.Detail(), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_removal_applies_to_all_nodes_and_rejects_a_misspelled_option()
     {
         await using var cluster = await WebCluster.StartAsync(2);

@@ -69,7 +69,7 @@ public sealed class ViewRoutesTests
         await gone.ProblemAsync(404, "not_found");
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Every_node_returns_views_of_the_whole_cluster()
     {
         await using var cluster = await WebCluster.StartAsync(3);

@@ -178,7 +178,7 @@ public sealed class GuestSettingTests
         Assert.Equal($"value0 {SensitiveFields.Mask}", mask.Apply("value0 value1"));
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.HostSettingMissing)]
     public async Task A_stored_app_stays_deployed_when_the_host_withdraws_its_secret_and_its_server()
     {

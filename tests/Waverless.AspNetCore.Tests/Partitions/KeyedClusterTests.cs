@@ -9,7 +9,7 @@ namespace Waverless.AspNetCore.Partitions;
 
 public sealed class KeyedClusterTests
 {
-    [Fact]
+    [FullRunFact]
     public async Task Each_kind_of_work_reaches_the_entities_of_its_key()
     {
         // The third key is the encoding of the second.

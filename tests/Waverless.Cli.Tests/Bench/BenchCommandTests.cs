@@ -7,7 +7,7 @@ public sealed class BenchCommandTests(ToolNode node) : IClassFixture<ToolNode>
 {
     private static readonly string[] Short = ["--for", "300ms", "--warm-up", "0s"];
 
-    [Fact]
+    [FullRunFact]
     public async Task Bench_writes_a_json_result_file_and_a_self_contained_html_page()
     {
         string[] line = ["bench", "shop/greet", "Ada", "--rate", "50,100", "--out", "steps.json"];

@@ -12,7 +12,7 @@ public sealed class ProfileTests(ToolNode node) : IClassFixture<ToolNode>
         ]
         """;
 
-    [Fact]
+    [FullRunFact]
     public async Task Users_make_calls_according_to_their_shares()
     {
         var response = await RunAsync(

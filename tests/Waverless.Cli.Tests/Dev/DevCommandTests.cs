@@ -10,7 +10,7 @@ public sealed class DevCommandTests
     private const string Post = "{http.post: {call: indirect}}";
     private const string Both = "{http.post: {call: indirect}, http.get: {call: indirect}}";
 
-    [Fact]
+    [FullRunFact]
     public async Task A_changed_app_is_served_without_a_failed_call()
     {
         await using var dev = await DevSession.StartAsync();
@@ -31,7 +31,7 @@ public sealed class DevCommandTests
         Assert.All(calls, one => Assert.Equal(0, one.Bad));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task An_invalid_manifest_is_logged_with_its_line_and_the_old_version_keeps_serving()
     {
         await using var dev = await DevSession.StartAsync();
@@ -67,7 +67,7 @@ public sealed class DevCommandTests
         Assert.True(await IsGoodAsync(dev));
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.ProcessOutput)]
     public async Task A_failed_start_is_logged_with_the_source_file_and_the_old_version_keeps_serving()
     {
@@ -115,7 +115,7 @@ public sealed class DevCommandTests
         Assert.True(await IsGoodAsync(dev));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_slow_build_delays_readiness_but_not_other_apps()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "The script needs a shell.");

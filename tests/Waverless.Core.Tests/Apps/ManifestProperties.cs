@@ -80,7 +80,7 @@ public sealed class ManifestProperties
         "<<",
     ];
 
-    [Fact]
+    [FullRunFact]
     public void Random_text_parses_or_throws_a_typed_error() =>
         Gen.OneOf(
                 Gen.String,

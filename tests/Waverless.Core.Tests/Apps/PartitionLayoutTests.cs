@@ -13,7 +13,7 @@ public sealed class PartitionLayoutTests
 {
     private readonly Sim _sim = new();
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1, 16, 0)]
     [InlineData(16, 1, 0)]
     [InlineData(16, 32, 0)]
@@ -47,7 +47,7 @@ public sealed class PartitionLayoutTests
             Assert.True(written.Revision.Number > expected.Max(entry => entry.Revision));
         });
 
-    [Fact]
+    [FullRunFact]
     public void A_crash_at_any_commit_loses_no_key_and_revives_no_deleted_key()
     {
         var (crashAt, hasCrashed) = (0, true);
@@ -85,7 +85,7 @@ public sealed class PartitionLayoutTests
         Assert.True(crashAt > 50, $"{crashAt} commits");
     }
 
-    [Fact]
+    [FullRunFact]
     public void Writes_and_scans_see_each_key_once_during_the_change() =>
         _sim.Run(async () =>
         {

@@ -98,7 +98,7 @@ public sealed class ClusterBlobTests
             Assert.Equal(Bytes, await ReadAsync(Other, "k"));
         });
 
-    [Fact]
+    [FullRunFact]
     public void Blob_writes_in_progress_complete_after_their_shard_moves() =>
         Run(async () =>
         {

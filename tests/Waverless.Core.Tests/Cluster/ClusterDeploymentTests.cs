@@ -296,7 +296,7 @@ public sealed class ClusterDeploymentTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.SuspicionRefuted)]
     public void The_upload_of_a_crashed_deployment_is_removed_only_after_its_lifetime()
     {

@@ -194,7 +194,7 @@ public sealed class EventPlacementTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void An_event_whose_function_is_overdue_runs_again_when_its_node_has_restarted()
     {
         var sim = new ClusterSim(nodes: 4);
@@ -266,7 +266,7 @@ public sealed class EventPlacementTests
         }
     }
 
-    [Fact]
+    [FullRunFact]
     public void Effects_happen_once_when_the_owner_crashes_while_another_node_runs_its_events()
     {
         for (var seed = 1; seed <= 25; seed++)

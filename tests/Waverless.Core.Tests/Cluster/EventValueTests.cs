@@ -57,7 +57,7 @@ public sealed class EventValueTests
             }
         );
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(IsolationMode.Serializable)]
     [InlineData(IsolationMode.Snapshot)]
     public void Other_reads_see_the_same_snapshot_as_the_prefetched_value(IsolationMode isolation)

@@ -34,7 +34,7 @@ public sealed class RealThreadsTests
         Assert.Equal(0, node.Node.Backlog.Of("app"));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Cascades_of_synchronous_guests_all_end()
     {
         var apps = new Sim();

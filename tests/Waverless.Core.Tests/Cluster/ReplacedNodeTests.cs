@@ -39,7 +39,7 @@ public sealed class ReplacedNodeTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     [ExpectsLog(LogId.EventFailed, LogId.NodeReplaced, LogId.DataMissing)]

@@ -82,7 +82,7 @@ public sealed class PoisonBacklogTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

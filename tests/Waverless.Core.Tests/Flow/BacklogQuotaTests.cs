@@ -115,7 +115,7 @@ public sealed class BacklogQuotaTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(10)]
     [InlineData(20_000)]
     public void Messages_that_each_have_their_own_partition_key_fill_the_backlog_of_the_app(int max)

@@ -47,7 +47,7 @@ public sealed class RepartitionClusterTests
             );
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(null)]
     [InlineData("t1")]
     public void Paused_work_moves_to_other_partitions_and_runs_after_the_resume(string? key)

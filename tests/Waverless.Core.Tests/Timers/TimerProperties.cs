@@ -15,7 +15,7 @@ public sealed class TimerProperties
 {
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(40);
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1)]
     [InlineData(100)]
     [InlineData(200)]

@@ -86,7 +86,7 @@ public sealed class WrongClockTests
         Assert.Equal(story.Ran.Count, story.RanMs.Distinct().Count());
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.ClockSetBack)]
     public void A_clock_set_back_repeats_no_cron_occurrence_and_reports_a_problem()
     {

@@ -12,7 +12,7 @@ public sealed class BankTests
     public static TheoryData<int> Seeds =>
         [.. Enumerable.Range(TestSeed.Value, DeepRun.Choose(2, 8))];
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Seeds))]
     [ExpectsLog(Faults.Store, LogId.EventFailed)]
     public void Sixteen_accounts_keep_their_sum_and_each_transfer_happens_once(int seed)

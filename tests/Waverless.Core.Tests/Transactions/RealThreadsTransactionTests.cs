@@ -12,7 +12,7 @@ public sealed class RealThreadsTransactionTests
 {
     private const int Calls = 400;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Concurrent_increments_of_one_key_on_real_threads_lose_no_update(

@@ -12,7 +12,7 @@ public sealed class FlowSimulationTests
     private const int Flows = 12;
     private const int StepsAtOnce = 2;
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(Faults.Store, LogId.WorkflowFailed)]
     public void Crashes_change_neither_results_nor_effects()
     {

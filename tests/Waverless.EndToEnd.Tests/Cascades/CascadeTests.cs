@@ -41,7 +41,7 @@ public sealed class CascadeTests(SharedNode shared)
         Assert.Equal("1000", report.GetProperty("result").GetString());
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_failure_in_a_cascade_is_counted_and_becomes_a_dead_letter()
     {
         var app = await DeployTriggersAsync("doom");

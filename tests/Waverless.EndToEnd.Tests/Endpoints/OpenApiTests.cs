@@ -12,7 +12,7 @@ namespace Waverless.EndToEnd.Endpoints;
 /// <summary>Functions in the host's OpenAPI document.</summary>
 public sealed class OpenApiTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task The_document_describes_parameters_bodies_and_responses(bool isStrict)

@@ -21,7 +21,7 @@ public sealed class QueryOracleTests
 
     private IKvStore Store => _host.Store;
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Seeds))]
     public async Task Queries_give_the_results_of_LINQ_before_during_and_after_a_migration(int seed)
     {

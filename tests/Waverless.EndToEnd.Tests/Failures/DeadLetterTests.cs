@@ -121,7 +121,7 @@ public sealed class DeadLetterTests
         Assert.False(second.TryGetProperty("next", out _));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("GET", "?color=red", "color")]
     [InlineData("GET", "?limit=0", "limit")]
     [InlineData("GET", "?limit=1001", "limit")]

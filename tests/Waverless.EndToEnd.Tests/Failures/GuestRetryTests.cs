@@ -7,7 +7,7 @@ namespace Waverless.EndToEnd.Failures;
 /// <summary>A trapping guest is retried as configured in its manifest.</summary>
 public sealed class GuestRetryTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData("{attempts: 3, first: 1ms}", 3)]
     [InlineData("{attempts: 9, first: 1ms, on: {trapped: {attempts: 2}}}", 2)]
     [InlineData("{attempts: 9, first: 1ms, on: {trapped: never}}", 1)]

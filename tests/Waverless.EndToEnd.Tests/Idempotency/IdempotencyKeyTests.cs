@@ -64,7 +64,7 @@ public sealed class IdempotencyKeyTests : IDisposable
         Assert.Equal(1, _bank.Runs);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Duplicates_of_a_blocked_request_end_with_409_or_504()
     {
         await using var node = await _bank.StartAsync();
@@ -92,7 +92,7 @@ public sealed class IdempotencyKeyTests : IDisposable
         Assert.Equal("run 2 of a", await TextAsync(node, "/bank/fickle", "a", "k"));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("/bank/immediate", "k", "commit: atomic")]
     [InlineData("/faults/echo", "k", "commit: atomic")]
     [InlineData("/bank/deposit", "", "0 bytes")]

@@ -30,7 +30,7 @@ public sealed class AsyncCallTests : IDisposable
         await UntilRunsAsync(1);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task An_async_call_survives_a_restart()
     {
         await using (var node = await _bank.StartAsync())

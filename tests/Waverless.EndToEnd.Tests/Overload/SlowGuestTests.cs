@@ -17,7 +17,7 @@ public sealed class SlowGuestTests
             http.post: {call: indirect}
         """;
 
-    [Fact]
+    [FullRunFact]
     public async Task Sixty_four_slow_guests_stop_neither_other_apps_nor_the_hosts_own_endpoints()
     {
         await using var node = await LiveNode.StartAsync(waverless =>

@@ -9,7 +9,7 @@ namespace Waverless.EndToEnd.Running;
 /// <summary>A guest of the original ABI with <c>commit: atomic</c>.</summary>
 public sealed class AtomicGuestTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData("serializable")]
     [InlineData("snapshot")]
     public async Task A_conflicting_invocation_is_retried_and_no_update_is_lost(string isolation)

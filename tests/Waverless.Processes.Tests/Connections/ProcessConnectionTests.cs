@@ -5,7 +5,7 @@ namespace Waverless.Processes.Connections;
 
 public sealed class ProcessConnectionTests
 {
-    [Fact]
+    [FullRunFact]
     public async Task Idle_time_is_measured_from_the_end_of_the_last_call()
     {
         using var connection = new RecordingChannel().Connect();

@@ -27,7 +27,7 @@ public sealed class OriginalCallTests
         Assert.True((await calling).IsCompleted);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_jar_without_the_original_library_is_started_for_the_standard_protocol()
     {
         await using var other = await OriginalNode.StartAsync(entry: "org/other/UdsBackend.class");
@@ -138,7 +138,7 @@ public sealed class OriginalCallTests
         Assert.Equal(InvocationStatus.BadPayload, (await calling).Status);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_call_without_a_response_times_out_and_the_next_call_succeeds()
     {
         await using var original = await OriginalNode.StartAsync();
@@ -156,7 +156,7 @@ public sealed class OriginalCallTests
         Assert.True((await calling).IsCompleted);
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.EventFailed)]
     public async Task An_event_without_a_response_is_retried_after_the_timeout()
     {

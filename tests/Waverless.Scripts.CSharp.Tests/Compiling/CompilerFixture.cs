@@ -19,6 +19,11 @@ public sealed class CompilerFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        if (!FullRun.IsSelected)
+        {
+            return;
+        }
+
         Host = await ScriptTestHost.StartAsync(scripts => scripts.AddCSharp());
         Engine = await MonoModule.LoadAsync(Sandboxes, TestContext.Current.CancellationToken);
     }
@@ -32,7 +37,7 @@ public sealed class CompilerFixture : IAsyncLifetime
             TestContext.Current.CancellationToken
         );
 
-    public ValueTask DisposeAsync() => Host.DisposeAsync();
+    public ValueTask DisposeAsync() => Host?.DisposeAsync() ?? default;
 
     internal static ScriptPreparation Prepare(Script script) =>
         new()

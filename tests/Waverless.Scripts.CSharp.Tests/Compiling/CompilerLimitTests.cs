@@ -5,7 +5,7 @@ namespace Waverless.Scripts.CSharp.Compiling;
 [Collection<SharedCompiler>]
 public sealed class CompilerLimitTests(CompilerFixture compiler)
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData("(", ")", 100_000, "nested more than 200 levels")]
     [InlineData("List<", ">", 20_000, "nested more than 200 levels")]
     [InlineData("F(x => ", ")", 11, "Lambdas are nested more than 10 levels")]
@@ -27,7 +27,7 @@ public sealed class CompilerLimitTests(CompilerFixture compiler)
         Assert.Contains(expected, error.Message);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Nesting_just_below_the_limit_compiles()
     {
         var compiled = await compiler.CompileAsync(
@@ -37,7 +37,7 @@ public sealed class CompilerLimitTests(CompilerFixture compiler)
         Assert.Single(compiled.Functions);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_number_and_length_of_errors_are_limited()
     {
         var error = await compiler.RejectAsync(
@@ -48,7 +48,7 @@ public sealed class CompilerLimitTests(CompilerFixture compiler)
         Assert.Equal(1_000, error.Diagnostics[0].Message.Length);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Exponential_overload_resolution_ends_at_the_time_limit()
     {
         var script = Method(

@@ -11,7 +11,7 @@ public sealed class LibraryTests(CompilerFixture compiler)
 {
     private const string RuntimeKey = "b03f5f7f11d50a3a";
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("netstandard", 2, "cc7b13ffcd2ddd51")]
     [InlineData("System.Runtime", 8, RuntimeKey)]
     [InlineData("System.Runtime", 10, RuntimeKey)]
@@ -29,7 +29,7 @@ public sealed class LibraryTests(CompilerFixture compiler)
         Assert.Equal("42", await compiler.Host.CallAsync($"library{version}/answer"));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Source_and_libraries_can_use_a_deployed_dependency()
     {
         var cronos = await File.ReadAllBytesAsync(
@@ -58,7 +58,7 @@ public sealed class LibraryTests(CompilerFixture compiler)
         );
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Symbols_that_do_not_match_are_dropped_with_a_warning()
     {
         var other = (await compiler.CompileAsync(Method("return a;"))).Assemblies[0].Symbols;
@@ -71,7 +71,7 @@ public sealed class LibraryTests(CompilerFixture compiler)
         Assert.Equal("script.pdb", Assert.Single(compiled.Warnings).File);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_library_that_cannot_run_is_rejected_with_the_reason()
     {
         (Script, string)[] cases =

@@ -7,7 +7,7 @@ namespace Waverless.Scripts.CSharp.Compiling;
 [Collection<SharedCompiler>]
 public sealed class SourceTests(CompilerFixture compiler)
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData("return 1", "app.cs:2:9: CS1002: ; expected")]
     [InlineData("#line 70 \"other.cs\"\nreturn b;", "app.cs:3:8: CS0103: The name 'b'")]
     [InlineData(
@@ -30,7 +30,7 @@ public sealed class SourceTests(CompilerFixture compiler)
         string expected
     ) => Assert.Contains(expected, (await compiler.RejectAsync(Method(body))).Message);
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("", "app.cs: The script has no function")]
     [InlineData("#r \"other.dll\"", "cannot load files or packages")]
     [InlineData("#load \"other.cs\"", "cannot load files or packages")]
@@ -54,7 +54,7 @@ public sealed class SourceTests(CompilerFixture compiler)
         string expected
     ) => Assert.Contains(expected, (await compiler.RejectAsync(Script.CSharp(source))).Message);
 
-    [Fact]
+    [FullRunFact]
     public async Task A_file_that_is_not_UTF8_is_rejected()
     {
         var error = await compiler.RejectAsync(
@@ -64,7 +64,7 @@ public sealed class SourceTests(CompilerFixture compiler)
         Assert.StartsWith("b.cs: The file is not valid UTF-8", error.Message);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Public_methods_in_several_files_of_modern_CSharp_become_functions()
     {
         var script = Script
@@ -120,7 +120,7 @@ public sealed class SourceTests(CompilerFixture compiler)
         Assert.Equal("8", await compiler.Host.CallAsync("modern/nested"));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Compiling_runs_no_initializer_or_attribute()
     {
         var compiled = await compiler.CompileAsync(
@@ -140,7 +140,7 @@ public sealed class SourceTests(CompilerFixture compiler)
         Assert.Equal("run", Assert.Single(compiled.Functions).Name);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_compiler_that_did_not_start_counts_as_failing_until_it_starts()
     {
         var (health, ct) = (new BackgroundHealth(), TestContext.Current.CancellationToken);
@@ -153,7 +153,7 @@ public sealed class SourceTests(CompilerFixture compiler)
         Assert.Empty(health.Failing);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Attributes_of_source_generators_are_rejected_with_their_place()
     {
         const string Source = """
@@ -171,7 +171,7 @@ public sealed class SourceTests(CompilerFixture compiler)
         Assert.Contains("app.cs:3:2: [GeneratedRegex] needs a partial member", error.Message);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Attributes_of_other_serializers_are_rejected_if_the_JSON_would_differ()
     {
         const string Source = """
@@ -194,7 +194,7 @@ public sealed class SourceTests(CompilerFixture compiler)
         Assert.Contains("Add [JsonPropertyName]", error.Message);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_cached_script_needs_no_compiler_unless_its_grants_change()
     {
         var (script, ct) = (Method("return a;"), TestContext.Current.CancellationToken);

@@ -108,6 +108,11 @@ public sealed class ContextApp : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        if (!FullRun.IsSelected)
+        {
+            return;
+        }
+
         Server.Start();
         Host = await ScriptTestHost.StartAsync(
             scripts =>
@@ -143,7 +148,7 @@ public sealed class ContextApp : IAsyncLifetime
     public ValueTask DisposeAsync()
     {
         Server.Dispose();
-        return Host.DisposeAsync();
+        return Host?.DisposeAsync() ?? default;
     }
 
     internal sealed record Quote(Money Price);

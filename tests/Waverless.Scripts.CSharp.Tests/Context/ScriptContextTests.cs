@@ -9,7 +9,7 @@ public sealed class ScriptContextTests(ContextApp app) : IClassFixture<ContextAp
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [FullRunFact]
     public async Task The_store_reads_writes_and_lists_exact_values() =>
         Assert.Equal(
             """[[{"key":"k/2","value":2}],"""
@@ -17,21 +17,21 @@ public sealed class ScriptContextTests(ContextApp app) : IClassFixture<ContextAp
             await app.Host.CallAsync("uses/keys")
         );
 
-    [Fact]
+    [FullRunFact]
     public async Task Grants_can_be_called_with_generated_types_or_by_name() =>
         Assert.Equal(
             """[0.1234567890123456789012,2,["count","prices"]]""",
             await app.Host.CallAsync("uses/grant")
         );
 
-    [Fact]
+    [FullRunFact]
     public async Task A_script_can_catch_refusals_by_their_codes() =>
         Assert.Equal(
             """["unknown_sku","permission_denied","invalid_argument","EncoderFallbackException"]""",
             await app.Host.CallAsync("uses/refusals")
         );
 
-    [Fact]
+    [FullRunFact]
     public async Task The_context_has_the_invocation_the_configuration_and_the_log()
     {
         Assert.Equal(
@@ -44,7 +44,7 @@ public sealed class ScriptContextTests(ContextApp app) : IClassFixture<ContextAp
         );
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Calls_messages_timers_and_jobs_start_functions()
     {
         Assert.Matches("""^\[true,"a\\(u0022|")b"\]$""", await app.Host.CallAsync("uses/start"));
@@ -60,7 +60,7 @@ public sealed class ScriptContextTests(ContextApp app) : IClassFixture<ContextAp
             );
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task An_HTTP_function_reads_its_request_and_sets_its_response()
     {
         var request = new InvocationRequest(
@@ -83,7 +83,7 @@ public sealed class ScriptContextTests(ContextApp app) : IClassFixture<ContextAp
         Assert.Contains(new("x-answer", "1, 2"), result.HttpHeaders);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_HTTP_client_reaches_only_allowed_servers()
     {
         using var other = new TcpListener(IPAddress.Loopback, 0);

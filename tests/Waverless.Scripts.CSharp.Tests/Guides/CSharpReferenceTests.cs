@@ -14,7 +14,7 @@ public sealed class CSharpReferenceTests(RulesFixture rules)
         }
         """;
 
-    [Fact]
+    [FullRunFact]
     public async Task The_first_example_returns_the_total()
     {
         await rules.Host.DeployAsync("example", Script.CSharp(Source));

@@ -8,7 +8,7 @@ public sealed class CallTests(RulesFixture rules)
 {
     private ScriptTestHost Host => rules.Host;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(nameof(Oracle.Numbers))]
     [InlineData(nameof(Oracle.Casts))]
     [InlineData(nameof(Oracle.Copies))]
@@ -32,7 +32,7 @@ public sealed class CallTests(RulesFixture rules)
         }
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("instance", "3", "\"instance 3\"")]
     [InlineData("nothing", null, "")]
     [InlineData("later", null, "")]
@@ -58,7 +58,7 @@ public sealed class CallTests(RulesFixture rules)
         string expected
     ) => Assert.Equal(expected, await Host.CallAsync($"rules/{function}", input));
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("echo", null, "it is empty")]
     [InlineData("echo", "null", "it is null")]
     [InlineData("echo", "{}", "'name'")]
@@ -85,7 +85,7 @@ public sealed class CallTests(RulesFixture rules)
         Assert.Contains(expected, result.Error);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Every_call_runs_the_initializers_and_has_fresh_statics()
     {
         // Later calls restore a mapped image.
@@ -95,7 +95,7 @@ public sealed class CallTests(RulesFixture rules)
         }
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Every_call_has_its_own_random_numbers()
     {
         var (first, second) = (
@@ -106,7 +106,7 @@ public sealed class CallTests(RulesFixture rules)
         Assert.Equal(10, first.Split(',').Union(second.Split(',')).Count());
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_clocks_follow_the_host()
     {
         var before = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
@@ -117,7 +117,7 @@ public sealed class CallTests(RulesFixture rules)
         Assert.All(clocks[1..], elapsed => Assert.True(elapsed > 0));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_console_writes_to_the_log()
     {
         await Host.CallAsync("rules/print");
@@ -127,7 +127,7 @@ public sealed class CallTests(RulesFixture rules)
         Assert.Contains(Host.Lines, line => line.Contains("no line end"));
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.FunctionOutput)]
     public async Task A_delayed_method_that_was_not_awaited_causes_a_warning()
     {
@@ -136,7 +136,7 @@ public sealed class CallTests(RulesFixture rules)
         Assert.Contains(Host.Lines, line => line.Contains("timer or delay was pending"));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_converter_of_the_script_is_created_in_each_call_and_not_at_deployment()
     {
         const string Source = """

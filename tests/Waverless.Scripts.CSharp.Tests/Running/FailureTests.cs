@@ -8,7 +8,7 @@ namespace Waverless.Scripts.CSharp.Running;
 [ExpectsLog(LogId.FunctionThrew)]
 public sealed class FailureTests(RulesFixture rules)
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData("throw", "InvalidOperationException: No such customer.")]
     [InlineData("unobserved", "not awaited has failed: InvalidOperationException")]
     [InlineData("async void", "No such customer")]
@@ -46,7 +46,7 @@ public sealed class FailureTests(RulesFixture rules)
         );
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("throw", InvocationStatus.Failed)]
     [InlineData("exit", InvocationStatus.Failed)]
     [InlineData("fail fast", InvocationStatus.Failed)]
@@ -69,7 +69,7 @@ public sealed class FailureTests(RulesFixture rules)
         Assert.Equal("42", await rules.Host.CallAsync("rules/next"));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("whole")]
     [InlineData("items")]
     [InlineData("member")]
@@ -81,14 +81,14 @@ public sealed class FailureTests(RulesFixture rules)
         Assert.DoesNotContain("--->", result.Error);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task An_empty_endless_loop_times_out() =>
         Assert.Equal(
             InvocationStatus.TimedOut,
             (await rules.Host.InvokeAsync("rules/loop", "true")).Status
         );
 
-    [Fact]
+    [FullRunFact]
     public async Task A_new_http_client_is_subject_to_the_manifest()
     {
         using var server = new TcpListener(IPAddress.Loopback, 0);
@@ -103,7 +103,7 @@ public sealed class FailureTests(RulesFixture rules)
         Assert.False(server.Pending());
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task The_stack_has_only_the_frames_of_the_script_with_their_lines()
     {
         var source = RulesFixture.Read("Rules").Split('\n');

@@ -5,7 +5,7 @@ namespace Waverless.Scripts.CSharp.Running;
 [Collection<SharedRules>]
 public sealed class LocaleTests(RulesFixture rules)
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData("de", "de-DE ¤ Monday FirstFourDayWeek 05.03.2024 März")]
     [InlineData("en", "en-US ¤ Sunday FirstDay")]
     [InlineData("en-AU", "$ Monday")]
@@ -18,7 +18,7 @@ public sealed class LocaleTests(RulesFixture rules)
     public async Task A_culture_has_the_data_that_the_engine_lacks(string name, string expected) =>
         Assert.Contains(expected, await ReadAsync("describe", $"\"{name}\""));
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("Asia/Jerusalem", "2025-03-28T00:00Z", "1")]
     [InlineData("Asia/Jerusalem", "2025-10-25T23:00Z", "-1")]
     [InlineData("Africa/Cairo", "2024-10-31T21:00Z", "-1")]
@@ -32,7 +32,7 @@ public sealed class LocaleTests(RulesFixture rules)
         string hours
     ) => Assert.Equal(hours, await rules.Host.CallAsync("rules/jump", $"[\"{zone}\",\"{time}\"]"));
 
-    [Fact]
+    [FullRunFact]
     public async Task A_generated_regex_uses_its_own_culture_and_not_the_current_one() =>
         Assert.Equal("I- -İ", await ReadAsync("cases", null));
 

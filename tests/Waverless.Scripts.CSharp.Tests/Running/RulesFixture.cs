@@ -9,6 +9,11 @@ public sealed class RulesFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        if (!FullRun.IsSelected)
+        {
+            return;
+        }
+
         Host = await ScriptTestHost.StartAsync(scripts => scripts.AddCSharp());
         await Host.DeployAsync(
             "rules",
@@ -19,7 +24,7 @@ public sealed class RulesFixture : IAsyncLifetime
         );
     }
 
-    public ValueTask DisposeAsync() => Host.DisposeAsync();
+    public ValueTask DisposeAsync() => Host?.DisposeAsync() ?? default;
 
     internal static string Read(string name)
     {

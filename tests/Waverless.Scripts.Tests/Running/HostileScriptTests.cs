@@ -80,7 +80,7 @@ public sealed class HostileScriptTests
     );
     private int _waiting;
 
-    [Fact]
+    [FullRunFact]
     public Task Hostile_JavaScript_ends_with_its_status_and_harms_no_other_call()
     {
         JavaScriptEngine.Require();

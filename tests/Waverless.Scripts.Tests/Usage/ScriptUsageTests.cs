@@ -71,7 +71,7 @@ public sealed class ScriptUsageTests : IDisposable
         Assert.Equal(200, (await UsageOf(host).GetAsync("a", Ct)).Calls);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_quota_refuses_the_calls_of_one_app_and_delays_its_events()
     {
         var (allowed, refusals) = (1, 0);

@@ -171,7 +171,7 @@ public sealed class DataSourceTests
         Assert.Equal(40, await SqlDatabase.CountAsync(_database, "orders"));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_transaction_scope_of_the_caller_does_not_roll_back_a_commit()
     {
         await using (var host = await PostgresHost.StartAsync(_database, w => w.AddSqlFunction()))

@@ -10,7 +10,7 @@ public sealed class SchemaTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("Café \"1\", $x")]
     [InlineData("public'; DROP")]
     public async Task A_configured_schema_is_created_and_logged(string name)

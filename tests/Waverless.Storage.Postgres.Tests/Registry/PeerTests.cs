@@ -23,7 +23,7 @@ public sealed class PeerTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [FullRunFact]
     public async Task Hosts_of_different_databases_reject_each_other_despite_a_shared_authority()
     {
         var (name, database) = await SharedServer.NewDatabaseAsync();

@@ -11,7 +11,7 @@ public sealed class StagedEventTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [FullRunFact]
     public async Task Further_events_start_up_to_the_limit_and_each_takes_effect_once()
     {
         const int Limit = Apps.FunctionLimits.ConcurrencyDefault;

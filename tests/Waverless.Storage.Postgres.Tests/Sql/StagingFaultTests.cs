@@ -20,7 +20,7 @@ public sealed class StagingFaultTests
 {
     private const int TransactionsPerOwner = 6;
 
-    [Fact]
+    [FullRunFact]
     public async Task Rows_keys_and_messages_stay_together_under_random_takeovers() =>
         Assert.Null(await FindViolationAsync(StagingDefect.None, DeepRun.Choose(10, 50)));
 

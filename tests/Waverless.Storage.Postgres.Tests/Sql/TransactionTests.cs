@@ -366,7 +366,7 @@ public sealed class TransactionTests : IAsyncDisposable
         Assert.Contains("Call UsePostgres()", error.Message);
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(Faults.Peers)]
     public async Task SQL_calls_through_either_host_store_each_row_and_message_once()
     {

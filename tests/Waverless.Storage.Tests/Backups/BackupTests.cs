@@ -125,7 +125,7 @@ public sealed class BackupTests : IAsyncDisposable
         await InvalidAsync("missing");
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("\"version\": 1", "\"version\": 2", StorageError.NewerFormat, "newer")]
     [InlineData("\"storeFormat\": 4", "\"storeFormat\": 9", StorageError.NewerFormat, "newer")]
     [InlineData("\"version\": 1", "\"version\": 0", StorageError.BackupInvalid, "version")]

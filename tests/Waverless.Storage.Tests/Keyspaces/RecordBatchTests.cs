@@ -48,7 +48,7 @@ public sealed class RecordBatchTests
         }
     }
 
-    [Fact]
+    [FullRunFact]
     public void Memory_and_RocksDB_keyspaces_apply_a_batch_identically()
     {
         var folder = Directory.CreateTempSubdirectory("waverless-storage-").FullName;

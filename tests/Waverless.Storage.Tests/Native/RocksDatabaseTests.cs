@@ -10,7 +10,7 @@ public sealed class RocksDatabaseTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
+    [FullRunFact]
     public void Reading_while_another_thread_closes_ends_in_an_exception_not_a_crash()
     {
         for (var round = 0; round < 5; round++)

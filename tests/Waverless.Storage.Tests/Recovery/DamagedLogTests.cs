@@ -14,7 +14,7 @@ public sealed class DamagedLogTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("flipped")]
     [InlineData("truncated")]
     [InlineData("truncated to a whole record")]

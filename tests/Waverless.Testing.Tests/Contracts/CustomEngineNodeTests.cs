@@ -38,7 +38,7 @@ public sealed class CustomEngineNodeTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Timers_messages_expiry_jobs_and_workflows_continue_after_a_restart(
@@ -234,7 +234,7 @@ public sealed class CustomEngineNodeTests : IDisposable
         }
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_clock_that_is_set_back_shows_in_health()
     {
         await using var node = await StartAsync(false);
@@ -251,7 +251,7 @@ public sealed class CustomEngineNodeTests : IDisposable
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false, HttpStatusCode.NotImplemented)]
     [InlineData(true, HttpStatusCode.OK)]
     public async Task The_management_API_responds_or_names_the_missing_capability(

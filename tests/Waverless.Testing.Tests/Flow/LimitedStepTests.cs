@@ -15,7 +15,7 @@ public sealed class LimitedStepTests
     private readonly ConcurrentQueue<DateTimeOffset> _starts = [];
     private FlowHost? _flow;
 
-    [Fact]
+    [FullRunFact]
     public async Task Many_waiting_workflows_use_the_rate_without_polling_or_blocking_others()
     {
         var count = 400;

@@ -172,7 +172,7 @@ public sealed class PauseTests
         Assert.Equal(new(2, Hour), (await host.Flow.ListLimitsAsync())[0].Settings.Rate);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_page_reads_a_bounded_number_of_events_and_calls_continue_during_a_pause()
     {
         await using var host = await StartAsync();

@@ -47,7 +47,7 @@ public sealed class WaitingWorkTests
         await BeginAsync(flow, "a", 3);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Waiting_steps_start_in_proportion_to_their_weights()
     {
         await using var flow = await StartAsync(SendAsync);

@@ -218,7 +218,7 @@ public sealed class ImportModuleTests : GuestContract
         );
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("atomic")]
     [InlineData("immediate")]
     [ExpectsLog(LogId.FunctionOutput, LogId.WorkflowFailed)]

@@ -10,7 +10,7 @@ public sealed class LongWorkflowTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [FullRunFact]
     public async Task A_long_workflow_is_not_replayed_for_each_call()
     {
         await using var flow = await FlowHost.StartAsync(
@@ -168,7 +168,7 @@ public sealed class LongWorkflowTests
         await flow.ResultAsync(id);
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_workflow_that_exceeds_its_steps_can_call_functions_to_compensate()
     {

@@ -8,7 +8,7 @@ public sealed class WorkflowLimitTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.WorkflowFailed)]
     public async Task Exceeding_the_step_limit_fails_the_workflow_and_still_runs_compensations()
     {

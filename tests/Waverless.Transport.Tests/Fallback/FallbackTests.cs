@@ -231,7 +231,7 @@ public sealed class FallbackTests : IAsyncDisposable
         Assert.Equal([1, 2, 3, 4], _posts);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_stalled_quic_connection_is_replaced_and_its_late_posts_are_dropped()
     {
         var (one, two) = (await StartAsync(1), await StartAsync(2));

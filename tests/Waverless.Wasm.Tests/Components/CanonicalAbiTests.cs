@@ -6,7 +6,7 @@ namespace Waverless.Wasm.Components;
 /// <summary>Compares the node's canonical ABI with Wasmtime's, for random types and values.</summary>
 public sealed class CanonicalAbiTests
 {
-    [Fact]
+    [FullRunFact]
     public async Task Values_have_the_same_bytes_and_damaged_bytes_the_same_meaning_as_in_Wasmtime()
     {
         for (var seed = 0; seed < 40; seed++)

@@ -228,7 +228,7 @@ public sealed class ComponentRejectionTests
         await AssertRejectedAsync(guest, guest.Text(""), "characters in one name");
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_mutated_component_is_rejected_or_behaves_as_in_Wasmtime()
     {
         var guest = new TestComponent();

@@ -3,7 +3,7 @@ namespace Waverless.Wasm.Files;
 /// <summary>Compares the files of guests with the real file system.</summary>
 public sealed class FileOracleTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData("tmp")]
     [InlineData("work")]
     public async Task Random_operations_have_the_same_results_as_on_Linux(string folder)

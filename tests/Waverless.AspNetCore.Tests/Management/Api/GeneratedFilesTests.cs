@@ -3,7 +3,7 @@ namespace Waverless.AspNetCore.Management.Api;
 /// <summary>The generated files match the records. <c>eng/management-api</c> updates the files.</summary>
 public sealed class GeneratedFilesTests
 {
-    [Fact]
+    [FullRunFact]
     public void The_OpenAPI_document_is_up_to_date() =>
         AssertCurrent("docs/openapi.json", ApiDocument.Create(ApiDescription.Instance));
 

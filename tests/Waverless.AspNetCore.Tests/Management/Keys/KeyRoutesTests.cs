@@ -179,7 +179,7 @@ public sealed class KeyRoutesTests
         Assert.True(int.Parse(change.GetProperty("preview").GetString()!) >= 1);
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("?partition=15")]
     [InlineData("/history?key=a&partition=15")]
     public async Task A_request_waits_until_the_node_knows_the_partitions(string path)
@@ -228,7 +228,7 @@ public sealed class KeyRoutesTests
         await events.EndAsync().WaitAsync(TimeSpan.FromSeconds(30));
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("GET", "kv/none", 404, "not_found")]
     [InlineData("GET", "kv/none/watch", 404, "not_found")]
     [InlineData("GET", "kv/app/value", 400, "bad_request")]

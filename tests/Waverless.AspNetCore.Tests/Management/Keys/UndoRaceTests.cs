@@ -13,7 +13,7 @@ public sealed class UndoRaceTests
     private const string Api = "/_waverless/api/v1/kv/app/";
     private const int Callers = 8;
 
-    [Fact]
+    [FullRunFact]
     public async Task Concurrent_undos_of_a_change_apply_exactly_once()
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/none", () => { }));

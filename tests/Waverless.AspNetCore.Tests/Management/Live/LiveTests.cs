@@ -68,7 +68,7 @@ public sealed class LiveTests
         Assert.Equal("Microsoft.X", line.GetProperty("category").GetString());
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.FunctionOutput)]
     public async Task The_log_stream_delivers_new_lines_in_order()
     {

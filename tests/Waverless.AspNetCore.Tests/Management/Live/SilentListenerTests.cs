@@ -13,7 +13,7 @@ public sealed class SilentListenerTests
     private readonly FakeTimeProvider _time = new();
     private long _made;
 
-    [Fact]
+    [FullRunFact]
     public async Task A_listener_that_stops_reading_has_a_bounded_buffer_and_is_disconnected()
     {
         var streams = new EventStreams(_time, () => default);

@@ -6,7 +6,7 @@ namespace Waverless.AspNetCore.Management.Odd;
 /// <summary>Clients that try many API keys are rejected without affecting others.</summary>
 public sealed class WrongKeyTests
 {
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.ManagementRefused, LogId.MoreRequestsRefused)]
     public async Task Thousands_of_wrong_keys_do_not_flood_the_log()
     {

@@ -59,7 +59,7 @@ public sealed class BalancingTests
             Assert.Equal(_completed, await SumAsync([receiver]));
         });
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false, 1)]
     [InlineData(true, 20)]
     public void Nothing_moves_if_balancing_is_off_or_would_interrupt_long_functions(
@@ -79,7 +79,7 @@ public sealed class BalancingTests
             Assert.Equal(moves, _hosts.Moves);
         });
 
-    [Fact]
+    [FullRunFact]
     public void Three_hosts_at_their_concurrency_limit_complete_almost_three_times_the_calls() =>
         _hosts.Run(async () =>
         {

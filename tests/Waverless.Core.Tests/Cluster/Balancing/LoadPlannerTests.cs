@@ -8,7 +8,7 @@ public sealed class LoadPlannerTests
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(TestSeed.Value, 8)];
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Seeds))]
     public void A_skewed_load_is_balanced_by_weight_and_then_stays(int seed)
     {
@@ -26,7 +26,7 @@ public sealed class LoadPlannerTests
         Assert.Equal(0, model.Run(minutes: 15));
     }
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Seeds))]
     public void Noise_and_short_bursts_move_nothing(int seed)
     {
@@ -40,7 +40,7 @@ public sealed class LoadPlannerTests
         }
     }
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Seeds))]
     public void An_overwhelming_shard_moves_at_most_once(int seed)
     {

@@ -5,7 +5,7 @@ namespace Waverless.Cluster.Membership;
 /// <summary>Complete clusters, each with one fault or change.</summary>
 public sealed class SwimMembershipTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

@@ -7,7 +7,7 @@ public sealed class LonelyStartTests
 {
     private const int Apps = 40;
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.MapUnreachable, LogId.NodesAwaited)]
     public void A_node_with_many_apps_starts_promptly_without_metadata_and_serves_them_later()
     {

@@ -12,7 +12,7 @@ public sealed class PlacementTests
 
     private readonly HostsSim _hosts = new();
 
-    [Fact]
+    [FullRunFact]
     public void Partitions_follow_an_update_and_its_rollback_and_spread_over_the_newest_hosts() =>
         _hosts.Run(async () =>
         {
@@ -161,7 +161,7 @@ public sealed class PlacementTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void Shards_do_not_bounce_while_hosts_of_an_earlier_release_are_running(

@@ -110,7 +110,7 @@ public sealed class RollingUpdateTests
             );
     }
 
-    [Fact]
+    [FullRunFact]
     public void Events_under_a_former_name_complete_when_the_owner_sends_them_to_another_host()
     {
         var hosts = new HostsSim();

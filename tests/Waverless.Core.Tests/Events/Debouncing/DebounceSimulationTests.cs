@@ -83,7 +83,7 @@ public sealed class DebounceSimulationTests
             }
         );
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(Faults.Functions | Faults.Store)]
     public void No_update_is_lost_repeated_or_reordered_when_commits_fail_and_the_node_crashes() =>
         SimSeeds.Run(

@@ -77,7 +77,7 @@ public sealed class FairnessTests
             partitions: partitions
         );
 
-    [Fact]
+    [FullRunFact]
     public void A_new_message_does_not_wait_until_a_restarted_node_has_read_the_backlog() =>
         Run(async () =>
         {
@@ -93,7 +93,7 @@ public sealed class FairnessTests
             Assert.True(Lane.Spill.HasUnseen);
         });
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1, 1)]
     [InlineData(1, 3)]
     [InlineData(4, 1)]

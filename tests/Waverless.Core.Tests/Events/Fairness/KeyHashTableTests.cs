@@ -4,7 +4,7 @@ namespace Waverless.Events;
 
 public sealed class KeyHashTableTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData(1, 2)]
     [InlineData(2, 40)]
     [InlineData(3, 20_000)]

@@ -38,7 +38,7 @@ public sealed class ClusterLimitTests(ITestOutputHelper output)
             }
         );
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1, null, 10, false, 0.8)]
     [InlineData(null, 1, 10, false, 0.8)]
     [InlineData(1, 1, 10, false, 0.5)]

@@ -13,7 +13,7 @@ public sealed class LimiterTests
     private readonly FlowRules _rules = new();
     private SimNode _node = null!;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(5, 1_000)]
     [InlineData(10_000, 1_000)]
     [InlineData(3, 50)]

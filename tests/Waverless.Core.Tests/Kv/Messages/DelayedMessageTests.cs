@@ -175,7 +175,7 @@ public sealed class DelayedMessageTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void Random_delays_and_crashes_neither_lose_nor_duplicate_messages()
     {
         for (var seed = 1; seed <= 15; seed++)

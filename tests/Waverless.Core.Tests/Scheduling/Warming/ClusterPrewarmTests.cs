@@ -6,7 +6,7 @@ namespace Waverless.Scheduling.Warming;
 
 public sealed class ClusterPrewarmTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData("ann", true)]
     [InlineData("bob", true)]
     [InlineData("eve", true)]

@@ -33,7 +33,7 @@ public sealed class CompilingNodeTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void A_new_node_stops_waiting_for_a_compilation_after_ten_minutes()
     {
         var sim = new ClusterSim(nodes: 1, createDatabase: loop => new SimDatabase(loop))

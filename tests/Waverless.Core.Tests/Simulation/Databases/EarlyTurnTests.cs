@@ -53,7 +53,7 @@ public sealed class EarlyTurnTests
             Assert.Equal($"{Callers + (isLost ? 1 : 3)}", await Node.GetAsync("app", "sum"));
         });
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.PartitionLost)]
     public void A_run_that_read_a_lost_commit_cannot_commit_after_its_revision_was_reused() =>
         Run(async () =>

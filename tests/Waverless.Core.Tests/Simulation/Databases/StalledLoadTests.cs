@@ -24,7 +24,7 @@ public sealed class StalledLoadTests
 
     private SimDatabase Database => _sim.Database!;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1)]
     [InlineData(5)]
     public void Loads_that_ignore_their_cancellation_are_reported_and_retried(int stalled) =>

@@ -36,7 +36,7 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
     public void A_reply_from_a_starting_node_reaches_its_workflow() =>
         Assert.Null(Difference(4, Disturbed(4, hasDatabase: false).Run()));
 
-    [Fact]
+    [FullRunFact]
     public void Without_faults_each_step_runs_once_and_each_effect_happens_once()
     {
         var simulation = new FlowClusterSimulation(seed: 1, hasFaults: false);
