@@ -16,7 +16,7 @@ public abstract class ClusterLoadContract
     /// <summary>Reason why this machine does not support the transport. Null if it does.</summary>
     protected abstract string? Missing { get; }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Redeploying_under_load_fails_no_request_and_mixes_no_versions()
     {
         await using var cluster = await StartAsync(Nodes, ProcessCluster.Patient);

@@ -87,7 +87,7 @@ public sealed class PostgresClusterTests
         tally.CheckAllResponded();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Failover_to_a_synchronous_standby_loses_no_data()
     {
         DisposableHosts.Demand();
@@ -112,7 +112,7 @@ public sealed class PostgresClusterTests
         await book.CheckAsync(hosts.Nodes);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.CommitsLost, LogId.DatabaseHistoryLost)]
     public async Task Promoting_a_lagging_standby_logs_the_lost_commits_and_keeps_data_consistent()
     {

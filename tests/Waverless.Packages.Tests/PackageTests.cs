@@ -127,7 +127,7 @@ public sealed partial class PackageTests
         Assert.Contains(library, notices, StringComparison.Ordinal);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Builds_are_deterministic_and_have_a_bill_of_materials()
     {
         var first = await ReleaseAsync();
