@@ -25,7 +25,7 @@ public sealed class BuildPropertyTests(Feed feed)
         catch (AppRejectedException e) { Console.WriteLine($"rejected: {e.Message}"); }
         """;
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(false, "enable")]
     [InlineData(true, "disable")]
     public async Task A_host_without_Wasmtime_runs_functions_and_rejects_WebAssembly(

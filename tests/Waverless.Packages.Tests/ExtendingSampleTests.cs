@@ -2,7 +2,7 @@ namespace Waverless.Packages;
 
 public sealed class ExtendingSampleTests(Feed feed)
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_sample_passes_with_packages_outside_the_repository()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The feed is built only on Linux.");

@@ -22,7 +22,7 @@ public sealed class TemplateTests(Templates templates) : IClassFixture<Templates
         await TestAsync("my-shop.Tests");
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_worker_runs_its_timer_and_its_tests_pass()
     {
         var folder = await templates.CreateAsync("waverless-worker", "my-worker");

@@ -51,8 +51,8 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
     }
 
     [DeepRunTheory]
-    [InlineData(SimDatabaseDefect.NoEpochCheck, 39)]
-    [InlineData(SimDatabaseDefect.NoRevisionCheck, 58)]
+    [InlineData(SimDatabaseDefect.NoEpochCheck, 55)]
+    [InlineData(SimDatabaseDefect.NoRevisionCheck, 24)]
     [ExpectsLog(LogId.DeploymentRestored)]
     public void The_simulation_detects_an_injected_database_defect(
         SimDatabaseDefect defect,
