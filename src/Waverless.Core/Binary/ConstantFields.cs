@@ -65,10 +65,10 @@ internal static class ConstantFields
         }
     }
 
-    /// <summary>Returns whether every constructor puts a new or empty object in a read-only field.</summary>
+    /// <summary>Returns whether every constructor puts a new or empty object in a field.</summary>
     public static bool IsAlwaysCreated(FieldInfo field) =>
         RuntimeFeature.IsDynamicCodeSupported
-        && field is { IsInitOnly: true, DeclaringType: { IsValueType: false } owner }
+        && field.DeclaringType is { IsValueType: false } owner
         && owner
             .GetConstructors(Instance)
             .Where(one => !one.IsDefined(typeof(CompilerGeneratedAttribute)))

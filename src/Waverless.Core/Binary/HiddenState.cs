@@ -21,6 +21,7 @@ internal static class HiddenState
         | BindingFlags.NonPublic
         | BindingFlags.DeclaredOnly;
 
+    private const string SkipSwitch = "Waverless.SkipReadOnlyMembers";
     private const string Reason = "Fields are inspected only where dynamic code is supported.";
 
     /// <summary>Returns the condition of a member's <c>[JsonIgnore]</c>. Null if it has none.</summary>
@@ -28,6 +29,14 @@ internal static class HiddenState
         (property.AttributeProvider as MemberInfo)
             ?.GetCustomAttribute<JsonIgnoreAttribute>(inherit: false)
             ?.Condition;
+
+    /// <summary>Returns whether a runtime option turns off the restoring of read-only members.</summary>
+    /// <remarks>Not a setting of the host, because code also reads values without a host.</remarks>
+    public static bool SkipsReadOnlyMembers(Type type) =>
+        (
+            AppContext.TryGetSwitch($"{SkipSwitch}.{type}", out var skips)
+            || AppContext.TryGetSwitch(SkipSwitch, out skips)
+        ) && skips;
 
     /// <summary>Gives a read-only member a setter, if the member has a value of its own.</summary>
     public static ContractTraits AddSetter(
@@ -40,7 +49,11 @@ internal static class HiddenState
             property.AttributeProvider is FieldInfo
                 ? property.Options.IgnoreReadOnlyFields
                 : property.Options.IgnoreReadOnlyProperties;
-        if (isIgnored || IgnoreConditionOf(property) == JsonIgnoreCondition.WhenReading)
+        if (
+            isIgnored
+            || SkipsReadOnlyMembers(created)
+            || IgnoreConditionOf(property) == JsonIgnoreCondition.WhenReading
+        )
         {
             return ContractTraits.None;
         }
@@ -63,7 +76,10 @@ internal static class HiddenState
                 Restore(field.SetValue, field);
                 return ContractTraits.HasAddedMembers;
             case PropertyInfo { SetMethod: not null } hidden:
-                Restore(hidden.SetValue, null);
+                Restore(
+                    hidden.SetValue,
+                    BackingFieldOf(hidden) is { IsInitOnly: false } own ? own : null
+                );
                 return ContractTraits.HasAddedMembers;
             case PropertyInfo automatic when BackingFieldOf(automatic) is { } backing:
                 Restore(backing.SetValue, backing);

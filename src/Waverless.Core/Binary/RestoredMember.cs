@@ -1,5 +1,7 @@
 using System.Collections;
 using System.Collections.ObjectModel;
+using System.Collections.Specialized;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
@@ -62,7 +64,7 @@ internal sealed class RestoredMember(
 
         try
         {
-            if (value is null && _isCreated.Value)
+            if (value is null && state is { IsInitOnly: true } && _isCreated.Value)
             {
                 return;
             }
@@ -130,13 +132,31 @@ internal sealed class RestoredMember(
     {
         var type = current.GetType();
         if (
-            !type.IsGenericType
-            || type.GetGenericTypeDefinition() != typeof(ObservableCollection<>)
+            current is not (INotifyCollectionChanged or IRaiseItemChangedEvents)
             || stored is not IList
             || KeepsReferences
             || !_isCreated.Value
-            || type.GetProperty("Items", BindingFlags.Instance | BindingFlags.NonPublic)
-                is not { } items
+        )
+        {
+            return false;
+        }
+
+        if (type.GetProperty(nameof(BindingList<>.RaiseListChangedEvents)) is { } raises)
+        {
+            // The list subscribes to each item that is added.
+            var before = raises.GetValue(current);
+            raises.SetValue(current, false);
+            HiddenState.Refill(current, stored);
+            raises.SetValue(current, before);
+            return true;
+        }
+
+        // A subclass that overrides InsertItem can have state that a direct refill would skip.
+        const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
+        if (
+            type.GetMethod("InsertItem", Hidden)?.DeclaringType?.Name
+                != typeof(ObservableCollection<>).Name
+            || type.GetProperty("Items", Hidden) is not { } items
         )
         {
             return false;

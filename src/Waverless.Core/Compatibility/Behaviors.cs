@@ -79,4 +79,7 @@ internal sealed record Behaviors
 
     /// <summary>Whether functions ignore the database's default isolation level.</summary>
     public bool ReadCommittedSql { get; init; }
+
+    /// <summary>Whether the context of a cancelled invocation throws like that of an ended one.</summary>
+    public bool TreatCancelledAsEnded { get; init; }
 }

@@ -61,6 +61,7 @@ internal static class BehaviorSettings
             RestrictHealthChecks = options.Compatibility.RestrictHealthChecks == true,
             SkipObjectValidation = options.Compatibility.SkipObjectValidation == true,
             ReadCommittedSql = options.Compatibility.ReadCommittedSql == true,
+            TreatCancelledAsEnded = options.Compatibility.TreatCancelledAsEnded == true,
         };
 
         bool Choose(string behavior, bool? chosen, bool otherwise)

@@ -76,4 +76,11 @@ public sealed class WaverlessCompatibilityOptions
     /// <summary>Whether key triggers receive the escaped strings of an entity's key, as in 1.0.0.</summary>
     /// <value>Default: false.</value>
     public bool? KeepKeyPartsEscaped { get; set; }
+
+    /// <summary>
+    /// Whether the context of a cancelled invocation throws <see cref="InvalidOperationException"/>, as in
+    /// 1.0.0, instead of <see cref="OperationCanceledException"/>.
+    /// </summary>
+    /// <value>Default: false.</value>
+    public bool? TreatCancelledAsEnded { get; set; }
 }

@@ -1,5 +1,7 @@
 using System.Collections.ObjectModel;
+using System.ComponentModel;
 using System.Text;
+using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Kv;
 
@@ -29,6 +31,43 @@ public sealed class BuiltMemberTests
 
         Assert.Equal([1, 2], copy.Items);
         Assert.Equal(2, copy.Edits);
+    }
+
+    [Fact]
+    public async Task Other_collections_with_events_keep_their_handlers()
+    {
+        var copy = await CopyAsync(
+            new Board
+            {
+                Bound = { 1 },
+                Replaceable = { 2 },
+                Derived = { 3 },
+            }
+        );
+
+        copy.Bound.Add(4);
+        copy.Replaceable.Add(5);
+        copy.Derived.Add(6);
+
+        Assert.Equal([1, 4, 2, 5, 3, 6], copy.Bound.Concat(copy.Replaceable).Concat(copy.Derived));
+        Assert.Equal(6, copy.Edits);
+    }
+
+    [Fact]
+    public async Task A_runtime_option_reads_a_type_as_System_Text_Json_does()
+    {
+        const string Stored =
+            """{"lines":[1,2],"total":9,"fee":5,"events":["placed"],"state":"open"}""";
+        AppContext.SetSwitch($"Waverless.SkipReadOnlyMembers.{typeof(Invoice)}", true);
+
+        var read = await ReadAsync<Invoice>(Stored);
+
+        Assert.Equivalent(
+            JsonSerializer.Deserialize<Invoice>(Stored, JsonSerializerOptions.Web),
+            read,
+            strict: true
+        );
+        Assert.Equal((3, 0m), (read.Total, read.Fee));
     }
 
     [Fact]
@@ -95,6 +134,34 @@ public sealed class BuiltMemberTests
         public ObservableCollection<int> Shared { get; } = Common;
         public int[] Sizes { get; } = [];
         public List<string>? Labels { get; } = [];
+    }
+
+    private sealed class Board
+    {
+        public Board()
+        {
+            Bound.ListChanged += (_, _) => Edits++;
+            Replaceable.CollectionChanged += (_, _) => Edits++;
+            Derived.CollectionChanged += (_, _) => Edits++;
+        }
+
+        public int Edits { get; private set; }
+        public BindingList<int> Bound { get; } = [];
+        public ObservableCollection<int> Replaceable { get; private set; } = [];
+        public Numbers Derived { get; } = [];
+    }
+
+    private sealed class Numbers : ObservableCollection<int>;
+
+    private sealed class Invoice(List<int> lines)
+    {
+        private readonly List<string> _events = [];
+
+        public List<int> Lines { get; } = lines;
+        public int Total { get; } = lines.Sum();
+        public decimal Fee { get; }
+        public IReadOnlyList<string> Events => _events;
+        public int State { get; private set; }
     }
 
     private sealed class Memo

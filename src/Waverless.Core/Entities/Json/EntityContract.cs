@@ -153,6 +153,8 @@ public sealed class EntityContract : IJsonTypeInfoResolver
             : ((PropertyInfo)target!).GetMethod!.CreateDelegate<Func<TClass, TValue>>();
         set ??= target switch
         {
+            FieldInfo { IsInitOnly: true } when HiddenState.SkipsReadOnlyMembers(typeof(TClass)) =>
+                static (_, _) => { },
             FieldInfo constant when ConstantFields.Contains(constant, typeof(TClass)) => (
                 owner,
                 value

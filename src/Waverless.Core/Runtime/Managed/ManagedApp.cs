@@ -121,7 +121,9 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
 
         watched?.End();
         LoggerCapture.End();
-        await context.Gate.CloseAsync(result.Status == InvocationStatus.Cancelled);
+        await context.Gate.CloseAsync(
+            result.Status == InvocationStatus.Cancelled && !context.Behaviors.TreatCancelledAsEnded
+        );
         if (leftBehind is not null)
         {
             call.Permit?.Abandoned = leftBehind;
