@@ -5,6 +5,7 @@ using Npgsql;
 using Waverless.Cluster;
 using Waverless.Cluster.Leases;
 using Waverless.Compatibility;
+using Waverless.Concurrency;
 using Waverless.Hosting.Cluster;
 using Waverless.Kv;
 using Waverless.Storage.Postgres.Connections;
@@ -39,6 +40,7 @@ internal sealed class PostgresCluster(
     private readonly Lock _gate = new();
     private readonly ILogger _logger = loggers.CreateLogger("Waverless.Storage.Postgres");
     private readonly Behaviors _behaviors = services.GetRequiredService<Behaviors>();
+    private readonly BackgroundHealth _health = services.GetRequiredService<BackgroundHealth>();
     private DataSources? _sources;
     private SharedCluster? _joined;
 
@@ -135,9 +137,9 @@ internal sealed class PostgresCluster(
             HttpAddress = options.Url,
         };
         var own = await Registration.AddAsync(connections, tables, node, time);
-        var registry = new PostgresRegistry(connections, own);
+        Functions = new(connections, (tables.Table, own.Self.Id.Value), _health, _logger);
+        var registry = new PostgresRegistry(connections, own, Functions);
         var nodes = await registry.ReadNodesAsync(default);
-        Functions = new FunctionConnections(connections, _logger);
         var resolver = new LogResolver(connections.Commits, time, _logger);
         return new SharedCluster
         {

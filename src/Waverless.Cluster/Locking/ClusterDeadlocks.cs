@@ -55,7 +55,8 @@ internal sealed class ClusterDeadlocks(
         var found = new List<(InvocationRef, string)>();
         while (LockWait.FindCycle(waits) is { } circle)
         {
-            var victim = circle.MaxBy(wait => wait.Id)!;
+            // A function without a caller runs again if its wait in the database is ended.
+            var victim = circle.MaxBy(wait => (wait is { Key: "", Chain.Count: 1 }, wait.Id))!;
             waits.Remove(victim);
             if (victim.Waiter.BootId == bootId)
             {

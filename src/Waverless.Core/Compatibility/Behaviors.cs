@@ -80,6 +80,12 @@ internal sealed record Behaviors
     /// <summary>Whether functions ignore the database's default isolation level.</summary>
     public bool ReadCommittedSql { get; init; }
 
+    /// <summary>Whether a pool whose size the host has set keeps connections for other keys.</summary>
+    public bool ReserveSqlConnections { get; init; }
+
+    /// <summary>Whether transactions of functions are labelled although the host has an application name.</summary>
+    public bool LabelSqlTransactions { get; init; }
+
     /// <summary>Whether the context of a cancelled invocation throws like that of an ended one.</summary>
     public bool TreatCancelledAsEnded { get; init; }
 }

@@ -38,6 +38,19 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
             IsUrgent = true,
         };
 
+    public static WorkKind Progress { get; } =
+        new("progress", "Making progress in", "Its calls can time out, and its events are delayed.")
+        {
+            IsUrgent = true,
+        };
+
+    public static WorkKind LockWatch { get; } =
+        new(
+            "lock_watch",
+            "Watching the locks of",
+            "Deadlocks and the transactions of lost nodes can block functions."
+        );
+
     public static WorkKind Credit { get; } =
         new(
             "credit",

@@ -227,6 +227,9 @@ public sealed class Invocation
     /// </summary>
     internal IWaitReason? WaitReason { get; set; }
 
+    /// <summary>Null unless a run has given way in a deadlock with the database.</summary>
+    internal FirstClaims? FirstClaims { get; set; }
+
     /// <summary>
     /// Sentence for error messages that describes what the invocation waited for. Empty if it did
     /// not wait.

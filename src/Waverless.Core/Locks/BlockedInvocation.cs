@@ -3,12 +3,12 @@ using Waverless.Invocations;
 namespace Waverless.Locks;
 
 /// <summary>
-/// An invocation that is blocked by other invocations. It is waiting for a lock, or for a free slot
-/// in a function that it calls.
+/// An invocation that is blocked by other invocations. It is waiting for a lock, a connection, or a free
+/// slot in a function that it calls.
 /// </summary>
 /// <param name="waiter">The blocked invocation. Its callers are blocked too.</param>
-/// <param name="bound">Cancellation source that can end the wait.</param>
-internal abstract class BlockedInvocation(Invocation waiter, WaitCancellation bound) : IWaitReason
+/// <param name="bound">Cancellation source that can end the wait. Null if the subclass ends it.</param>
+internal abstract class BlockedInvocation(Invocation waiter, WaitCancellation? bound) : IWaitReason
 {
     public Invocation Waiter => waiter;
 
@@ -24,6 +24,21 @@ internal abstract class BlockedInvocation(Invocation waiter, WaitCancellation bo
     /// </summary>
     public string? Deadlock { get; private set; }
 
+    /// <summary>Whether the deadlock counts as a conflict instead of a failure.</summary>
+    public bool RunsAgain { get; private set; }
+
+    /// <summary>Whether <see cref="End"/> can make the function run again.</summary>
+    public virtual bool CanGiveWay => false;
+
+    /// <summary>The wait as other nodes see it. Null unless it is for a lock in the database.</summary>
+    public virtual LockWait? InDatabase => null;
+
+    /// <summary>Whether a function that uses SQL has waited for so long that health shows it.</summary>
+    public virtual bool IsStalled =>
+        Checks >= DeadlockDetector.ChecksPerStall
+        && waiter.App?.Functions.GetValueOrDefault(waiter.Address.Function)
+            is { UsesTransaction: true };
+
     /// <summary>Whether the invocation has received the lock or was admitted.</summary>
     public abstract bool IsGranted { get; }
 
@@ -37,9 +52,9 @@ internal abstract class BlockedInvocation(Invocation waiter, WaitCancellation bo
     public abstract string Describe();
 
     /// <summary>Ends the wait because of a deadlock.</summary>
-    public void End(string deadlock)
+    public virtual void End(string deadlock, bool runsAgain)
     {
-        Deadlock = deadlock;
-        bound.Cancel();
+        (RunsAgain, Deadlock) = (runsAgain, deadlock);
+        bound?.Cancel();
     }
 }

@@ -20,6 +20,9 @@ internal sealed class BlockedSet
         }
     }
 
+    /// <summary>Whether a wait also reports blockers that it cannot prove.</summary>
+    public bool IncludesSuspects { get; init; }
+
     public bool Contains(Invocation invocation) => _waits.ContainsKey(invocation);
 
     /// <summary>

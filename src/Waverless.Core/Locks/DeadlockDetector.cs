@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Invocations;
 
@@ -14,7 +15,7 @@ namespace Waverless.Locks;
 /// </remarks>
 /// <param name="time">Clock of the node.</param>
 /// <param name="scheduler">Runs the checks.</param>
-/// <param name="health">Receives unexpected exceptions.</param>
+/// <param name="health">Receives unexpected exceptions, and waits that make no progress.</param>
 /// <param name="findInCluster">
 /// Finds invocations of this node that are part of a deadlock with other nodes, and describes the
 /// deadlock. Null if the node is not in a cluster.
@@ -37,6 +38,9 @@ internal sealed class DeadlockDetector(
     /// </summary>
     public const int ChecksPerCluster = 4;
 
+    /// <summary>Number of checks after which a wait counts as stalled.</summary>
+    public const int ChecksPerStall = 20;
+
     /// <summary>
     /// Maximum number of waits that one deadlock check examines. The oldest waits are examined first.
     /// </summary>
@@ -44,6 +48,7 @@ internal sealed class DeadlockDetector(
 
     private readonly Lock _lock = new();
     private readonly LinkedList<BlockedInvocation> _waits = new();
+    private FunctionAddress[] _stalled = [];
     private bool _isRunning;
 
     /// <summary>
@@ -117,6 +122,20 @@ internal sealed class DeadlockDetector(
         }
     }
 
+    public List<LockWait> DatabaseWaits()
+    {
+        lock (_lock)
+        {
+            return [.. _waits.Select(wait => wait.InDatabase).OfType<LockWait>()];
+        }
+    }
+
+    /// <summary>
+    /// Resolves the deadlocks with the database in which a function can run again. This needs no second
+    /// check, because a mistake costs only that run. Returns whether there were any.
+    /// </summary>
+    public bool ResolveByReruns() => Resolve(onlyByReruns: true);
+
     private async Task RunAsync()
     {
         var inCluster = Task.CompletedTask;
@@ -152,7 +171,7 @@ internal sealed class DeadlockDetector(
                 wait = _waits.FirstOrDefault(wait => wait.Waiter.Id == waiter.Id);
             }
 
-            wait?.End(deadlock);
+            wait?.End(deadlock, runsAgain: wait is { InDatabase: not null, Waiter.CallDepth: 0 });
         }
     }
 
@@ -161,45 +180,72 @@ internal sealed class DeadlockDetector(
     /// </summary>
     private bool Check()
     {
-        List<(BlockedInvocation Wait, string Deadlock)> ended = [];
-        bool goesOn;
+        Resolve(onlyByReruns: false);
         lock (_lock)
         {
-            var waits = _waits
-                .Where(wait => wait.Checks > 0 && !wait.IsGranted)
-                .Take(ComparedMax)
-                .ToList();
-            while (FindCycle(waits) is { } circle)
-            {
-                ended.Add(circle);
-                waits.Remove(circle.Wait);
-            }
-
             foreach (var wait in _waits)
             {
                 wait.Checks++;
             }
 
-            goesOn = _isRunning = _waits.Count > 0;
+            ReportStalls();
+            return _isRunning = _waits.Count > 0;
         }
+    }
 
-        foreach (var (wait, deadlock) in ended)
+    private void ReportStalls()
+    {
+        var stalled = _waits.Where(wait => wait.IsStalled).ToLookup(wait => wait.Waiter.Address);
+        foreach (var function in _stalled.Where(function => !stalled.Contains(function)))
         {
-            wait.End(deadlock);
+            health.Clear(WorkKind.Progress, function);
         }
 
-        return goesOn;
+        foreach (var waits in stalled)
+        {
+            // Other waits are usually a result of those in the database.
+            var cause = waits.MaxBy(wait => wait.InDatabase is not null)!;
+            health.Fail(
+                WorkKind.Progress,
+                waits.Key,
+                $"{cause.Describe()}. Waiting runs: {waits.Count()}"
+            );
+        }
+
+        _stalled = [.. stalled.Select(waits => waits.Key)];
+    }
+
+    private bool Resolve(bool onlyByReruns)
+    {
+        List<Victim> victims = [];
+        lock (_lock)
+        {
+            var waits = _waits
+                .Where(wait =>
+                    (onlyByReruns || wait.Checks > 0)
+                    && wait is { IsGranted: false, Deadlock: null }
+                )
+                .Take(ComparedMax)
+                .ToList();
+            while (FindCycle(waits, includesSuspects: onlyByReruns) is { } victim)
+            {
+                victims.Add(victim);
+                waits.Remove(victim.Wait);
+            }
+        }
+
+        victims.RemoveAll(victim => onlyByReruns && !victim.RunsAgain);
+        victims.ForEach(victim => victim.Wait.End(victim.Deadlock, victim.RunsAgain));
+        return victims.Count > 0;
     }
 
     /// <summary>
     /// Finds a deadlock, or returns null if there is none. Modifies <paramref name="waits"/>:
     /// repeatedly removes every invocation that is not blocked by any invocation in the list.
     /// </summary>
-    private static (BlockedInvocation Wait, string Deadlock)? FindCycle(
-        List<BlockedInvocation> waits
-    )
+    private static Victim? FindCycle(List<BlockedInvocation> waits, bool includesSuspects)
     {
-        var blocked = new BlockedSet(waits);
+        var blocked = new BlockedSet(waits) { IncludesSuspects = includesSuspects };
         var isLess = true;
         while (isLess)
         {
@@ -221,10 +267,7 @@ internal sealed class DeadlockDetector(
     /// Finds a cycle by following each waiting invocation to its blocker. Returns null if a lock on
     /// that path has been released in the meantime.
     /// </summary>
-    private static (BlockedInvocation Wait, string Deadlock)? TraceCycle(
-        List<BlockedInvocation> waits,
-        BlockedSet blocked
-    )
+    private static Victim? TraceCycle(List<BlockedInvocation> waits, BlockedSet blocked)
     {
         var path = new List<(BlockedInvocation Wait, Invocation Blocker)>();
         var next = waits[0];
@@ -252,9 +295,31 @@ internal sealed class DeadlockDetector(
             }
         }
 
-        // End the most recent wait in the cycle, because its invocation has probably done the least
-        // work.
-        var victim = waits.FindLast(wait => circle.Exists(step => step.Wait == wait))!;
-        return (victim, $"Deadlock: {string.Join("; ", text)}.");
+        // Otherwise, end the most recent wait in the cycle, because its invocation has probably done the
+        // least work.
+        var yielding = FindYielding(circle);
+        var victim = yielding ?? waits.FindLast(wait => circle.Exists(step => step.Wait == wait))!;
+        return new(victim, $"Deadlock: {string.Join("; ", text)}.", yielding is not null);
     }
+
+    /// <summary>
+    /// Returns a wait whose own run, and not a caller, holds what the cycle needs. Prefers the holder of
+    /// rows, because its next run avoids the cycle. Null if the database is not involved.
+    /// </summary>
+    private static BlockedInvocation? FindYielding(
+        List<(BlockedInvocation Wait, Invocation Blocker)> circle
+    ) =>
+        (
+            from step in circle.Index()
+            let next = circle[(step.Index + 1) % circle.Count].Wait
+            let holdsRows = step.Item.Wait.InDatabase is not null
+            where
+                next is { CanGiveWay: true, Waiter.CanRunAgain: true }
+                && next.Waiter == step.Item.Blocker
+                && (holdsRows || next.InDatabase is not null)
+            orderby holdsRows descending
+            select next
+        ).FirstOrDefault();
+
+    private readonly record struct Victim(BlockedInvocation Wait, string Deadlock, bool RunsAgain);
 }

@@ -7,7 +7,7 @@ namespace Waverless.Locks;
 /// </summary>
 /// <param name="BootId">Boot id of the node that manages the lock.</param>
 /// <param name="Number">Number of the lock request on that node.</param>
-/// <param name="Key">Key of the lock.</param>
+/// <param name="Key">Key of the lock. Empty for a lock in the database.</param>
 /// <param name="Chain">
 /// The waiting invocation, followed by the invocations that wait for it.
 /// </param>
@@ -57,10 +57,11 @@ internal sealed record LockWait(
         foreach (var (index, wait) in circle.Index())
         {
             var next = circle[(index + 1) % circle.Count];
-            var blocker = wait.Blockers.First(next.Chain.Contains);
+            var blocker = next.Chain.First(wait.Blockers.Contains);
+            var what =
+                wait.Key.Length == 0 ? "a lock in the database" : $"the lock on '{wait.Key}'";
             text.Add(
-                $"'{wait.Waiter.Function}' waits for the lock on '{wait.Key}', which "
-                    + $"'{blocker.Function}' holds"
+                $"'{wait.Waiter.Function}' waits for {what}, which " + $"'{blocker.Function}' holds"
             );
             if (blocker != next.Waiter)
             {

@@ -60,6 +60,16 @@ internal static class BehaviorSettings
             ),
             RestrictHealthChecks = options.Compatibility.RestrictHealthChecks == true,
             SkipObjectValidation = options.Compatibility.SkipObjectValidation == true,
+            LabelSqlTransactions = Choose(
+                nameof(Behaviors.LabelSqlTransactions),
+                options.Compatibility.LabelSqlTransactions,
+                isLatest
+            ),
+            ReserveSqlConnections = Choose(
+                nameof(Behaviors.ReserveSqlConnections),
+                options.Compatibility.ReserveSqlConnections,
+                isLatest
+            ),
             ReadCommittedSql = options.Compatibility.ReadCommittedSql == true,
             TreatCancelledAsEnded = options.Compatibility.TreatCancelledAsEnded == true,
         };

@@ -64,6 +64,19 @@ public sealed class WaverlessCompatibilityOptions
     public bool? ReadCommittedSql { get; set; }
 
     /// <summary>
+    /// Whether one key or app can use only a part of a <c>Maximum Pool Size</c> that the host has set.
+    /// </summary>
+    /// <value>Default: true with the defaults of 1.2.</value>
+    public bool? ReserveSqlConnections { get; set; }
+
+    /// <summary>
+    /// Whether the transactions of functions add their node to an <c>Application Name</c> that the host has
+    /// set. Other nodes need this label to end the transactions of a lost node.
+    /// </summary>
+    /// <value>Default: true with the defaults of 1.2.</value>
+    public bool? LabelSqlTransactions { get; set; }
+
+    /// <summary>
     /// Whether saving or sending a value throws <see cref="NotSupportedException"/> if its JSON would be read
     /// as another value.
     /// </summary>

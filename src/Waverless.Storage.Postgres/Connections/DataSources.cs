@@ -10,6 +10,8 @@ namespace Waverless.Storage.Postgres.Connections;
 /// </summary>
 internal sealed class DataSources : IAsyncDisposable
 {
+    public const string ApplicationName = "waverless";
+
     /// <summary>Smallest <c>Maximum Pool Size</c> of a data source that the node shares.</summary>
     private const int SharedPoolSizeMin = 8;
 
@@ -96,13 +98,6 @@ internal sealed class DataSources : IAsyncDisposable
         return await source.OpenConnectionAsync(ct).ConfigureAwait(false);
     }
 
-    /// <inheritdoc cref="OpenAsync"/>
-    public static NpgsqlConnection Open(NpgsqlDataSource source)
-    {
-        using var scope = SuppressAmbientTransaction();
-        return source.OpenConnection();
-    }
-
     public async ValueTask DisposeAsync()
     {
         foreach (var source in _owned)
@@ -138,7 +133,7 @@ internal sealed class DataSources : IAsyncDisposable
             }
         }
 
-        Default("Application Name", "waverless");
+        Default("Application Name", ApplicationName);
         Default("Timeout", 3);
         Default("Host Recheck Seconds", 1);
         if (settings.Host?.Contains('/', StringComparison.Ordinal) != true)
@@ -153,6 +148,9 @@ internal sealed class DataSources : IAsyncDisposable
         {
             // With the default of 8 KiB, loading a large partition needs many more system calls.
             Default("Read Buffer Size", 256 * 1024);
+
+            // After a takeover, other hosts can need the connections that the loads have opened.
+            Default("Connection Idle Lifetime", Math.Max(20, settings.ConnectionPruningInterval));
             settings.MaxPoolSize = Math.Max(settings.MaxPoolSize, OwnPoolSizeMin);
             settings.MaxAutoPrepare = 0;
             settings.NoResetOnClose = false;

@@ -14,6 +14,7 @@ namespace Waverless.Storage.Postgres.Connections;
 /// Whether a pooler such as PgBouncer is in between. Each transaction may then run in another
 /// session, so prepared statements, session settings and <c>LISTEN</c> cannot be used.
 /// </param>
+/// <param name="ConnectionsMax">Number of connections that the server allows the role.</param>
 internal sealed record ServerFacts(
     int Version,
     string Database,
@@ -21,13 +22,21 @@ internal sealed record ServerFacts(
     string Role,
     string SearchPath,
     IsolationLevel Isolation,
-    bool IsPooled
+    bool IsPooled,
+    int ConnectionsMax
 )
 {
     private const string Read = """
         SELECT current_setting('server_version_num')::integer, current_database()::text,
             current_user::text, current_setting('role'), current_setting('search_path'),
-            current_setting('default_transaction_isolation'), pg_backend_pid()
+            current_setting('default_transaction_isolation'), pg_backend_pid(),
+            least(
+                current_setting('max_connections')::integer
+                    - current_setting('superuser_reserved_connections')::integer
+                    - coalesce(current_setting('reserved_connections', true)::integer, 0),
+                (SELECT nullif(rolconnlimit, -1) FROM pg_roles WHERE rolname = session_user),
+                (SELECT nullif(datconnlimit, -1) FROM pg_database WHERE datname = current_database())
+            )
         """;
 
     public static async Task<ServerFacts> ReadAsync(Session session, CancellationToken ct)
@@ -54,6 +63,7 @@ internal sealed record ServerFacts(
                 _ => IsolationLevel.ReadCommitted,
             },
             // A pooler invents the process id that it reports when a client connects.
-            IsPooled: row.GetInt32(6) != connection.ProcessID
+            IsPooled: row.GetInt32(6) != connection.ProcessID,
+            row.GetInt32(7)
         );
 }

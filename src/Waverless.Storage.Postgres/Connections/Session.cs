@@ -109,15 +109,18 @@ internal sealed class Session(
         CancellationToken ct
     )
     {
+        if (NeedsSettings)
+        {
+            // Npgsql sends this as a query of its own, directly after the reset of the session. A pooler
+            // could otherwise release the server after the reset, in the middle of a large batch.
+            await connection
+                .BeginTransactionAsync(IsolationLevel.ReadCommitted, ct)
+                .ConfigureAwait(false);
+        }
+
         var batch = new NpgsqlBatch(connection) { Timeout = 0 };
         NpgsqlBatchCommand[] all = NeedsSettings
-            ?
-            [
-                Statement.Of("BEGIN ISOLATION LEVEL READ COMMITTED"),
-                settings!.ToStatement(isLocal: true),
-                .. statements,
-                Statement.Of("COMMIT"),
-            ]
+            ? [settings!.ToStatement(isLocal: true), .. statements, Statement.Of("COMMIT")]
             : statements;
         foreach (var statement in all)
         {

@@ -1,6 +1,7 @@
 using Npgsql;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Postgres.Connections;
+using Waverless.Storage.Postgres.Sql;
 
 namespace Waverless.Storage.Postgres.Log;
 
@@ -16,6 +17,7 @@ namespace Waverless.Storage.Postgres.Log;
 internal sealed class StagingStatements
 {
     private const string Refusal = "waverless: the commit was not staged";
+    private const string Ended = "waverless: the function has ended its transaction";
 
     private readonly string _insert;
     private readonly string _check;
@@ -39,7 +41,7 @@ internal sealed class StagingStatements
 
         string Check(string fence) =>
             $"""
-                SELECT (CASE WHEN NOT EXISTS (
+                SELECT (CASE WHEN NOT {TransactionMarks.IsIntact} THEN '{Ended}' WHEN NOT EXISTS (
                     SELECT FROM {tables}.wv_partition p
                     WHERE p.id = $1 AND p.epoch = $2 AND (p.revision >= $3 OR EXISTS (
                         SELECT FROM {tables}.wv_log l WHERE l.partition = $1 AND l.revision = $3
@@ -51,6 +53,10 @@ internal sealed class StagingStatements
     /// <summary>Returns whether an error comes from the conditions of <see cref="Check"/>.</summary>
     public static bool IsRefusal(PostgresException error) =>
         error.MessageText.Contains(Refusal, StringComparison.Ordinal);
+
+    /// <summary>Returns whether <see cref="Check"/> has run in a transaction that the function began.</summary>
+    public static bool HasEnded(PostgresException error) =>
+        error.MessageText.Contains(Ended, StringComparison.Ordinal);
 
     /// <summary>Returns the statement that stores the commit and takes the fence's lock.</summary>
     public NpgsqlBatchCommand Insert(LogHead head, StagedCommit commit, bool isChecked) =>

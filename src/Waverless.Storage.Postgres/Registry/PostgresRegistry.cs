@@ -7,13 +7,16 @@ using Waverless.Kv;
 using Waverless.Messaging;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Database;
+using Waverless.Storage.Postgres.Sql;
 
 namespace Waverless.Storage.Postgres.Registry;
 
 /// <summary>The nodes and the owners of the shards, in PostgreSQL.</summary>
-internal sealed class PostgresRegistry(PostgresConnections connections, Registration own)
-    : IClusterRegistry,
-        IAsyncDisposable
+internal sealed class PostgresRegistry(
+    PostgresConnections connections,
+    Registration own,
+    FunctionConnections functions
+) : IClusterRegistry, IAsyncDisposable
 {
     /// <summary>Time after which an unanswered renewal is retried on another connection.</summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
@@ -51,6 +54,7 @@ internal sealed class PostgresRegistry(PostgresConnections connections, Registra
                 ResponseTimeout,
                 ct
             );
+            functions.Fit(_known.View.Nodes.Length);
             return _known.View;
         }
         finally
@@ -63,12 +67,13 @@ internal sealed class PostgresRegistry(PostgresConnections connections, Registra
     public async Task<List<RegisteredNode>> ReadNodesAsync(CancellationToken ct) =>
         await connections.QueryAsync(row => NodeOf(row, _known, []), ct, ReadNodes(_known));
 
-    public Task AssignAsync(
+    public async Task AssignAsync(
         IReadOnlyCollection<ShardChange> changes,
         RegisteredNode? lost,
         CancellationToken ct
-    ) =>
-        connections.ExecuteAsync(
+    )
+    {
+        await connections.ExecuteAsync(
             ct,
             Statement.Of(RegistryStatements.BeginAssign),
             Statement
@@ -81,6 +86,11 @@ internal sealed class PostgresRegistry(PostgresConnections connections, Registra
                 .With(lost?.Heartbeat ?? 0),
             Statement.Of(RegistryStatements.Notify)
         );
+        if (lost is not null)
+        {
+            functions.Monitor.EndLostTransactions();
+        }
+    }
 
     public Task BeginLeaveAsync(NodeId node, CancellationToken ct) =>
         connections.ExecuteAsync(

@@ -13,19 +13,17 @@ internal static class DatabaseFailure
     /// Returns the database error that caused an exception. Null if the exception has another cause.
     /// </summary>
     /// <param name="exception">Exception of the function, or of its commit.</param>
-    /// <param name="connection">
-    /// Connection of the function. Null if it could not be opened.
-    /// </param>
-    public static TransactionFailure? Of(Exception exception, NpgsqlConnection? connection)
+    /// <param name="slot">The function's connection. Null if it has requested none.</param>
+    public static TransactionFailure? Of(Exception exception, ConnectionSlot? slot)
     {
         for (var cause = exception; cause is not null; cause = cause.InnerException)
         {
             if (cause is PostgresException error)
             {
-                return Of(error);
+                return Of(error, slot);
             }
 
-            if (cause is NpgsqlException && connection?.State != ConnectionState.Open)
+            if (cause is NpgsqlException && IsLost(slot))
             {
                 return new TransactionFailure(
                     InvocationStatus.Unavailable,
@@ -37,9 +35,24 @@ internal static class DatabaseFailure
         return null;
     }
 
-    private static TransactionFailure? Of(PostgresException error) =>
+    /// <summary>Returns false for errors of other connections, which the function has opened itself.</summary>
+    private static bool IsLost(ConnectionSlot? slot) =>
+        slot is { Connection: not { State: ConnectionState.Open } };
+
+    /// <summary>Servers before version 14 do not report this, and count as standbys.</summary>
+    private static bool MayBeStandby(ConnectionSlot? slot) =>
+        slot?.Connection is { State: ConnectionState.Open, PostgresParameters: var server }
+        && (
+            server.GetValueOrDefault("in_hot_standby"),
+            server.GetValueOrDefault("default_transaction_read_only")
+        ) != ("off", "off");
+
+    private static TransactionFailure? Of(PostgresException error, ConnectionSlot? slot) =>
         error.SqlState switch
         {
+            PostgresErrorCodes.QueryCanceled
+            or PostgresErrorCodes.InFailedSqlTransaction when slot?.Cancellation is { } deadlock =>
+                deadlock,
             // A cancelled statement is not a database failure. Either the function's deadline has
             // passed, or the function's own statement timeout has expired.
             PostgresErrorCodes.QueryCanceled => null,
@@ -67,12 +80,17 @@ internal static class DatabaseFailure
                     + $"({error.SqlState}). Do not run DEALLOCATE ALL or DISCARD ALL."
             ),
             PostgresErrorCodes.ReadOnlySqlTransaction => new TransactionFailure(
-                InvocationStatus.Unavailable,
+                MayBeStandby(slot) ? InvocationStatus.Unavailable : InvocationStatus.Failed,
                 "The transaction is read-only, because the server has become a standby, or because the "
                     + $"function has set READ ONLY and writes keys: {error.MessageText} ({error.SqlState})."
             ),
-            // SQLSTATE codes for connection errors, exhausted resources and server shutdown.
-            ['0', '8', ..] or ['5', '3', ..] or ['5', '7', ..] => new TransactionFailure(
+            // SQLSTATE codes for connection errors, exhausted resources and server shutdown. With the
+            // severity ERROR, they concern only the statement.
+            ['0', '8', ..]
+            or ['5', '3', ..]
+            or ['5', '7', ..]
+                when (error.InvariantSeverity != "ERROR" && IsLost(slot))
+                    || error.SqlState == PostgresErrorCodes.DiskFull => new TransactionFailure(
                 InvocationStatus.Unavailable,
                 $"The database is unavailable: {error.MessageText} ({error.SqlState})."
             ),

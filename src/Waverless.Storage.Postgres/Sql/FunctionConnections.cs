@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using Waverless.Apps;
-using Waverless.Invocations;
+using Waverless.Concurrency;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Log;
@@ -13,106 +13,142 @@ namespace Waverless.Storage.Postgres.Sql;
 /// Connections for the SQL of functions. Their number is limited, so that functions that hold a
 /// connection for a long time do not delay commits. Thread-safe.
 /// </summary>
-internal sealed class FunctionConnections(PostgresConnections node, ILogger logger) : IDisposable
+internal sealed class FunctionConnections : IDisposable
 {
-    /// <summary>Number of connections if <c>Maximum Pool Size</c> is not set.</summary>
-    private const int ConnectionsMaxDefault = 32;
+    /// <summary>Number of connections if <c>Maximum Pool Size</c> is not set and the server has enough.</summary>
+    private const int ConnectionsMaxDefault = 40;
 
     /// <summary>The same behind a pooler, which often has only 15 or 20 connections for all hosts.</summary>
-    private const int PooledConnectionsMaxDefault = 8;
+    private const int PooledConnectionsMaxDefault = 10;
 
+    private const int ConnectionsMin = 2;
     private const long ReportIntervalMs = 60_000;
 
-    private readonly SemaphoreSlim _free = new(SizeOf(node));
+    /// <summary>Time for which the pool stays smaller after the server has refused a connection.</summary>
+    private const long ShortageMs = 5_000;
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+
     private readonly ConcurrentDictionary<FunctionAddress, CheckPolicy> _policies = new();
-    private readonly ConcurrentDictionary<(string App, bool IsNested), SemaphoreSlim> _shares =
-        new();
+    private readonly ILogger _logger;
     private long _nextReport;
+    private long _shortUntil;
+
+    public FunctionConnections(
+        PostgresConnections node,
+        (long Cluster, uint Node) self,
+        BackgroundHealth health,
+        ILogger logger
+    )
+    {
+        (Node, _logger) = (node, logger);
+        var isAutomatic = node.Sources.FunctionsMax is null;
+        Shares = new(
+            SizeFor(hosts: 1),
+            isAutomatic || node.Behaviors.ReserveSqlConnections,
+            isAutomatic
+        );
+        var name = node.Sources.Settings.ApplicationName ?? DataSources.ApplicationName;
+        var hasLabels = name == DataSources.ApplicationName || node.Behaviors.LabelSqlTransactions;
+        Marks = new(hasLabels ? name : null, self.Cluster, self.Node);
+        Monitor = new(node, Shares, Marks, health);
+    }
 
     /// <summary>The node's own connections to the same database.</summary>
-    public PostgresConnections Node => node;
+    public PostgresConnections Node { get; }
 
-    public StagingStatements Staging => field ??= new(node.Schema);
+    public ConnectionShares Shares { get; }
+
+    public TransactionMarks Marks { get; }
+
+    public WaitMonitor Monitor { get; }
+
+    public StagingStatements Staging => field ??= new(Node.Schema);
 
     /// <summary>Whether several functions have a connection.</summary>
-    public bool IsBusy => SizeOf(node) - _free.CurrentCount > 1;
+    public bool IsBusy => Shares.HeldCount > 1;
 
     public CheckPolicy PolicyOf(FunctionAddress function) =>
         _policies.GetOrAdd(function, static _ => new());
 
-    /// <summary>Returns the slots for the connections of a script's app. Null for other apps.</summary>
-    /// <remarks>Called functions have their own slots, because their callers can hold all others.</remarks>
-    public SemaphoreSlim? ShareOf(Invocation call) =>
-        call.App is { Loaded.Traits.IsSandboxed: true }
-            ? _shares.GetOrAdd(
-                (call.Address.App, call.CallDepth > 0),
-                static (_, size) => new(Math.Max(1, size / 4)),
-                SizeOf(node)
-            )
-            : null;
+    /// <summary>Limits the connections to this host's part of the server's.</summary>
+    public void Fit(int hosts)
+    {
+        var (before, size) = (Shares.Size, SizeFor(hosts));
+        if (
+            size < before
+            || (size > before && Environment.TickCount64 >= Volatile.Read(ref _shortUntil))
+        )
+        {
+            Shares.Resize(size);
+        }
 
-    /// <summary>Opens a connection. If all connections are in use, waits until one is free.</summary>
+        if (size < before)
+        {
+            Node.Sources.Functions.Clear();
+        }
+    }
+
+    /// <summary>Opens the connection of a slot. Waits while the host or the server has none left.</summary>
     /// <exception cref="NpgsqlException">The database cannot be reached.</exception>
-    public async ValueTask<NpgsqlConnection> OpenAsync(CancellationToken ct)
+    public async ValueTask OpenAsync(ConnectionSlot slot, CancellationToken ct)
     {
-        await _free.WaitAsync(ct);
+        Shares.Request(slot);
+        Monitor.Start();
         try
         {
-            return await DataSources.OpenAsync(node.Sources.Functions, ct);
+            await slot.Task.WaitAsync(ct).ConfigureAwait(false);
+            while ((slot.Connection = await TryOpenAsync(ct).ConfigureAwait(false)) is null)
+            {
+                await Task.Delay(RetryDelay, ct).ConfigureAwait(false);
+            }
+
+            // With multiplexing, a connection has no process before its transaction begins.
+            slot.ProcessId =
+                Node.Server.IsPooled || Node.Sources.Settings.Multiplexing
+                    ? 0
+                    : slot.Connection.ProcessID;
         }
         catch
         {
-            _free.Release();
+            Shares.Release(slot);
             throw;
         }
     }
 
-    /// <summary>Opens a connection synchronously. See <see cref="OpenAsync"/>.</summary>
-    public NpgsqlConnection Open(CancellationToken ct)
-    {
-        _free.Wait(ct);
-        try
-        {
-            return DataSources.Open(node.Sources.Functions);
-        }
-        catch
-        {
-            _free.Release();
-            throw;
-        }
-    }
-
-    public void Close(NpgsqlConnection connection)
+    public void Close(ConnectionSlot slot)
     {
         try
         {
-            connection.Dispose();
+            slot.HasEnded = true;
+            slot.Connection!.Dispose();
         }
         finally
         {
-            _free.Release();
+            Shares.Release(slot);
         }
     }
 
-    public async ValueTask CloseAsync(NpgsqlConnection connection)
+    public async ValueTask CloseAsync(ConnectionSlot slot)
     {
         try
         {
-            await connection.DisposeAsync();
+            slot.HasEnded = true;
+            await slot.Connection!.DisposeAsync();
         }
         finally
         {
-            _free.Release();
+            Shares.Release(slot);
         }
     }
 
     /// <summary>
     /// Replaces unusable connections. Returns the database error that caused an exception, or null.
     /// </summary>
-    public TransactionFailure? HandleFailure(Exception exception, NpgsqlConnection? connection)
+    public TransactionFailure? HandleFailure(Exception exception, ConnectionSlot? slot)
     {
-        PreparedStatements.ClearPoolIfLost(node.Sources.Functions, exception);
-        return DatabaseFailure.Of(exception, connection);
+        PreparedStatements.ClearPoolIfLost(Node.Sources.Functions, exception);
+        return DatabaseFailure.Of(exception, slot);
     }
 
     /// <summary>Logs, at most once per minute, that a function had to give way to the node.</summary>
@@ -124,13 +160,43 @@ internal sealed class FunctionConnections(PostgresConnections node, ILogger logg
             && Interlocked.CompareExchange(ref _nextReport, now + ReportIntervalMs, next) == next
         )
         {
-            PostgresLogMessages.PoolerExhausted(logger, SizeOf(node));
+            PostgresLogMessages.PoolerExhausted(_logger, Shares.Size);
         }
     }
 
-    public void Dispose() => _free.Dispose();
+    public void Dispose() => Monitor.Dispose();
 
-    private static int SizeOf(PostgresConnections node) =>
-        node.Sources.FunctionsMax
-        ?? (node.Server.IsPooled ? PooledConnectionsMaxDefault : ConnectionsMaxDefault);
+    /// <summary>Returns null if the server has no free connection.</summary>
+    private async ValueTask<NpgsqlConnection?> TryOpenAsync(CancellationToken ct)
+    {
+        try
+        {
+            return await DataSources.OpenAsync(Node.Sources.Functions, ct).ConfigureAwait(false);
+        }
+        catch (NpgsqlException e)
+            when (e.GetBaseException()
+                    is PostgresException { SqlState: PostgresErrorCodes.TooManyConnections }
+            )
+        {
+            // Leaves connections for the commits of the runs that have one.
+            var open = Shares.Read().Held.Count(slot => slot.Connection is not null);
+            Volatile.Write(ref _shortUntil, Environment.TickCount64 + ShortageMs);
+            Shares.Resize(Math.Min(Shares.Size, Math.Max(ConnectionsMin, open - 2)));
+            Node.Sources.Functions.Clear();
+            return null;
+        }
+    }
+
+    private int SizeFor(int hosts)
+    {
+        // A tenth stays free for other clients and for a starting host.
+        var share = Node.Server.ConnectionsMax * 9 / 10 / Math.Max(1, hosts);
+        var left = share - Math.Min(PostgresConnections.ConnectionsMax, share / 2);
+        return Node.Sources.FunctionsMax
+            ?? (
+                Node.Server.IsPooled
+                    ? PooledConnectionsMaxDefault
+                    : Math.Clamp(left, ConnectionsMin, ConnectionsMaxDefault)
+            );
+    }
 }

@@ -1,6 +1,8 @@
 using System.Data;
+using System.Diagnostics.CodeAnalysis;
 using Npgsql;
-using Waverless.Concurrency;
+using Waverless.Hosting.Threads;
+using Waverless.Invocations;
 using Waverless.Kv.Logs;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -17,14 +19,20 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
         IDisposable
 {
     private FunctionContext? _context;
-    private FunctionConnections? _connections;
-    private NpgsqlConnection? _connection;
     private FunctionTransaction? _transaction;
-    private SemaphoreSlim? _share;
+
+    // The last slot that was requested, also if it got no connection.
+    private ConnectionSlot? _requested;
+
+    // A connection that was opened in advance, and the connection of the transaction.
+    private ConnectionSlot? _spare;
+    private ConnectionSlot? _used;
 
     public ISharedTransaction? Transaction => _transaction;
 
-    private IFunctionThreads? Threads => (_context?.Host as INodeHost)?.Threads;
+    private FunctionConnections Connections =>
+        cluster.Functions
+        ?? throw new InvalidOperationException("The host has not connected to its database yet.");
 
     /// <summary>
     /// Returns whether a service scope belongs to a function or a workflow step. Null if the host does
@@ -45,27 +53,17 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
 
     public void Open(FunctionContext context) => _context = context;
 
-    public async ValueTask ConnectAsync(CancellationToken ct)
+    public async ValueTask ConnectAsync(CancellationToken ct) => _spare ??= await OpenAsync(ct);
+
+    public bool KeepConnectionIfUsed()
     {
-        var connections = GetConnections();
-        var threads = Threads;
-        threads?.BeginConnectionWait();
-        try
+        if (Interlocked.Exchange(ref _spare, null) is { } unused)
         {
-            if (_share is null && connections.ShareOf(_context!.Call) is { } share)
-            {
-                await share.WaitAsync(ct);
-                _share = share;
-            }
-
-            _connection = await connections.OpenAsync(ct);
-        }
-        finally
-        {
-            threads?.EndConnectionWait();
+            Interlocked.CompareExchange(ref _requested, null, unused);
+            Connections.Close(unused);
         }
 
-        _connections = connections;
+        return _transaction is not null;
     }
 
     /// <summary>Begins the transaction.</summary>
@@ -82,39 +80,20 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
         }
 
         context.DemandTransaction();
-        if (_connection is null)
-        {
-            var connections = GetConnections();
-            var threads = Threads;
-            threads?.BeginConnectionWait();
-            try
-            {
-                if (_share is null && connections.ShareOf(context.Call) is { } share)
-                {
-                    share.Wait(context.CancellationToken);
-                    _share = share;
-                }
-
-                _connection = connections.Open(context.CancellationToken);
-            }
-            finally
-            {
-                threads?.EndConnectionWait();
-            }
-
-            _connections = connections;
-        }
+        var slot = _used =
+            Interlocked.Exchange(ref _spare, null) ?? Wait(OpenAsync(context.CancellationToken));
 
         // Without a level, Npgsql would request READ COMMITTED instead of the database's default.
-        var transaction = _connection.BeginTransaction(
+        var transaction = slot.Connection!.BeginTransaction(
             context.Behaviors.ReadCommittedSql
                 ? IsolationLevel.ReadCommitted
-                : _connections!.Node.Server.Isolation
+                : Connections.Node.Server.Isolation
         );
+        Connections.Marks.Apply(slot);
         _transaction = new FunctionTransaction(
-            _connection,
+            slot,
             transaction,
-            _connections!,
+            Connections,
             context.Address,
             context.Call.Home
         );
@@ -123,44 +102,69 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
 
     public TransactionFailure? FailureOf(Exception exception)
     {
-        var failure = _connections is null
-            ? DatabaseFailure.Of(exception, _connection)
-            : _connections.HandleFailure(exception, _connection);
+        var failure = cluster.Functions?.HandleFailure(exception, _requested);
         return failure is null ? null : _transaction?.Fail(failure) ?? failure;
     }
 
     public async ValueTask DisposeAsync()
     {
-        try
+        if (TakeUsed() is { } slot)
         {
-            if (Interlocked.Exchange(ref _connection, null) is { } connection)
-            {
-                _transaction?.Dispose();
-                await (_transaction?.WhenIdle ?? Task.CompletedTask).ConfigureAwait(
-                    ConfigureAwaitOptions.SuppressThrowing
-                );
-                await _connections!.CloseAsync(connection);
-            }
-        }
-        finally
-        {
-            ReleaseShare();
+            await (_transaction?.WhenIdle ?? Task.CompletedTask).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing
+            );
+            await Connections.CloseAsync(slot);
         }
     }
 
     public void Dispose()
     {
-        ReleaseShare();
-        if (Interlocked.Exchange(ref _connection, null) is { } connection)
+        if (TakeUsed() is { } slot)
         {
-            _transaction?.Dispose();
-            _connections!.Close(connection);
+            Connections.Close(slot);
         }
     }
 
-    private void ReleaseShare() => Interlocked.Exchange(ref _share, null)?.Release();
+    /// <summary>Blocks the thread, and gives the pool another one meanwhile.</summary>
+    [SuppressMessage(
+        "Usage",
+        "VSTHRD002:Avoid problematic synchronous waits",
+        Justification = "Services are resolved synchronously."
+    )]
+    private static ConnectionSlot Wait(Task<ConnectionSlot> opening)
+    {
+        var isReplaced = !opening.IsCompleted && PoolReserve.TryChange(1);
+        try
+        {
+            return opening.GetAwaiter().GetResult();
+        }
+        finally
+        {
+            _ = isReplaced && PoolReserve.TryChange(-1);
+        }
+    }
 
-    private FunctionConnections GetConnections() =>
-        cluster.Functions
-        ?? throw new InvalidOperationException("The host has not connected to its database yet.");
+    private ConnectionSlot? TakeUsed()
+    {
+        KeepConnectionIfUsed();
+        _transaction?.Dispose();
+        return Interlocked.Exchange(ref _used, null);
+    }
+
+    private async Task<ConnectionSlot> OpenAsync(CancellationToken ct)
+    {
+        var host = _context!.Host as InvocationHost;
+        var slot = _requested = new(ShareKey.Of(_context.Call, host?.Run), host?.Run);
+        var threads = host?.Threads;
+        threads?.BeginConnectionWait();
+        try
+        {
+            await Connections.OpenAsync(slot, ct).ConfigureAwait(false);
+            return slot;
+        }
+        finally
+        {
+            threads?.EndConnectionWait();
+        }
+    }
 }

@@ -13,7 +13,7 @@ namespace Waverless.Storage.Postgres.Sql;
 /// as a log entry or a staged commit, so that either both are stored or neither.
 /// </summary>
 internal sealed class FunctionTransaction(
-    NpgsqlConnection connection,
+    ConnectionSlot slot,
     NpgsqlTransaction transaction,
     FunctionConnections connections,
     FunctionAddress function,
@@ -26,10 +26,11 @@ internal sealed class FunctionTransaction(
     /// </summary>
     private const string CheckConstraints = "SET CONSTRAINTS ALL IMMEDIATE";
 
-    /// <summary>Returns whether the transaction has changes and one snapshot, and its role.</summary>
-    private const string Inspect = """
+    /// <summary>Returns the properties of the transaction that decide how it can commit.</summary>
+    private const string Inspect = $"""
         SELECT txid_current_if_assigned() IS NOT NULL,
-            current_setting('transaction_isolation') <> 'read committed', current_setting('role')
+            current_setting('transaction_isolation') <> 'read committed', current_setting('role'),
+            current_setting('transaction_read_only')::boolean, {TransactionMarks.IsIntact}
         """;
 
     /// <summary>
@@ -47,6 +48,13 @@ internal sealed class FunctionTransaction(
     /// </summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
 
+    private static readonly TransactionFailure Ended = new(
+        InvocationStatus.Failed,
+        "The function has ended its database transaction itself. Do not commit, roll back or dispose "
+            + "it, and do not run RESET ALL. The node commits the transaction when the function "
+            + "returns, and rolls it back when the function throws."
+    );
+
     private readonly CheckPolicy _policy = connections.PolicyOf(function);
     private readonly (long Epoch, long Revision) _began = connections.Node.Confirmed.Of(home);
     private StarvationGuard? _guard;
@@ -54,6 +62,8 @@ internal sealed class FunctionTransaction(
     private bool _isCheckNeedless;
 
     public bool IsChecked { get; private set; }
+
+    public bool IsReadOnly { get; private set; }
 
     public bool IsIndependent { get; set; }
 
@@ -75,14 +85,7 @@ internal sealed class FunctionTransaction(
     {
         if (HasEnded())
         {
-            Fail(
-                new TransactionFailure(
-                    InvocationStatus.Failed,
-                    "The function has ended its database transaction itself. Do not commit, "
-                        + "roll back or dispose it. The node commits the transaction when the function "
-                        + "returns, and rolls it back when the function throws."
-                )
-            );
+            Fail(Ended);
             return false;
         }
 
@@ -102,12 +105,19 @@ internal sealed class FunctionTransaction(
 
         try
         {
-            await using var batch = new NpgsqlBatch(connection, transaction);
+            await using var batch = new NpgsqlBatch(slot.Connection, transaction);
             batch.BatchCommands.Add(new NpgsqlBatchCommand(CheckConstraints));
             batch.BatchCommands.Add(new NpgsqlBatchCommand(Inspect));
             batch.BatchCommands.Add(connections.Node.AfterFunction.ToStatement(isLocal: true));
             await using var reader = await batch.ExecuteReaderAsync().ConfigureAwait(false);
             await reader.ReadAsync().ConfigureAwait(false);
+            if (!reader.GetBoolean(4))
+            {
+                Fail(Ended);
+                return false;
+            }
+
+            IsReadOnly = reader.GetBoolean(3);
             var hasChanges = reader.GetBoolean(0);
             _hasSnapshot = reader.GetBoolean(1);
             _isCheckNeedless =
@@ -214,6 +224,11 @@ internal sealed class FunctionTransaction(
             await WhenIdle
                 .WaitAsync(ResponseTimeout + LogEntry.TimeToSend(commit.Encoded.Length))
                 .ConfigureAwait(false);
+        }
+        catch (PostgresException e) when (StagingStatements.HasEnded(e))
+        {
+            Fail(Ended);
+            return LogOutcome.TransactionFailed;
         }
         catch (PostgresException e) when (IsRolledBack(e) && !StagingStatements.IsRefusal(e))
         {
@@ -348,7 +363,7 @@ internal sealed class FunctionTransaction(
     private async Task<int> SendAsync(LogEntry entry)
     {
         var append = entry.ToStatement();
-        await using var batch = new NpgsqlBatch(connection, transaction)
+        await using var batch = new NpgsqlBatch(slot.Connection, transaction)
         {
             Timeout = AppendTimeout + (int)LogEntry.TimeToSend(entry.Bytes).TotalSeconds,
         };
@@ -365,7 +380,7 @@ internal sealed class FunctionTransaction(
 
     private async Task SendAsync(LogHead head, StagedCommit commit, long revision)
     {
-        await using var batch = new NpgsqlBatch(connection, transaction) { Timeout = 0 };
+        await using var batch = new NpgsqlBatch(slot.Connection, transaction) { Timeout = 0 };
         batch.BatchCommands.Add(connections.Staging.Insert(head, commit, IsChecked));
         batch.BatchCommands.Add(connections.Staging.Check(head, revision, _hasSnapshot));
         batch.BatchCommands.Add(Statement.Of("COMMIT"));
@@ -388,7 +403,7 @@ internal sealed class FunctionTransaction(
     // the connection's timeout expires.
     private async Task CommitWithoutTimeoutAsync()
     {
-        await using var commit = new NpgsqlCommand("COMMIT", connection, transaction)
+        await using var commit = new NpgsqlCommand("COMMIT", slot.Connection, transaction)
         {
             CommandTimeout = 0,
         };
@@ -397,7 +412,7 @@ internal sealed class FunctionTransaction(
 
     private void Fail(Exception e) =>
         Fail(
-            connections.HandleFailure(e, connection)
+            connections.HandleFailure(e, slot)
                 ?? new TransactionFailure(
                     InvocationStatus.Failed,
                     $"The function's database transaction could not be committed: {e.Message}"

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Waverless.Hosting;
@@ -28,9 +27,7 @@ public sealed class PoolerTests
             "CREATE TABLE orders (id integer); CREATE TABLE mails (id integer)"
         );
         using var pooler = await Pooler.StartAsync(name);
-        await using var source = NpgsqlDataSource.Create(
-            $"{pooler.ConnectionString};No Reset On Close=true"
-        );
+        await using var source = NpgsqlDataSource.Create(pooler.ConnectionString);
         void Configure(IWaverlessBuilder waverless) =>
             (
                 isShared
@@ -147,57 +144,5 @@ public sealed class PoolerTests
         );
         insert.Parameters.Add(new() { Value = id });
         await insert.ExecuteNonQueryAsync();
-    }
-
-    private sealed class Pooler(Process process, string connectionString) : IDisposable
-    {
-        private const string Program = "/usr/sbin/pgbouncer";
-
-        public string ConnectionString => connectionString;
-
-        public static async Task<Pooler> StartAsync(string database, int size = 20)
-        {
-            Assert.SkipUnless(
-                File.Exists(Program),
-                "PgBouncer is not installed. On Debian: apt-get install pgbouncer"
-            );
-            var server = SharedServer.Server;
-
-            // The port only names a socket in the server's folder.
-            var port =
-                10_000
-                + int.Parse(database[1..], System.Globalization.CultureInfo.InvariantCulture);
-            var settings = Path.Combine(server.Folder, $"{database}.ini");
-            await File.WriteAllTextAsync(
-                settings,
-                $"""
-                [databases]
-                {database} = host={server.Folder} port={server.Port} user=postgres
-                [pgbouncer]
-                unix_socket_dir = {server.Folder}
-                listen_port = {port}
-                auth_type = any
-                pool_mode = transaction
-                default_pool_size = {size}
-                """,
-                Ct
-            );
-            string[] user = Environment.IsPrivilegedProcess ? ["-u", "nobody"] : [];
-            var pooler = new Pooler(
-                Process.Start(Program, ["-q", .. user, settings]),
-                $"{server.ConnectionString};Port={port};Database={database}"
-            );
-            await Eventually.HoldsAsync(() =>
-                File.Exists(Path.Combine(server.Folder, $".s.PGSQL.{port}"))
-            );
-            return pooler;
-        }
-
-        public void Dispose()
-        {
-            process.Kill();
-            process.WaitForExit();
-            process.Dispose();
-        }
     }
 }

@@ -50,6 +50,75 @@ public sealed class ErrorTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
+    public async Task An_error_of_a_statement_is_a_failure_with_its_own_text()
+    {
+        await using var host = await PostgresHost.StartAsync(
+            SharedServer.NewSchema(),
+            w => w.AddSqlFunction()
+        );
+        (string Sql, string Error)[] cases =
+        [
+            ("SELECT $1::integer", "supplies 0 parameters"),
+            ("DO $$BEGIN RAISE 'far away' USING ERRCODE='08001'; END$$", "far away"),
+            ("DO $$BEGIN RAISE 'too much' USING ERRCODE='53400'; END$$", "too much"),
+            ("SET TRANSACTION READ ONLY; CREATE TABLE notes ()", "cannot execute CREATE TABLE"),
+            ("ROLLBACK AND CHAIN", "ended its database transaction"),
+            ("COMMIT; BEGIN", "ended its database transaction"),
+        ];
+
+        foreach (var (sql, error) in cases)
+        {
+            var result = await host.CallAsync("shop/sql", new SqlFunction.Input(sql));
+            Assert.Equal((sql, InvocationStatus.Failed), (sql, result.Status));
+            Assert.Contains(error, result.Error);
+        }
+
+        Assert.Null(await host.Store("shop").GetTextAsync("last", Ct));
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
+    public async Task An_error_of_another_connection_is_not_an_outage()
+    {
+        var missing = $"Host={SharedServer.Server.Folder}/missing";
+        await using var host = await PostgresHost.StartAsync(
+            SharedServer.NewSchema(),
+            w =>
+                w.AddFunction(
+                    "shop/other",
+                    (FunctionContext context) =>
+                    {
+                        Assert.NotNull(context.Services);
+                        return SqlDatabase.CountAsync(missing, "orders");
+                    }
+                )
+        );
+
+        Assert.Equal(InvocationStatus.Failed, (await host.CallAsync("shop/other")).Status);
+    }
+
+    [Fact]
+    public async Task The_marks_of_a_transaction_are_sent_with_its_first_statement()
+    {
+        var database = SharedServer.NewSchema();
+        await using var host = await PostgresHost.StartAsync(
+            database,
+            w =>
+                w.AddFunction(
+                    "shop/state",
+                    async (NpgsqlTransaction sql) =>
+                        $"{await SqlDatabase.RunAsync(database, StateOf(sql.Connection!))}"
+                )
+        );
+
+        Assert.Equal("idle", await host.TextOfAsync("shop/state"));
+
+        static string StateOf(NpgsqlConnection connection) =>
+            $"SELECT state FROM pg_stat_activity WHERE pid = {connection.ProcessID}";
+    }
+
+    [Fact]
     public async Task Writing_a_key_in_a_read_only_transaction_fails_with_the_reason()
     {
         await using var host = await PostgresHost.StartAsync(

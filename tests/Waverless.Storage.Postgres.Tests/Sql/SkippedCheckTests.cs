@@ -25,6 +25,7 @@ public sealed class SkippedCheckTests
     [InlineData("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; " + Insert, 2, null)]
     [InlineData(Insert + "; INSERT INTO lines VALUES (9)", 1, "lines_number_fkey")]
     [InlineData(Insert + "; SELECT 1/0", 1, "savepoint")]
+    [InlineData(Insert + "; ROLLBACK AND CHAIN", 1, "ended its database transaction")]
     public async Task The_result_is_the_same_as_with_the_check(string sql, int runs, string? error)
     {
         await using var host = await StartAsync();
@@ -80,13 +81,15 @@ public sealed class SkippedCheckTests
     private static Task<InvocationResult> CallAsync(PostgresHost host, string sql) =>
         host.CallAsync("shop/sql", new SqlFunction.Input(sql)).AsTask();
 
-    private static ValueTask<NpgsqlConnection> MakeBusyAsync(PostgresHost host)
+    private static async ValueTask<NpgsqlConnection> MakeBusyAsync(PostgresHost host)
     {
         var connections = (
             (PostgresCluster)host.Services.GetRequiredService<ISharedDatabase>()
         ).Functions!;
         connections.PolicyOf(new("shop", "sql")).Allow();
-        return connections.OpenAsync(Ct);
+        var slot = new ConnectionSlot(new("shop", "other"));
+        await connections.OpenAsync(slot, Ct);
+        return slot.Connection!;
     }
 
     private async Task<PostgresHost> StartAsync()

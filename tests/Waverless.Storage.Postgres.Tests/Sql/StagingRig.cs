@@ -37,7 +37,7 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
     {
         var rig = new StagingRig();
         rig._log = await rig.Place.OpenLogAsync();
-        rig._connections = new(rig.Place.Connections, NullLogger.Instance);
+        rig._connections = new(rig.Place.Connections, default, new(), NullLogger.Instance);
         await SqlDatabase.RunAsync(rig.Place.Database, SqlDatabase.Tables);
         await rig.TakeOverAsync();
         await rig.CommitAsync(static c => c.Put("first"u8, "1"u8));
@@ -69,9 +69,11 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
         string isolation = "READ COMMITTED"
     )
     {
-        var connection = await _connections.OpenAsync(Ct);
-        var sql = await connection.BeginTransactionAsync(Ct);
-        var held = new HeldTransaction(new(connection, sql, _connections, new("shop", "order"), P));
+        var slot = new ConnectionSlot(new("shop", "order"));
+        await _connections.OpenAsync(slot, Ct);
+        var sql = await slot.Connection!.BeginTransactionAsync(Ct);
+        _connections.Marks.Apply(slot);
+        var held = new HeldTransaction(new(slot, sql, _connections, new("shop", "order"), P));
         _transactions.Add(held);
         await SqlDatabase.RunAsync(sql, $"SET TRANSACTION ISOLATION LEVEL {isolation}");
         await SqlDatabase.RunAsync(
@@ -86,7 +88,7 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
         {
             var result = await CommitAsync(build, held);
             await held.WhenIdle.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await _connections.CloseAsync(connection);
+            await _connections.CloseAsync(slot);
             return result;
         }
     }

@@ -44,6 +44,33 @@ public sealed class WorkflowSqlTests : IAsyncDisposable
         Assert.Equal(2, await SqlDatabase.RunAsync(_database, "SELECT sum(id)::int FROM orders"));
     }
 
+    [Theory]
+    [InlineData("WRITE")]
+    [InlineData("ONLY")]
+    public async Task A_step_that_changes_no_row_is_committed(string mode)
+    {
+        var channel = SharedServer.NewName();
+        await using var listener = new NpgsqlConnection($"{_database};Pooling=false");
+        await listener.OpenAsync(Ct);
+        await using var listen = new NpgsqlCommand($"LISTEN {channel}", listener);
+        await listen.ExecuteNonQueryAsync(Ct);
+
+        await RunAsync(async flow =>
+        {
+            await flow.Step(
+                "notify",
+                () =>
+                    SqlDatabase.RunAsync(
+                        flow.Services.GetRequiredService<NpgsqlTransaction>(),
+                        $"SET TRANSACTION READ {mode}; NOTIFY {channel}"
+                    )
+            );
+            return 0;
+        });
+
+        Assert.True(await listener.WaitAsync(TimeSpan.FromSeconds(30), Ct));
+    }
+
     [Fact]
     public async Task More_steps_than_connections_can_run_at_the_same_time()
     {

@@ -99,6 +99,9 @@ internal sealed class DeployedFunction
     /// </summary>
     public bool UsesTransaction { get; set; }
 
+    /// <summary>Whether the last run did not request its transaction before its first wait.</summary>
+    public bool ConnectsLate { get; set; }
+
     /// <summary>Tracks the pool threads that the function occupies. Null before its first event.</summary>
     public IFunctionThreads? Threads => _threads;
 

@@ -21,6 +21,7 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
 
     // Locks that an atomic function has unlocked. They stay held until its writes are committed.
     private List<LockHolder>? _unlocked;
+    private List<(KvKey, LockMode)>? _requested;
     private int _lastId;
     private bool _ended;
 
@@ -49,6 +50,14 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
         if (Reacquire(name, mode) is { } again)
         {
             return new ValueTask<LockGrant>(Register(again));
+        }
+
+        if (isAtomic)
+        {
+            lock (_lock)
+            {
+                (_requested ??= []).Add((name.Key, mode));
+            }
         }
 
         var holder = runner.Locks.Request(name, mode);
@@ -210,6 +219,12 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
         }
         catch (OperationCanceledException)
         {
+            if (blocked.RunsAgain)
+            {
+                (waiter.FirstClaims ??= new()).Locks = [.. _requested!];
+                throw run.EnsureTransaction().MarkConflicted();
+            }
+
             if (blocked.Deadlock is { } deadlock)
             {
                 throw new InvocationRefusedException(InvocationStatus.Deadlock, deadlock);
@@ -264,6 +279,8 @@ internal sealed class BlockedByLock(
     LockLeases locks
 ) : BlockedInvocation(waiter, bound)
 {
+    public override bool CanGiveWay => true;
+
     public override bool IsGranted => holder.Granted.IsCompletedSuccessfully;
 
     public override Invocation? FindBlocker(BlockedSet blocked) =>

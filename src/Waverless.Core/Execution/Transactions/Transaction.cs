@@ -308,7 +308,7 @@ internal sealed class Transaction(
     }
 
     /// <summary>Waits for the run's turn before it reads a hot key or range.</summary>
-    private ValueTask QueueAsync(KeyScope scope, CancellationToken ct)
+    public ValueTask QueueAsync(KeyScope scope, CancellationToken ct)
     {
         if (_contested is { } contested)
         {
@@ -340,6 +340,15 @@ internal sealed class Transaction(
             if (turns.Missed is not null)
             {
                 call.Cancellation.ThrowIfCancellationRequested();
+                throw MarkConflicted();
+            }
+
+            if (turns.MustGiveWay)
+            {
+                (run.Call.FirstClaims ??= new()).Turns =
+                [
+                    .. turns.Turns.Select(turn => (turn.Key.Scope.From, turn.Key.Scope.To)),
+                ];
                 throw MarkConflicted();
             }
 

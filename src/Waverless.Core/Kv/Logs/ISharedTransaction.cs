@@ -24,6 +24,9 @@ internal interface ISharedTransaction
     /// </summary>
     bool IsChecked { get; }
 
+    /// <summary>Whether the check has found that the transaction cannot contain a commit.</summary>
+    bool IsReadOnly => false;
+
     /// <summary>Whether the function has read nothing from its partition except its own events.</summary>
     bool IsIndependent { get; set; }
 
@@ -38,7 +41,10 @@ internal interface ISharedTransaction
     /// Whether the check can be left to the commit, which saves a round trip. The caller must then commit
     /// to the partition if the result is true, and be able to run the function again.
     /// </param>
-    /// <returns>Whether the transaction may have changed data.</returns>
+    /// <returns>
+    /// Whether the transaction may have changed local rows. Notifications and foreign tables do not count, so
+    /// the caller must commit in any case.
+    /// </returns>
     ValueTask<bool> CompleteAsync(bool mayDefer = false);
 
     /// <summary>

@@ -90,9 +90,10 @@ internal sealed class LockLeases
 
     /// <summary>
     /// Returns the functions that wait for locks in the partitions that this node owns. The
-    /// functions can run on any node.
+    /// functions can run on any node. Also returns the functions of this node that wait in the database.
     /// </summary>
-    public List<LockWait> Waits() => _table.Waits(BootId, DeadlockDetector.ComparedMax);
+    public List<LockWait> Waits() =>
+        [.. _table.Waits(BootId, DeadlockDetector.ComparedMax), .. Deadlocks.DatabaseWaits()];
 
     /// <summary>Returns the state of all locks in the partitions that this node owns.</summary>
     public List<LockState> States() => _table.States();

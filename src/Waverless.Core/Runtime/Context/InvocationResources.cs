@@ -119,6 +119,9 @@ internal struct InvocationResources(
     public ValueTask ConnectAsync(FunctionContext context) =>
         TransactionsOf(GetScope(context)).ConnectAsync(Deadline.Token);
 
+    /// <inheritdoc cref="ITransactionScope.KeepConnectionIfUsed"/>
+    public bool KeepConnectionIfUsed() => Transactions?.KeepConnectionIfUsed() == true;
+
     /// <summary>
     /// Returns the database error that caused an exception in the function. Null if the exception has
     /// another cause.

@@ -33,6 +33,9 @@ internal interface INodeHost : IInvocationHost
     /// <summary>Whether the function has requested a database transaction before.</summary>
     bool UsesTransaction { get; }
 
+    /// <inheritdoc cref="DeployedFunction.ConnectsLate"/>
+    bool ConnectsLate { get; set; }
+
     /// <summary>Whether the run has transactional reads or writes, so that its commit can fail.</summary>
     bool HasUsedStore { get; }
 
@@ -60,6 +63,9 @@ internal interface INodeHost : IInvocationHost
     /// The function is not atomic: it commits each write immediately.
     /// </exception>
     void DemandTransaction();
+
+    /// <summary>Takes locks and turns before the function can lock rows.</summary>
+    ValueTask TakeAsync(FirstClaims claims, CancellationToken ct);
 
     /// <summary>
     /// Adds the transaction to the commit of the invocation. Called after the function has ended.

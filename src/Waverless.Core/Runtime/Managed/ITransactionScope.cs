@@ -20,6 +20,9 @@ internal interface ITransactionScope
     /// </summary>
     ValueTask ConnectAsync(CancellationToken ct);
 
+    /// <summary>Returns whether the transaction was requested. Otherwise, frees the connection.</summary>
+    bool KeepConnectionIfUsed();
+
     /// <summary>
     /// Returns the database error that caused an exception in the function. Null if the exception has another
     /// cause.

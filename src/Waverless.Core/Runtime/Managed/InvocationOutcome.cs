@@ -99,7 +99,7 @@ internal static class InvocationOutcome
 
         if (context.Resources.FailureOf(exception) is { } failure)
         {
-            if (failure.Status != InvocationStatus.Conflict)
+            if (failure.Status is not (InvocationStatus.Conflict or InvocationStatus.Deadlock))
             {
                 environment.Log.FunctionThrew(
                     context.MaskSecrets(exception),

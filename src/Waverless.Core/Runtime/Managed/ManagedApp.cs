@@ -74,9 +74,18 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         InvocationResult result;
         try
         {
-            if (environment.HasTransactions && host is INodeHost { UsesTransaction: true })
+            var withSql =
+                environment.HasTransactions && host is INodeHost { UsesTransaction: true } node
+                    ? node
+                    : null;
+            if (withSql is { ConnectsLate: false })
             {
                 await context.Resources.ConnectAsync(context);
+            }
+
+            if (withSql is not null && call.FirstClaims is { } claims)
+            {
+                await withSql.TakeAsync(claims, context.Resources.InterruptToken);
             }
 
             // A call from another node can belong to an event. Local calls inherit their caller's run.
@@ -97,6 +106,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
 
             host.InstanceReady();
             var pending = function.Handler(context);
+            withSql?.ConnectsLate = !context.Resources.KeepConnectionIfUsed();
             if (pending.IsCompleted)
             {
                 result = await pending;

@@ -94,7 +94,12 @@ internal sealed class StepRunner(
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
             {
                 definition.AddSqlStep(step.Item.Name);
-                hasChangedRows = await transaction.CompleteAsync();
+                hasChangedRows = await transaction.CompleteAsync() || !transaction.IsReadOnly;
+                if (!hasChangedRows)
+                {
+                    await transaction.CommitAsync();
+                }
+
                 if (transaction.Failure is { } failure)
                 {
                     throw new InvocationRefusedException(failure.Status, failure.Reason);

@@ -23,6 +23,8 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     private bool _hasWaited;
     private bool _isForwarded;
 
+    public InvocationRun Run => run;
+
     public CatalogSnapshot Catalog => run.Catalog;
 
     // Commits are routed by the current version, which can be newer than the running function.
@@ -54,6 +56,12 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     // False for workflows, because each workflow step opens its own database connection.
     public bool UsesTransaction =>
         run.Function is { UsesTransaction: true, Manifest.IsWorkflow: false };
+
+    public bool ConnectsLate
+    {
+        get => run.Function.ConnectsLate;
+        set => run.Function.ConnectsLate = value;
+    }
 
     private InvocationBlobs Blobs => _blobs ??= new(run);
 
@@ -132,6 +140,22 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         }
 
         function.UsesTransaction = true;
+    }
+
+    public async ValueTask TakeAsync(FirstClaims claims, CancellationToken ct)
+    {
+        foreach (var (key, mode) in claims.Locks)
+        {
+            // An atomic function keeps an unlocked key until its commit, and can lock it again.
+            var (id, _) = await run.EnsureLocks()
+                .AcquireAsync(new(run.Call.Home, key), mode, run, ct);
+            Unlock(id);
+        }
+
+        foreach (var (from, to) in claims.Turns)
+        {
+            await run.EnsureTransaction().QueueAsync(new(from, to), ct);
+        }
     }
 
     public string NewJobId(string function, JobOptions options, ReadOnlyMemory<byte> payload) =>

@@ -1,3 +1,5 @@
+using Waverless.Invocations;
+
 namespace Waverless.Transactions;
 
 /// <summary>Grants the turns of hot keys in order, and breaks deadlocks. Thread-safe.</summary>
@@ -60,7 +62,9 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
     {
         lock (gate)
         {
-            return IsExempt(run, key) || run.Find(key) is not null
+            // After a read without the turn, waiting would keep rows locked for a commit that then fails.
+            var isLate = run.UsesDatabase && key.ModeOf(run.Function) == TurnMode.Update;
+            return isLate || IsExempt(run, key) || run.Find(key) is not null
                 ? null
                 : Request(new KeyTurn(run, key, TurnMode.Write));
         }
@@ -112,6 +116,34 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
                 Leave(turn);
             }
         }
+    }
+
+    /// <summary>Ends the waits of runs whose rows can block the holder. Returns whether there were any.</summary>
+    /// <param name="blocked">Invocations that wait for rows.</param>
+    /// <param name="blocking">Invocations for whose rows others wait.</param>
+    public bool EndWaitsOfRowHolders(List<Invocation> blocked, List<Invocation> blocking)
+    {
+        lock (gate)
+        {
+            var ended = _awaited
+                .Values.Where(key => key.Holders.Exists(MayBeBlocked))
+                .SelectMany(key => key.Waiters)
+                .Where(turn => blocking.Exists(turn.Run.Call.IsCalledBy))
+                .ToList();
+            foreach (var turn in ended)
+            {
+                // Other runs continue without the turn, which can give the holder a conflict.
+                turn.Run.MustGiveWay =
+                    turn.Run.Call.CanRunAgain && blocking.Contains(turn.Run.Call);
+                Leave(turn);
+            }
+
+            return ended.Count > 0;
+        }
+
+        bool MayBeBlocked(KeyTurn holder) =>
+            holder.Run.Awaited is not null
+            || blocked.Exists(one => one.IsCalledBy(holder.Run.Call));
     }
 
     // A waiting run keeps its row locks and its connection, which the holder may need.

@@ -11,6 +11,8 @@ internal sealed class RunTurns(InvocationRun run, DeployedFunction function)
 {
     private readonly KeyQueues _queues = run.Runner.HotKeys.Queues;
 
+    public Invocation Call => run.Call;
+
     public string Function => run.Call.Address.Function;
 
     public int Depth => run.Call.CallDepth;
@@ -28,6 +30,9 @@ internal sealed class RunTurns(InvocationRun run, DeployedFunction function)
 
     /// <summary>Whether the run has released or lost its turns.</summary>
     public bool HasYielded { get; set; }
+
+    /// <summary>Whether the run must release its rows and run again instead of reading.</summary>
+    public bool MustGiveWay { get; set; }
 
     /// <summary>Timestamp at which the last request for a turn ended.</summary>
     public long ResumedAt { get; set; }
@@ -55,7 +60,7 @@ internal sealed class RunTurns(InvocationRun run, DeployedFunction function)
     public async ValueTask<bool> EnterReadAsync(HotKey key, CancellationToken ct)
     {
         var hasQueued = false;
-        while (Missed is null && _queues.RequestRead(this, key) is { } turn)
+        while (Missed is null && !MustGiveWay && _queues.RequestRead(this, key) is { } turn)
         {
             await using var cancelling = ct.UnsafeRegister(
                 static turns => ((RunTurns)turns!).Release(),

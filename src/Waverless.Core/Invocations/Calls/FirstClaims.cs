@@ -1,0 +1,16 @@
+using Waverless.Kv;
+
+namespace Waverless.Invocations;
+
+/// <summary>
+/// The locks and turns that a run takes before its function starts. An earlier run has waited for them while
+/// it held rows that their holder needed.
+/// </summary>
+internal sealed class FirstClaims
+{
+    /// <summary>Locks in the function's partition, in the order of their requests.</summary>
+    public (KvKey Key, LockMode Mode)[] Locks { get; set; } = [];
+
+    /// <summary>Hot keys and ranges, in the order of their requests.</summary>
+    public (KvKey From, KvKey? To)[] Turns { get; set; } = [];
+}

@@ -1,0 +1,223 @@
+using System.Diagnostics;
+using Npgsql;
+using Waverless.Invocations;
+using Waverless.Kv.Logs;
+
+namespace Waverless.Storage.Postgres.Sql;
+
+/// <summary>
+/// Decides which run gets the next connection. The more connections a key or an app holds, the more must stay
+/// free when it takes another, so its queue cannot make others wait. Thread-safe.
+/// </summary>
+/// <param name="size">Number of connections.</param>
+/// <param name="hasReserve">Whether a fifth of the connections is kept for keys that hold few.</param>
+/// <param name="canOverdraw">Whether a run for which others wait can exceed the size.</param>
+internal sealed class ConnectionShares(int size, bool hasReserve, bool canOverdraw)
+{
+    private readonly Lock _gate = new();
+    private readonly HashSet<ConnectionSlot> _held = [];
+    private readonly Dictionary<ShareKey, int> _counts = [];
+    private readonly Dictionary<ShareKey, LinkedList<ConnectionSlot>> _waiting = [];
+
+    public int Size { get; private set; } = size;
+
+    public int HeldCount => _held.Count;
+
+    private int Reserve => hasReserve && Size >= 4 ? Math.Max(1, Size / 5) : 0;
+
+    public void Resize(int next)
+    {
+        lock (_gate)
+        {
+            Size = next;
+            Admit();
+        }
+    }
+
+    /// <summary>Grants or queues a slot. The caller must release it in both cases.</summary>
+    public void Request(ConnectionSlot slot)
+    {
+        lock (_gate)
+        {
+            if (CanTake(slot.Key))
+            {
+                Grant(slot);
+                return;
+            }
+
+            if (!_waiting.TryGetValue(slot.Key, out var queue))
+            {
+                _waiting[slot.Key] = queue = [];
+            }
+
+            slot.Node = slot.Run?.Attempt.Rerun is null
+                ? queue.AddLast(slot)
+                : queue.AddFirst(slot);
+        }
+    }
+
+    public void Release(ConnectionSlot slot)
+    {
+        lock (_gate)
+        {
+            slot.HasEnded = true;
+            Dequeue(slot);
+            if (_held.Remove(slot))
+            {
+                Count(slot.Key, -1);
+                Admit();
+            }
+        }
+    }
+
+    public (List<ConnectionSlot> Held, List<ConnectionSlot> Waiting) Read()
+    {
+        lock (_gate)
+        {
+            return ([.. _held], [.. _waiting.Values.SelectMany(queue => queue)]);
+        }
+    }
+
+    /// <summary>Returns a blocked holder, if a key would still wait after all others have ended.</summary>
+    public Invocation? FindBlocker(ShareKey key, Func<Invocation, bool> isBlocked)
+    {
+        lock (_gate)
+        {
+            var stuck = _held.Where(slot => slot.Holder is { } call && isBlocked(call)).ToList();
+            return CanTake(
+                key,
+                stuck.Count,
+                stuck.Count(slot => slot.Key.OfApp == key.OfApp),
+                stuck.Count(slot => slot.Key == key)
+            )
+                ? null
+                : stuck.MaxBy(slot => slot.Key.App == key.App)?.Holder;
+        }
+    }
+
+    private int CountOf(ShareKey key) => _counts.GetValueOrDefault(key);
+
+    private bool CanTake(ShareKey key) =>
+        CanTake(key, _held.Count, CountOf(key.OfApp), CountOf(key));
+
+    private bool CanTake(ShareKey key, int all, int ofApp, int ofKey)
+    {
+        if (key.IsSandboxed && ofApp >= Math.Max(1, (Size - Reserve) / 4))
+        {
+            return false;
+        }
+
+        var kept = Math.Max(Math.Min(2 * ofKey, Reserve), Math.Min(ofApp, (Reserve + 3) / 4));
+        return Size - all > kept || (canOverdraw && key.Level > 0 && ofApp == 0);
+    }
+
+    private void Admit()
+    {
+        while (
+            _waiting.Count > 0
+            && _waiting
+                .Values.Select(queue => queue.First!.Value)
+                .Where(slot => CanTake(slot.Key))
+                .MinBy(slot => (CountOf(slot.Key.OfApp), CountOf(slot.Key), slot.RequestedAt))
+                is { } next
+        )
+        {
+            Dequeue(next);
+            Grant(next);
+        }
+    }
+
+    private void Dequeue(ConnectionSlot slot)
+    {
+        if (slot.Node?.List is { } queue)
+        {
+            queue.Remove(slot.Node);
+            if (queue.Count == 0)
+            {
+                _waiting.Remove(slot.Key);
+            }
+        }
+    }
+
+    private void Grant(ConnectionSlot slot)
+    {
+        _held.Add(slot);
+        Count(slot.Key, 1);
+        slot.TrySetResult();
+    }
+
+    private void Count(ShareKey key, int change)
+    {
+        foreach (var one in (ReadOnlySpan<ShareKey>)[key, key.OfApp])
+        {
+            if ((_counts[one] = CountOf(one) + change) == 0)
+            {
+                _counts.Remove(one);
+            }
+        }
+    }
+}
+
+/// <summary>The runs that share their part of the connections.</summary>
+/// <param name="App">Name of the app.</param>
+/// <param name="Name">The fairness key, or else the function. Null for the whole app.</param>
+/// <param name="Level">Runs of lower levels can hold their connections while they wait for this level.</param>
+/// <param name="IsSandboxed">Whether the app is a script.</param>
+internal readonly record struct ShareKey(
+    string App,
+    string? Name,
+    int Level = 0,
+    bool IsSandboxed = false
+)
+{
+    public ShareKey OfApp => this with { Name = null };
+
+    public static ShareKey Of(Invocation call, InvocationRun? run)
+    {
+        var isAwaited =
+            run
+            is { Locks.IsEmpty: false }
+                or { Turns.Turns.Count: > 0 }
+                or { Attempt.Rerun.Turn.IsHeld: true };
+        return new(
+            call.Address.App,
+            call.FairnessKey ?? call.Address.Function,
+            (2 * call.CallDepth) + (isAwaited ? 1 : 0),
+            call.App is { Loaded.Traits.IsSandboxed: true }
+        );
+    }
+}
+
+/// <summary>A run's right to a connection. The task completes when the right is granted.</summary>
+internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
+    : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+{
+    public ShareKey Key => key;
+
+    /// <summary>Null if a custom runtime has replaced the host of the invocation.</summary>
+    public InvocationRun? Run => run;
+
+    /// <summary>
+    /// The invocation whose waits delay the release. Null for a workflow, whose steps end independently.
+    /// </summary>
+    public Invocation? Holder =>
+        !HasEnded && run?.Call is { Function.IsWorkflow: false } call ? call : null;
+
+    public long RequestedAt { get; } = Stopwatch.GetTimestamp();
+
+    public LinkedListNode<ConnectionSlot>? Node { get; set; }
+
+    public bool HasEnded { get; set; }
+
+    /// <summary>Null until the connection is open.</summary>
+    public NpgsqlConnection? Connection { get; set; }
+
+    /// <summary>The server's process. 0 behind a pooler.</summary>
+    public int ProcessId { get; set; }
+
+    /// <summary>The application name of the transaction. Null if it has no label.</summary>
+    public string? Label { get; set; }
+
+    /// <summary>Why the node has cancelled a statement. Null if it has not.</summary>
+    public TransactionFailure? Cancellation { get; set; }
+}

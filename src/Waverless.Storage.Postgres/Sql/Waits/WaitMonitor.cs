@@ -1,0 +1,270 @@
+using System.Data;
+using System.Diagnostics;
+using Waverless.Compatibility;
+using Waverless.Concurrency;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Locks;
+using Waverless.Storage.Postgres.Connections;
+
+namespace Waverless.Storage.Postgres.Sql;
+
+/// <summary>
+/// Asks the server which functions wait for locks, and adds these waits and those for connections to the
+/// node's <see cref="DeadlockDetector"/>. Runs only while functions have connections.
+/// </summary>
+internal sealed class WaitMonitor(
+    PostgresConnections node,
+    ConnectionShares shares,
+    TransactionMarks marks,
+    BackgroundHealth health
+) : IDisposable
+{
+    /// <summary>Usual interval. It is shorter after a deadlock, because the next waiter often has the same.</summary>
+    private const int IntervalMs = 200;
+
+    private static readonly TimeSpan LostCheckInterval = TimeSpan.FromSeconds(1);
+
+    private readonly ServerProcesses _server = new(node, marks);
+    private readonly Dictionary<ConnectionSlot, BlockedInvocation> _waits = [];
+    private Dictionary<(int, string), long> _blocksSince = [];
+    private long _lostCheckedAt;
+    private bool _hasLostNode;
+    private bool _isRunning;
+    private volatile bool _isDisposed;
+
+    /// <summary>Called after a slot was requested.</summary>
+    public void Start()
+    {
+        if (!Interlocked.Exchange(ref _isRunning, true))
+        {
+            using var detached = ExecutionContext.SuppressFlow();
+            health.Observe(Task.Run(RunAsync), "the waits of SQL");
+        }
+    }
+
+    /// <summary>Called after this node has removed a node that stopped responding.</summary>
+    public void EndLostTransactions()
+    {
+        Volatile.Write(ref _hasLostNode, true);
+        Start();
+    }
+
+    public void Dispose() => _isDisposed = true;
+
+    private static bool IsExecuting(ConnectionSlot slot)
+    {
+        try
+        {
+            return slot.Connection is { } open
+                && (open.FullState & (ConnectionState.Executing | ConnectionState.Fetching)) != 0;
+        }
+        catch (NullReferenceException)
+        {
+            // Npgsql reads its state in two steps, between which the function can close the connection.
+            return false;
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        try
+        {
+            var delay = IntervalMs;
+            do
+            {
+                await Task.Delay(delay);
+                delay = await TryCheckAsync(delay)
+                    ? 1
+                    : Math.Min(delay + (delay / 4) + 1, IntervalMs);
+            } while (!_isDisposed && (shares.HeldCount > 0 || _waits.Count > 0));
+        }
+        finally
+        {
+            Replace([]);
+            Interlocked.Exchange(ref _isRunning, false);
+        }
+
+        if (!_isDisposed && (shares.HeldCount > 0 || _hasLostNode))
+        {
+            Start();
+        }
+    }
+
+    private async Task<bool> TryCheckAsync(int ageMs)
+    {
+        try
+        {
+            var hasResolved = !_isDisposed && await CheckAsync(ageMs);
+            health.Clear(WorkKind.LockWatch, "the database");
+            return hasResolved;
+        }
+        catch (Exception e) when (e is StorageException || _isDisposed)
+        {
+            Replace([]);
+            health.Fail(WorkKind.LockWatch, "the database", e.Message);
+            return false;
+        }
+    }
+
+    /// <summary>Returns whether a deadlock was resolved.</summary>
+    private async Task<bool> CheckAsync(int ageMs)
+    {
+        bool IsOld(ConnectionSlot slot) =>
+            slot.Run is not null
+            && Stopwatch.GetElapsedTime(slot.RequestedAt).TotalMilliseconds >= ageMs;
+
+        var (held, queued) = shares.Read();
+        var found = queued
+            .Concat(held)
+            .Where(slot => slot.Connection is null && IsOld(slot))
+            .ToDictionary(
+                slot => slot,
+                slot => _waits.GetValueOrDefault(slot) ?? new BlockedByConnection(slot, shares)
+            );
+        var holders = held.Exists(slot => IsOld(slot) && IsExecuting(slot))
+            ? AddRowWaits(await _server.ReadAsync(default), held, found)
+            : [];
+        Replace(found);
+        var hasResolved = await ResolveAsync(holders);
+        await EndLostAsync(holders);
+        return hasResolved;
+    }
+
+    /// <summary>Returns all transactions that block others.</summary>
+    private List<RowHolder> AddRowWaits(
+        Dictionary<int, ServerProcess> all,
+        List<ConnectionSlot> held,
+        Dictionary<ConnectionSlot, BlockedInvocation> found
+    )
+    {
+        ConnectionSlot? SlotOf(ServerProcess process) =>
+            held.Find(slot =>
+                slot is { HasEnded: false, Run: not null }
+                && (slot.ProcessId == 0 ? slot.Label == process.Name : slot.ProcessId == process.Id)
+            );
+
+        var now = Stopwatch.GetTimestamp();
+        var waits = (
+            from process in all.Values
+            let roots = process
+                .FindRoots(all)
+                .Select(root => new RowHolder(
+                    root,
+                    SlotOf(root),
+                    marks.Parse(root.Name),
+                    _blocksSince.GetValueOrDefault((root.Id, root.Transaction), now)
+                ))
+                .ToArray()
+            where roots.Length > 0
+            select (Process: process, Slot: SlotOf(process), Holders: roots)
+        ).ToList();
+        RowHolder[] ofOthers =
+        [
+            .. waits.Where(wait => wait.Slot is null).SelectMany(wait => wait.Holders).Distinct(),
+        ];
+        foreach (var (process, slot, roots) in waits.Where(wait => wait.Slot is not null))
+        {
+            var wait =
+                _waits.GetValueOrDefault(slot!) as BlockedByRows
+                ?? new(slot!, process) { Holders = roots };
+            wait.Holders = roots;
+            wait.Suspects = Array.Exists(roots, root => root.IsOfOtherNode) ? ofOthers : [];
+            found[slot!] = wait;
+        }
+
+        var holders = waits
+            .SelectMany(wait => wait.Holders)
+            .DistinctBy(holder => holder.Process.Id)
+            .ToList();
+        _blocksSince = holders.ToDictionary(
+            holder => (holder.Process.Id, holder.Process.Transaction),
+            holder => holder.BlocksSince
+        );
+        return holders;
+    }
+
+    private void Replace(Dictionary<ConnectionSlot, BlockedInvocation> found)
+    {
+        foreach (var (slot, _) in _waits.Except(found).ToList())
+        {
+            Remove(slot);
+        }
+
+        foreach (var (slot, wait) in found)
+        {
+            if (_waits.TryAdd(slot, wait))
+            {
+                slot.Run!.Runner.Locks.Deadlocks.Begin(wait);
+            }
+            else if (wait.Checks > 0)
+            {
+                // All commits of the partition wait for this turn, and the detector does not see them.
+                slot.Run!.Attempt.Rerun?.Turn?.Dispose();
+            }
+        }
+    }
+
+    private void Remove(ConnectionSlot slot)
+    {
+        _waits.Remove(slot, out var wait);
+        slot.Run!.Runner.Locks.Deadlocks.End(wait, isGranted: true);
+    }
+
+    private async Task<bool> ResolveAsync(List<RowHolder> holders)
+    {
+        if (_waits.Where(one => one.Value is BlockedByRows).ToList() is not [var first, ..] blocked)
+        {
+            return false;
+        }
+
+        var runner = first.Key.Run!.Runner;
+        var hasResolved =
+            runner.Locks.Deadlocks.ResolveByReruns()
+            | runner.HotKeys.Queues.EndWaitsOfRowHolders(
+                blocked.ConvertAll(one => one.Value.Waiter),
+                [.. holders.Select(holder => holder.Slot?.Holder).OfType<Invocation>()]
+            );
+        foreach (var (slot, wait) in blocked.Where(one => one.Value.Deadlock is not null))
+        {
+            await _server.CancelAsync(((BlockedByRows)wait).Process, default);
+            Remove(slot);
+        }
+
+        return hasResolved;
+    }
+
+    private async Task EndLostAsync(List<RowHolder> holders)
+    {
+        // A pooler can pass on a lost node's statements long after the removal.
+        var isSuspect = holders.Exists(holder =>
+            holder.IsOfOtherNode
+            && Stopwatch.GetElapsedTime(Math.Max(holder.BlocksSince, _lostCheckedAt))
+                >= LostCheckInterval
+        );
+        if (!Interlocked.Exchange(ref _hasLostNode, false) && !isSuspect)
+        {
+            return;
+        }
+
+        if (!marks.HasLabels)
+        {
+            node.Behaviors.Traps.Report(
+                nameof(Behaviors.LabelSqlTransactions),
+                "A node has stopped responding, and its functions can keep rows locked."
+            );
+        }
+
+        _lostCheckedAt = Stopwatch.GetTimestamp();
+        try
+        {
+            await _server.EndLostAsync(default);
+            health.Clear(WorkKind.LockWatch, "lost nodes");
+        }
+        catch (StorageException e)
+        {
+            // The lost node can have another role. The waits for its locks must stay visible.
+            health.Fail(WorkKind.LockWatch, "lost nodes", e.Message);
+        }
+    }
+}

@@ -1,0 +1,100 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+using Waverless.Hosting;
+using Waverless.Invocations;
+using Waverless.Runtime;
+
+namespace Waverless.Storage.Postgres.Sql;
+
+/// <summary>
+/// Functions that run a plan such as <c>row:1 lock:a key:a call:bank/row:2+key:b</c>, and record it in the
+/// table <c>done</c>.
+/// </summary>
+internal sealed class Bank
+{
+    public const string Tables = """
+        CREATE TABLE accounts AS SELECT id, 0 AS balance FROM generate_series(0, 3) id;
+        CREATE TABLE done (id text PRIMARY KEY, plan text)
+        """;
+
+    private readonly ConcurrentDictionary<string, TaskCompletionSource> _signals = new();
+    private int _runs;
+
+    public int Runs => _runs;
+
+    public static Task<InvocationResult> CallAsync(
+        PostgresHost host,
+        string plan,
+        string? id = null,
+        string app = "bank"
+    ) =>
+        Task.Run(() =>
+            host.CallAsync($"{app}/run", new Order(id ?? $"{Guid.NewGuid()}", plan)).AsTask()
+        );
+
+    public TaskCompletionSource Signal(string name) =>
+        _signals.GetOrAdd(name, _ => new(TaskCreationOptions.RunContinuationsAsynchronously));
+
+    public void AddTo(IWaverlessBuilder waverless, string app = "bank") =>
+        waverless.AddFunction(
+            $"{app}/run",
+            RunAsync,
+            f => f.Post().Rpc().Reads("k_{}").Writes("k_{}")
+        );
+
+    private async Task RunAsync(Order order, NpgsqlTransaction sql, FunctionContext context)
+    {
+        Interlocked.Increment(ref _runs);
+        foreach (var (index, step) in order.Plan.Split(' ').Index())
+        {
+            var (verb, name) = (step.Split(':')[0], step.Split(':', 2)[1]);
+            var update = $"UPDATE accounts SET balance = balance + 1 WHERE id = {name}";
+            switch (verb)
+            {
+                case "row":
+                    await SqlDatabase.RunAsync(sql, update);
+                    break;
+                case "undo":
+                    await sql.SaveAsync("s");
+                    await SqlDatabase.RunAsync(sql, update);
+                    await sql.RollbackAsync("s");
+                    break;
+                case "key":
+                    await context.SetTextAsync(
+                        $"k_{name}",
+                        await context.GetTextAsync($"k_{name}") + "x"
+                    );
+                    break;
+                case "lock":
+                    (await context.LockAsync($"k_{name}")).Dispose();
+                    break;
+                case "call":
+                    var inner = new Order(
+                        $"{order.Id}/{index}",
+                        name.Split('/', 2)[1].Replace('+', ' ')
+                    );
+                    var result = await context.CallAsync(
+                        $"{name.Split('/')[0]}/run",
+                        SqlDatabase.Json(inner)
+                    );
+                    if (!result.IsCompleted)
+                    {
+                        throw new InvocationRefusedException(result.Status, result.Error!);
+                    }
+
+                    break;
+                case "set":
+                    Signal(name).TrySetResult();
+                    break;
+                default:
+                    await Signal(name).Task;
+                    break;
+            }
+        }
+
+        await SqlDatabase.RunAsync(sql, $"INSERT INTO done VALUES ('{order.Id}', '{order.Plan}')");
+    }
+
+    private sealed record Order(string Id, string Plan);
+}
