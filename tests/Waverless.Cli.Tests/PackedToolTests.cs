@@ -6,7 +6,7 @@ namespace Waverless.Cli;
 [Collection(InstalledTools.Name)]
 public sealed class PackedToolTests(PackedTool packed)
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_packed_tool_installs_creates_a_buildable_app_and_runs_the_notes_experiment()
     {
         await packed.RunAsync("dotnet", "tool", "install", "Waverless.Cli", "--tool-path", "bin");

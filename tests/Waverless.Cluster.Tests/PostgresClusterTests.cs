@@ -8,7 +8,7 @@ namespace Waverless.ClusterProcesses;
 [ExpectsLog(Faults.Database | Faults.Functions | Faults.Store)]
 public sealed class PostgresClusterTests
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Killing_hosts_loses_no_data_and_duplicates_no_effect()
     {
         DisposableHosts.Demand();
@@ -65,7 +65,7 @@ public sealed class PostgresClusterTests
         await book.CheckAsync(hosts.Nodes);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.DeploymentFailed)]
     public async Task Deployment_works_after_the_first_host_is_killed()
     {

@@ -56,7 +56,7 @@ public sealed class BuildPropertyTests(Feed feed)
         Assert.Matches("(?s)rejected: .*fn2.*Remove the property WaverlessWebAssembly", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_property_that_would_have_no_effect_fails_the_build()
     {
         var folder = await CreateAsync("");

@@ -8,7 +8,7 @@ namespace Waverless.Packages;
 /// </summary>
 public sealed class CSharpTutorialTests(Feed feed)
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Each_command_of_the_tutorial_prints_the_documented_output()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The commands need Linux.");

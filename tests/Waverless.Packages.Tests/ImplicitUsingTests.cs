@@ -72,7 +72,7 @@ public sealed class ImplicitUsingTests(Feed feed)
         await feed.Commands.RunAsync(folder, "dotnet", "build", "-warnaserror");
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_project_can_remove_one_namespace_or_disable_all()
     {
         var folder = await CreateAsync(Enabled, """<Using Remove="Waverless.Entities" />""");

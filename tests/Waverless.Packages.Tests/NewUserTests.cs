@@ -60,7 +60,7 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
         Assert.False(BuildPropertyTests.IsPrecompiled(Output));
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_new_host_can_be_tested_with_WebApplicationFactory()
     {
         var folder = Directory.CreateDirectory(Path.Combine(_first.Feed.Folder, "tests")).FullName;

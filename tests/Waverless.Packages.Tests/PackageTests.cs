@@ -86,7 +86,7 @@ public sealed partial class PackageTests
     }
 
     /// <summary>The real packages pass the same validation when the feed is packed.</summary>
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Packing_fails_if_a_released_member_gets_an_optional_parameter()
     {
         var folder = Directory.CreateDirectory(Path.Combine(_feed.Folder, "broken")).FullName;

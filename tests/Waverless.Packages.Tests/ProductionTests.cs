@@ -10,7 +10,7 @@ public sealed class ProductionTests(Templates templates) : IClassFixture<Templat
 {
     private const string Url = "http://localhost:5000";
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Every_command_of_the_checklist_works()
     {
         var project = await templates.CreateAsync("waverless", "checklist");

@@ -15,7 +15,7 @@ public sealed class TemplateTests(Templates templates) : IClassFixture<Templates
         await host.WaitForAsync("Seat A7 is reserved");
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_tests_of_a_web_host_pass()
     {
         await templates.CreateAsync("waverless", "my-shop");
@@ -32,7 +32,7 @@ public sealed class TemplateTests(Templates templates) : IClassFixture<Templates
         await host.WaitForAsync("It is ");
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Hosts_with_postgres_share_their_data()
     {
         Assert.SkipWhen(

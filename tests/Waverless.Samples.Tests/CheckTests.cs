@@ -20,7 +20,7 @@ public sealed class CheckTests
         Assert.Contains("All 8 steps passed.", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_cluster_sample_passes_its_worker_failure_join_and_leave_steps()
     {
         // With one worker, the sample skips the frozen worker, which TcpClusterTests covers.
@@ -118,7 +118,7 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Claims_are_paid_once_despite_kills_and_a_deployment()
     {
         var output = await CheckAsync("Claims");
@@ -139,7 +139,7 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task CustomerScripts_prices_baskets_in_both_languages_beside_a_runaway_rule()
     {
         // The tests of scripts keep their compiled engines in the same folder.
@@ -180,7 +180,7 @@ public sealed class CheckTests
         Assert.Contains("a WebAssembly guest: hello world", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Polyglot_sells_each_copy_once_with_guests_in_five_languages()
     {
         var output = await CheckAsync("Polyglot");
@@ -203,7 +203,7 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task BookStore_loses_no_books_or_money_when_processes_are_killed()
     {
         var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
@@ -217,7 +217,7 @@ public sealed class CheckTests
         Assert.Contains("Every book and all money is accounted for.", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
     public async Task TestingYourFunctions_passes_its_own_tests()
     {

@@ -191,7 +191,7 @@ public sealed class ClusterLockTests
     public static TheoryData<int> Seeds =>
         [.. Enumerable.Range(TestSeed.Value, FullRun.Choose(1, 3))];
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [MemberData(nameof(Seeds))]
     public void No_update_under_a_lock_is_lost_when_random_nodes_crash(int seed)
     {

@@ -18,7 +18,7 @@ public sealed class ClusterOverloadTests(ITestOutputHelper output)
     /// clients, and clients whose timeout is unknown to the cluster, so that it also runs abandoned
     /// requests.
     /// </summary>
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(16, true, 1)]
     [InlineData(Apps.FunctionLimits.QueueDefault, true, 2)]
     [InlineData(Apps.FunctionLimits.QueueDefault, false, 3)]

@@ -112,7 +112,7 @@ public sealed class DeferredBoundTests
         });
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData("work")]
     [InlineData("other/work")]
     public void Delayed_messages_from_triggered_functions_use_the_reserve_and_then_wait(

@@ -4,7 +4,7 @@ namespace Waverless.Simulation.Clusters;
 [ExpectsLog(Faults.Peers | Faults.Store)]
 public sealed class MoveStormTests(ITestOutputHelper output)
 {
-    [FullRunFact]
+    [DeepRunFact]
     public void No_data_is_lost_or_duplicated_while_shards_move_and_nodes_crash()
     {
         var moves = 0UL;

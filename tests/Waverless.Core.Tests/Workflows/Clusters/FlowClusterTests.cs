@@ -63,7 +63,7 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
         );
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Clock | Faults.Peers | Faults.Store)]
     public void The_same_seed_produces_the_same_trace()
     {
@@ -77,7 +77,7 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
         );
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Clock | Faults.Peers | Faults.Store)]
     public void The_simulation_detects_repeated_effects_of_a_non_atomic_callee()
     {
