@@ -90,8 +90,23 @@ internal static class ConstantFields
                 )
         );
 
+    private static bool MayAssign(Instruction call, Type? owner) =>
+        call is { Code: ILOpCode.Call or ILOpCode.Callvirt, Member: MethodInfo method }
+        && method.DeclaringType == owner
+        && !method.Name.StartsWith("get_", StringComparison.Ordinal);
+
+    private static bool WrapsList(Instruction one) =>
+        one.Member is ConstructorInfo { DeclaringType.Name: "BindingList`1" } constructor
+        && constructor.GetParameters().Length > 0;
+
     private static bool Creates(FieldInfo field, List<Instruction> code)
     {
+        // A setter or another method could replace the new object with a shared one.
+        if (!field.IsInitOnly && code.Exists(one => MayAssign(one, field.DeclaringType)))
+        {
+            return false;
+        }
+
         var end = code.FindIndex(one => one.Writes(field));
         if (end <= 0)
         {
@@ -99,7 +114,8 @@ internal static class ConstantFields
         }
 
         return end == code.FindLastIndex(one => one.Writes(field))
-            && InitializerOf(field, code, end) is [.., var last]
+            && InitializerOf(field, code, end) is [.., var last] initializer
+            && !initializer.Exists(WrapsList)
             && (
                 last.Code == ILOpCode.Newobj
                 || (

@@ -141,7 +141,10 @@ internal sealed class RestoredMember(
             return false;
         }
 
-        if (type.GetProperty(nameof(BindingList<>.RaiseListChangedEvents)) is { } raises)
+        if (
+            type.GetProperty(nameof(BindingList<>.RaiseListChangedEvents)) is { } raises
+            && raises.DeclaringType == type
+        )
         {
             // The list subscribes to each item that is added.
             var before = raises.GetValue(current);

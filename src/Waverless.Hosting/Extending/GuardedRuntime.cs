@@ -22,9 +22,7 @@ internal sealed class GuardedRuntime(IFunctionRuntime inner, GuardParts parts, i
     public TimeSpan DeadlineDelay { get; init; }
 
     /// <summary>Time limit for draining an app after its last invocation, and for disposing it.</summary>
-    /// <remarks>As for <see cref="LoadTimeout"/>.</remarks>
-    public TimeSpan UnloadTimeout { get; init; } =
-        inner.ArtifactFiles.Count > 0 ? TimeSpan.FromSeconds(5) : TimeSpan.FromDays(1);
+    public TimeSpan UnloadTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     public string Name { get; } = HostExtensions.CheckName(inner.Name, inner);
 

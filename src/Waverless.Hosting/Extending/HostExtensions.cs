@@ -33,16 +33,14 @@ internal static class HostExtensions
         [
             .. all.OrderBy(IsBuiltIn)
                 .Select(runtime =>
-                    IsBuiltIn(runtime)
-                        ? runtime
-                        : new GuardedRuntime(runtime, parts, threadsMax)
-                        {
-                            DeadlineDelay =
-                                runtime.ArtifactFiles.Count > 0
-                                || added.Contains(new(runtime.GetType()))
-                                    ? TimeSpan.Zero
-                                    : OverdueRuns.GracePeriod,
-                        }
+                    IsBuiltIn(runtime) ? runtime
+                    : runtime.ArtifactFiles.Count > 0 || added.Contains(new(runtime.GetType()))
+                        ? new GuardedRuntime(runtime, parts, threadsMax)
+                    : new GuardedRuntime(runtime, parts, threadsMax)
+                    {
+                        DeadlineDelay = OverdueRuns.GracePeriod,
+                        UnloadTimeout = TimeSpan.FromMinutes(2),
+                    }
                 ),
         ];
     }

@@ -75,6 +75,10 @@ public sealed class BuiltMemberTests
     {
         Assert.Equal([1], (await ReadAsync<Shelf>("""{"shared":[1]}""")).Shared);
         Assert.Empty(new Shelf().Shared);
+
+        var read = await ReadAsync<Views>("""{"wrapping":[1],"assigned":[2]}""");
+        Assert.Equal([1, 2], read.Wrapping.Concat(read.Assigned));
+        Assert.Empty(new Views().Assigned);
     }
 
     [Fact]
@@ -149,6 +153,16 @@ public sealed class BuiltMemberTests
         public BindingList<int> Bound { get; } = [];
         public ObservableCollection<int> Replaceable { get; private set; } = [];
         public Numbers Derived { get; } = [];
+    }
+
+    private sealed class Views
+    {
+        private static readonly ObservableCollection<int> Common = [];
+
+        public Views() => Assigned = Common;
+
+        public BindingList<int> Wrapping { get; } = new(Common);
+        public ObservableCollection<int> Assigned { get; private set; } = [];
     }
 
     private sealed class Numbers : ObservableCollection<int>;
