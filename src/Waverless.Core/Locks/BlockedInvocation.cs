@@ -30,6 +30,9 @@ internal abstract class BlockedInvocation(Invocation waiter, WaitCancellation? b
     /// <summary>Whether <see cref="End"/> can make the function run again.</summary>
     public virtual bool CanGiveWay => false;
 
+    /// <summary>Whether the wait ends when the blocker rolls its database transaction back.</summary>
+    public virtual bool IsForTransaction => false;
+
     /// <summary>The wait as other nodes see it. Null unless it is for a lock in the database.</summary>
     public virtual LockWait? InDatabase => null;
 

@@ -312,11 +312,11 @@ internal sealed class DeadlockDetector(
         (
             from step in circle.Index()
             let next = circle[(step.Index + 1) % circle.Count].Wait
-            let holdsRows = step.Item.Wait.InDatabase is not null
+            let holdsRows = step.Item.Wait.IsForTransaction
             where
                 next is { CanGiveWay: true, Waiter.CanRunAgain: true }
                 && next.Waiter == step.Item.Blocker
-                && (holdsRows || next.InDatabase is not null)
+                && (holdsRows || next.IsForTransaction)
             orderby holdsRows descending
             select next
         ).FirstOrDefault();

@@ -23,7 +23,7 @@ internal static class DatabaseFailure
                 return Of(error, slot);
             }
 
-            if (cause is NpgsqlException && IsLost(slot))
+            if (cause is NpgsqlException && slot?.Connection?.State != ConnectionState.Open)
             {
                 return new TransactionFailure(
                     InvocationStatus.Unavailable,
@@ -35,14 +35,10 @@ internal static class DatabaseFailure
         return null;
     }
 
-    /// <summary>Returns false for errors of other connections, which the function has opened itself.</summary>
-    private static bool IsLost(ConnectionSlot? slot) =>
-        slot is { Connection: not { State: ConnectionState.Open } };
-
     /// <summary>Servers before version 14 do not report this, and count as standbys.</summary>
     private static bool MayBeStandby(ConnectionSlot? slot) =>
-        slot?.Connection is { State: ConnectionState.Open, PostgresParameters: var server }
-        && (
+        slot?.Connection is not { State: ConnectionState.Open, PostgresParameters: var server }
+        || (
             server.GetValueOrDefault("in_hot_standby"),
             server.GetValueOrDefault("default_transaction_read_only")
         ) != ("off", "off");
@@ -89,7 +85,7 @@ internal static class DatabaseFailure
             ['0', '8', ..]
             or ['5', '3', ..]
             or ['5', '7', ..]
-                when (error.InvariantSeverity != "ERROR" && IsLost(slot))
+                when error.InvariantSeverity != "ERROR"
                     || error.SqlState == PostgresErrorCodes.DiskFull => new TransactionFailure(
                 InvocationStatus.Unavailable,
                 $"The database is unavailable: {error.MessageText} ({error.SqlState})."

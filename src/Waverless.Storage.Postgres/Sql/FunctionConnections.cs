@@ -19,7 +19,7 @@ internal sealed class FunctionConnections : IDisposable
     private const int ConnectionsMaxDefault = 40;
 
     /// <summary>The same behind a pooler, which often has only 15 or 20 connections for all hosts.</summary>
-    private const int PooledConnectionsMaxDefault = 10;
+    private const int PooledConnectionsMaxDefault = 8;
 
     private const int ConnectionsMin = 2;
     private const long ReportIntervalMs = 60_000;

@@ -21,9 +21,6 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
     private FunctionContext? _context;
     private FunctionTransaction? _transaction;
 
-    // The last slot that was requested, also if it got no connection.
-    private ConnectionSlot? _requested;
-
     // A connection that was opened in advance, and the connection of the transaction.
     private ConnectionSlot? _spare;
     private ConnectionSlot? _used;
@@ -59,7 +56,6 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
     {
         if (Interlocked.Exchange(ref _spare, null) is { } unused)
         {
-            Interlocked.CompareExchange(ref _requested, null, unused);
             Connections.Close(unused);
         }
 
@@ -102,7 +98,7 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
 
     public TransactionFailure? FailureOf(Exception exception)
     {
-        var failure = cluster.Functions?.HandleFailure(exception, _requested);
+        var failure = cluster.Functions?.HandleFailure(exception, _used);
         return failure is null ? null : _transaction?.Fail(failure) ?? failure;
     }
 
@@ -154,7 +150,7 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
     private async Task<ConnectionSlot> OpenAsync(CancellationToken ct)
     {
         var host = _context!.Host as InvocationHost;
-        var slot = _requested = new(ShareKey.Of(_context.Call, host?.Run), host?.Run);
+        var slot = new ConnectionSlot(ShareKey.Of(_context.Call, host?.Run), host?.Run);
         var threads = host?.Threads;
         threads?.BeginConnectionWait();
         try

@@ -30,7 +30,7 @@ internal sealed class FunctionTransaction(
     private const string Inspect = $"""
         SELECT txid_current_if_assigned() IS NOT NULL,
             current_setting('transaction_isolation') <> 'read committed', current_setting('role'),
-            current_setting('transaction_read_only')::boolean, {TransactionMarks.IsIntact}
+            {TransactionMarks.IsIntact}
         """;
 
     /// <summary>
@@ -63,8 +63,6 @@ internal sealed class FunctionTransaction(
 
     public bool IsChecked { get; private set; }
 
-    public bool IsReadOnly { get; private set; }
-
     public bool IsIndependent { get; set; }
 
     public Action? OnStaged { get; set; }
@@ -83,9 +81,10 @@ internal sealed class FunctionTransaction(
 
     public async ValueTask<bool> CompleteAsync(bool mayDefer = false)
     {
-        if (HasEnded())
+        // The function can have caught the error of a cancelled statement, and continued from a savepoint.
+        if ((HasEnded() ? Ended : slot.Cancellation) is { } failure)
         {
-            Fail(Ended);
+            Fail(failure);
             return false;
         }
 
@@ -111,13 +110,12 @@ internal sealed class FunctionTransaction(
             batch.BatchCommands.Add(connections.Node.AfterFunction.ToStatement(isLocal: true));
             await using var reader = await batch.ExecuteReaderAsync().ConfigureAwait(false);
             await reader.ReadAsync().ConfigureAwait(false);
-            if (!reader.GetBoolean(4))
+            if (!reader.GetBoolean(3))
             {
                 Fail(Ended);
                 return false;
             }
 
-            IsReadOnly = reader.GetBoolean(3);
             var hasChanges = reader.GetBoolean(0);
             _hasSnapshot = reader.GetBoolean(1);
             _isCheckNeedless =

@@ -78,27 +78,6 @@ public sealed class ErrorTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.FunctionThrew)]
-    public async Task An_error_of_another_connection_is_not_an_outage()
-    {
-        var missing = $"Host={SharedServer.Server.Folder}/missing";
-        await using var host = await PostgresHost.StartAsync(
-            SharedServer.NewSchema(),
-            w =>
-                w.AddFunction(
-                    "shop/other",
-                    (FunctionContext context) =>
-                    {
-                        Assert.NotNull(context.Services);
-                        return SqlDatabase.CountAsync(missing, "orders");
-                    }
-                )
-        );
-
-        Assert.Equal(InvocationStatus.Failed, (await host.CallAsync("shop/other")).Status);
-    }
-
-    [Fact]
     public async Task The_marks_of_a_transaction_are_sent_with_its_first_statement()
     {
         var database = SharedServer.NewSchema();

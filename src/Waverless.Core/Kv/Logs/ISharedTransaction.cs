@@ -24,9 +24,6 @@ internal interface ISharedTransaction
     /// </summary>
     bool IsChecked { get; }
 
-    /// <summary>Whether the check has found that the transaction cannot contain a commit.</summary>
-    bool IsReadOnly => false;
-
     /// <summary>Whether the function has read nothing from its partition except its own events.</summary>
     bool IsIndependent { get; set; }
 

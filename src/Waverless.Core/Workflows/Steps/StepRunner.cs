@@ -94,7 +94,7 @@ internal sealed class StepRunner(
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
             {
                 definition.AddSqlStep(step.Item.Name);
-                hasChangedRows = await transaction.CompleteAsync() || !transaction.IsReadOnly;
+                hasChangedRows = await transaction.CompleteAsync();
                 if (!hasChangedRows)
                 {
                     await transaction.CommitAsync();

@@ -7,6 +7,8 @@ namespace Waverless.Storage.Postgres.Sql;
 internal sealed class BlockedByConnection(ConnectionSlot slot, ConnectionShares shares)
     : BlockedInvocation(slot.Run!.Call, null)
 {
+    public override bool IsForTransaction => true;
+
     public override bool IsGranted => slot.Connection is not null;
 
     public override Invocation? FindBlocker(BlockedSet blocked) =>

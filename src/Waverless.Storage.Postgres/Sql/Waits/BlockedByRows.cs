@@ -22,6 +22,8 @@ internal sealed class BlockedByRows(ConnectionSlot slot, ServerProcess process)
     /// <summary>Local transactions for which the holders on other nodes could be waiting.</summary>
     public RowHolder[] Suspects { get; set; } = [];
 
+    public override bool IsForTransaction => true;
+
     public override bool IsGranted => slot.HasEnded;
 
     public override bool CanGiveWay => true;

@@ -4,6 +4,7 @@ using Waverless.Cluster;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Runtime;
 
 namespace Waverless.Storage.Postgres.Sql;
 
@@ -211,6 +212,34 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
 
         Assert.Equal(InvocationStatus.Deadlock, result.Status);
         Assert.Contains("Maximum Pool Size", result.Error);
+    }
+
+    [FullRunFact]
+    public async Task A_run_that_waits_for_a_lock_gives_its_connection_to_the_holder()
+    {
+        await StartAsync(
+            settings: "Maximum Pool Size=1",
+            configure: waverless =>
+                waverless.AddFunction(
+                    "bank/late",
+                    async (FunctionContext context) =>
+                    {
+                        using var held = await context.LockAsync("k_a");
+                        _bank.Signal("lock").SetResult();
+                        await _bank.Signal("connection").Task;
+                        return await SqlDatabase.RunAsync(
+                            context.Services.GetRequiredService<NpgsqlTransaction>(),
+                            "SELECT 1"
+                        );
+                    },
+                    f => f.Post().Writes("k_a")
+                )
+        );
+
+        var holding = _host.TextOfAsync("bank/late");
+
+        Assert.Null((await Bank.CallAsync(_host, "wait:lock set:connection lock:a")).Error);
+        Assert.Equal("1", await holding);
     }
 
     private async Task StartAsync(

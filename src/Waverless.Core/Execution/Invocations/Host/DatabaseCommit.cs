@@ -68,8 +68,6 @@ internal sealed class DatabaseCommit(
             );
             if (shared.Failure is null)
             {
-                // A notification or a row of a foreign table must also happen once for each event.
-                hasChanges |= run.Attempt.Lane is not null && !shared.IsReadOnly;
                 if (final.HasToCommit() || (hasChanges && IsBoundToPartition))
                 {
                     shared.IsIndependent = run is { Transaction: null, Calls: null };
