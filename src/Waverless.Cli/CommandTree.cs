@@ -66,6 +66,7 @@ internal static class CommandTree
             PostgresCommands.CreateDetach(),
             PostgresCommands.CreateMarkRestored(),
             CheckCommand.Create(),
+            SizeCommand.Create(),
             AuditCommand.Create(),
             WaitCommand.Create(),
             DoctorCommand.Create(),

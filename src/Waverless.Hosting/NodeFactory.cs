@@ -225,12 +225,17 @@ internal static class NodeFactory
     {
         var options = services.GetRequiredService<IOptions<WaverlessOptions>>().Value;
         var folders = services.GetRequiredService<NodeFolders>();
+        var limits = new StorageLimits
+        {
+            ChangeLogBytesMax = services.GetRequiredService<Behaviors>().ChangeLogBytesMax,
+        };
         return options.DataFolder is null && services.GetService<ISharedDatabase>() is null
-            ? new MemoryStorageEngine()
+            ? new MemoryStorageEngine(limits)
             : new RocksDbStorageEngine(
                 new RocksDbStorageOptions
                 {
                     Folder = folders.Store,
+                    Limits = limits,
                     Durability = options.Durability,
                     Meters = services.GetRequiredService<IMeterFactory>(),
                     Logger = services

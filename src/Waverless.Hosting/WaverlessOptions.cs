@@ -143,6 +143,19 @@ public sealed class WaverlessOptions
     public TimeSpan HistoryRetention { get; set; } = TimeSpan.FromDays(7);
 
     /// <summary>
+    /// Maximum size in bytes of a partition's change log, which contains the earlier values of keys.
+    /// </summary>
+    /// <value>
+    /// At least 1 MiB. Default: 16 MiB with the defaults of 1.2. Otherwise, the partition's quota if it has
+    /// one, but at least 16 MiB.
+    /// </value>
+    public long? ChangeLogBytesMax { get; set; }
+
+    /// <summary>Time for which the change log keeps a commit.</summary>
+    /// <value>From 1 s to 10 years. Default: 7 days with the defaults of 1.2, otherwise no limit.</value>
+    public TimeSpan? ChangeLogRetention { get; set; }
+
+    /// <summary>
     /// Time for which an idempotency key is remembered, measured by the store's clock.
     /// </summary>
     /// <value>Default: 24 h. From 1 s to 366 days.</value>

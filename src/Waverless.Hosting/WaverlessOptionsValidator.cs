@@ -169,6 +169,16 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
             Add(defects, nameof(options.HistoryBytesMax), options.HistoryBytesMax, Range);
         }
 
+        if (options.ChangeLogBytesMax is < HistoryBytesMin and { } bytes)
+        {
+            Add(defects, nameof(options.ChangeLogBytesMax), bytes, "at least 1048576");
+        }
+
+        if (options.ChangeLogRetention is { } age && (age.TotalSeconds < 1 || age > RetentionMax))
+        {
+            Add(defects, nameof(options.ChangeLogRetention), age, "00:00:01 to 3650.00:00:00");
+        }
+
         if (options.HistoryRetention < RetentionMin || options.HistoryRetention > RetentionMax)
         {
             const string Range = "00:01:00 to 3650.00:00:00";

@@ -76,7 +76,6 @@ public sealed class MemoryStorageEngine(StorageLimits? limits = null, MemoryDisk
                 Identity = StoreHeader.Open(keyspace, "the memory disk", time.GetUtcNow(), NewId),
                 Sync = false,
                 SharedLog = _log,
-                Background = static work => work(),
             }
         );
         return default;

@@ -107,15 +107,10 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
                     Logger = options.Logger,
                     Sync = options.Durability == StorageDurability.Disk && _log is null,
                     SharedLog = _log,
-                    Background = static work =>
-                        ThreadPool.UnsafeQueueUserWorkItem(
-                            static w => w(),
-                            work,
-                            preferLocal: false
-                        ),
                 }
             );
             metrics?.Observe(keyspace, () => core.Health, options.Folder);
+            metrics?.ObserveChangeLogs(() => core.ChangeLogBytes);
         }
         catch
         {

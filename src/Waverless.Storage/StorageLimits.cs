@@ -5,6 +5,8 @@ namespace Waverless.Storage;
 /// <summary>Limits of a storage engine.</summary>
 public sealed record StorageLimits
 {
+    internal const long ChangeLogBytesDefault = 16 * 1024 * 1024;
+
     /// <summary>Limits for keys, values, batches and pages.</summary>
     public KvLimits Kv { get; init; } = new();
 
@@ -13,6 +15,12 @@ public sealed record StorageLimits
     /// </summary>
     /// <value>Default: 65,536.</value>
     public int ChangeLogCommitsMax { get; init; } = 65_536;
+
+    /// <summary>
+    /// Maximum size in bytes of the change log of a partition. The newest commits are always kept.
+    /// </summary>
+    /// <value>Default: null, which means the partition's quota if it has one, but at least 16 MiB.</value>
+    public long? ChangeLogBytesMax { get; init; }
 
     /// <summary>
     /// Maximum number of waiting commits per partition. Further commits are rejected as overloaded.

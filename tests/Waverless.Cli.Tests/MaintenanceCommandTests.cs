@@ -36,6 +36,14 @@ public sealed class MaintenanceCommandTests(ToolNode node) : IClassFixture<ToolN
         );
 
     [Fact]
+    public async Task Size_prints_the_change_log_of_each_partition()
+    {
+        (await node.Tool.RunAsync("kv", "set", "shop", "note_size", "1")).Ends(ExitCode.Ok);
+        var response = (await node.Tool.RunAsync("size")).Ends(ExitCode.Ok);
+        Assert.Matches(@"(?is)change log.*shop +0 .*B +[1-9]", response.Out);
+    }
+
+    [Fact]
     public async Task Audit_prints_the_caller_of_a_change()
     {
         (await node.Tool.RunAsync("kv", "set", "shop", "note_audit", "1")).Ends(ExitCode.Ok);

@@ -34,7 +34,6 @@ public sealed class FaultTests
                 Identity = new StoreIdentity(1, Guid.Empty, IsNew: true),
                 Time = TimeProvider.System,
                 Sync = false,
-                Background = static work => work(),
             }
         );
 
@@ -135,7 +134,6 @@ public sealed class FaultTests
             Identity = new StoreIdentity(1, Guid.Empty, IsNew: true),
             Time = TimeProvider.System,
             Sync = false,
-            Background = static work => work(),
         };
 
     private static (CommitStatus, CommitRejection) Of(CommitResult result) =>

@@ -104,7 +104,6 @@ public sealed class SameBytesTests : IAsyncDisposable
             Time = TimeProvider.System,
             Identity = new StoreIdentity(1, Guid.Empty, IsNew: true),
             Sync = false,
-            Background = static work => work(),
         };
 
     private RocksKeyspace OpenRocks(int sample) =>

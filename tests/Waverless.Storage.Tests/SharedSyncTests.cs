@@ -30,7 +30,6 @@ public abstract class SharedWriteContract
             Identity = new StoreIdentity(1, Guid.Empty, IsNew: true),
             Time = TimeProvider.System,
             Sync = sync,
-            Background = static work => work(),
         };
         _engine = new EngineCore(_context);
     }

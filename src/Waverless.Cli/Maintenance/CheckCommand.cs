@@ -9,7 +9,7 @@ namespace Waverless.Cli.Maintenance;
 /// <summary><c>waverless check</c>: checks the integrity of a node's store.</summary>
 internal static class CheckCommand
 {
-    private static readonly Option<string?> Node = new("--node")
+    public static readonly Option<string?> Node = new("--node")
     {
         Description = "Another node of the cluster. Default: the node that is called",
         HelpName = "ID",

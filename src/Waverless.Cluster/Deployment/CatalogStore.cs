@@ -221,7 +221,11 @@ internal sealed class CatalogStore(IKvStore store)
             var batch = new KvBatch()
                 .RequireRevision((KvKey)CatalogKeys.AppOf(record.App), number)
                 .RequireAbsent((KvKey)CatalogKeys.UploadOf(version.Hash));
-            await AddDeletesAsync(batch, version.Hash, ct);
+            var pieces = await AddDeletesAsync(batch, version.Hash, ct);
+
+            // Only the last piece can be small enough for the change log.
+            KvKey last = CatalogKeys.PieceOf(version.Hash, Math.Max(0, pieces - 1));
+            batch.Commit.EraseHistory(last.Span, 0, number);
             if (
                 await store.CommitAsync(batch, ct) is
                 { IsCommitted: false, Status: not CommitStatus.ConditionFailed } failed
@@ -229,6 +233,13 @@ internal sealed class CatalogStore(IKvStore store)
             {
                 throw Unreachable(failed.Reason);
             }
+        }
+
+        var purge = new KvBatch();
+        purge.Commit.Append(Erasure.Purge.ToCommit());
+        if (await store.CommitAsync(purge, ct) is { IsCommitted: false } refused)
+        {
+            throw Unreachable(refused.Reason);
         }
     }
 
@@ -241,7 +252,8 @@ internal sealed class CatalogStore(IKvStore store)
         return read.Found ? NodeRecord.Parser.ParseFrom(into.WrittenSpan) : null;
     }
 
-    private async Task AddDeletesAsync(KvBatch batch, string hash, CancellationToken ct)
+    /// <summary>Adds the deletion of a package, and returns its number of pieces.</summary>
+    private async Task<int> AddDeletesAsync(KvBatch batch, string hash, CancellationToken ct)
     {
         batch.Delete((KvKey)CatalogKeys.PackageOf(hash));
         var into = new ArrayBufferWriter<byte>(PieceBytes);
@@ -253,7 +265,7 @@ internal sealed class CatalogStore(IKvStore store)
             into.ResetWrittenCount();
             if (!(await store.GetAsync(key, into, ct)).Found)
             {
-                return;
+                return piece;
             }
 
             batch.Delete(key);

@@ -56,6 +56,15 @@ internal sealed record Behaviors
     /// <summary>Whether all messages and jobs pass their priority on to the work that they start.</summary>
     public bool InheritPriority { get; init; }
 
+    /// <summary>Whether an erasure removes the key's values from events that have not run yet.</summary>
+    public bool EraseWaitingEvents { get; init; }
+
+    /// <summary>Maximum size of a partition's change log. Null if only a quota limits the size.</summary>
+    public long? ChangeLogBytesMax { get; init; }
+
+    /// <summary>Time for which the change log keeps a commit. Null for no limit.</summary>
+    public TimeSpan? ChangeLogRetention { get; init; }
+
     /// <summary>Whether the unfiltered list of timers omits the waits of workflows.</summary>
     public bool HideWorkflowTimers { get; init; }
 

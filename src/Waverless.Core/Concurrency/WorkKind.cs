@@ -119,6 +119,13 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
             "The dead letters use space."
         );
 
+    public static WorkKind ChangeLogExpiry { get; } =
+        new(
+            "change_log_expiry",
+            "Removing old commits from",
+            "Earlier values of keys stay longer."
+        );
+
     public static WorkKind BlobPurge { get; } =
         new("blob_purge", "Deleting the unused blobs of", "The blobs use space.");
 

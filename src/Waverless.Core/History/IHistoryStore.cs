@@ -25,4 +25,8 @@ internal interface IHistoryStore : IDisposable
     /// Passes records to a search, newest first. Records that cannot match the search may be skipped.
     /// </summary>
     void Read(IHistorySearch search);
+
+    /// <summary>Overwrites the selected records on disk. A store without files does nothing.</summary>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    void Overwrite(Func<ReadOnlySpan<byte>, bool> isSelected) { }
 }

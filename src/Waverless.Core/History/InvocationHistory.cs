@@ -40,6 +40,26 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
     /// </summary>
     public Task FlushAsync() => queue.FlushAsync();
 
+    /// <summary>Removes the hidden invocations from this node's files.</summary>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public async Task OverwriteDeletedAsync()
+    {
+        await queue.FlushAsync();
+        store.Overwrite(record => IsDeleted(record, Removals!));
+    }
+
+    private static bool IsDeleted(
+        ReadOnlySpan<byte> record,
+        IReadOnlyDictionary<string, AppRemoval> removals
+    )
+    {
+        var head = new HistoryRecordHeader(record);
+        var names = head.IsSupported ? record[HistoryRecordHeader.Bytes..] : default;
+        return Leb128.TryReadBytes(ref names, out var app)
+            && removals.TryGetValue(Encoding.UTF8.GetString(app), out var removal)
+            && head.StartedMicros < removal.DeletedMicros;
+    }
+
     private void Read(IHistorySearch search) =>
         store.Read(Removals is { Count: > 0 } ? new WithoutDeleted(search, Removals) : search);
 
@@ -50,16 +70,8 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
     {
         public bool MayBeIn(HistoryRange range) => inner.MayBeIn(range);
 
-        public bool Visit(ReadOnlySpan<byte> record)
-        {
-            var head = new HistoryRecordHeader(record);
-            var names = head.IsSupported ? record[HistoryRecordHeader.Bytes..] : default;
-            var isDeleted =
-                Leb128.TryReadBytes(ref names, out var app)
-                && removals.TryGetValue(Encoding.UTF8.GetString(app), out var removal)
-                && head.StartedMicros < removal.DeletedMicros;
-            return isDeleted || inner.Visit(record);
-        }
+        public bool Visit(ReadOnlySpan<byte> record) =>
+            IsDeleted(record, removals) || inner.Visit(record);
     }
 }
 

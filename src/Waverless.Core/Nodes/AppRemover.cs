@@ -152,6 +152,10 @@ internal sealed class AppRemover(
         node.Catalog.GateOf(app).IsDraining = false;
         // Messages that have arrived after a deletion become dead letters.
         WakeLanes(app);
+        if (removal.Phase == RemovalPhase.Deleting && Runner.Listeners.History is { } history)
+        {
+            await history.OverwriteDeletedAsync();
+        }
     }
 
     /// <summary>Resumes the kept work of an app that is deployed again.</summary>
@@ -222,6 +226,10 @@ internal sealed class AppRemover(
             events.Handover.Drop(partition);
             await ReloadAsync(partition);
             await writes.Locks.RevokeAsync(partition);
+            if (node.LocalEngine.As<IRepartitionable>() is not null)
+            {
+                await store.CommitAsync(partition.Number, Erasure.Purge.ToCommit());
+            }
         }
 
         return served;

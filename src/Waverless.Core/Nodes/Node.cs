@@ -190,6 +190,7 @@ internal sealed class Node : IAsyncDisposable
             name => new AppKvStore(name, _writes.Commits, Locks, _writes.Blobs, Readiness)
             {
                 Entities = _node.Parts.Entities.Of(name),
+                Eraser = _writes.Eraser,
             }
         );
 
@@ -328,6 +329,7 @@ internal sealed class Node : IAsyncDisposable
         _execution.Finder.Stop();
         _timers.Deadlines.Stop();
         _writes.Collector.Dispose();
+        _writes.Expiry?.Dispose();
         _node.Tasks.Stop();
         Cascades.Stop();
         Warming.Keeper.Save();

@@ -1,6 +1,8 @@
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 using Waverless.Locks;
+using Waverless.Repartitioning;
 
 namespace Waverless.Nodes;
 
@@ -62,6 +64,19 @@ internal sealed class NodeWrites
             parts.DelayClock,
             node.Stopping
         );
+        var isBuiltIn = node.LocalEngine.As<IRepartitionable>() is not null;
+        Eraser = new KeyEraser(
+            Commits,
+            Collector,
+            node.Tasks,
+            settings.Behaviors,
+            isBuiltIn,
+            app => IsLayoutStableAsync(node, app)
+        );
+        Expiry =
+            isBuiltIn && settings.Behaviors.ChangeLogRetention is { } retention
+                ? new ChangeLogExpiry(Commits, node.Tasks, node.Readiness, retention)
+                : null;
     }
 
     public BlobCollector Collector { get; }
@@ -73,4 +88,16 @@ internal sealed class NodeWrites
     public BlobStore Blobs { get; }
 
     public LockLeases Locks { get; }
+
+    public KeyEraser Eraser { get; }
+
+    /// <summary>Null if the age of the change log has no limit.</summary>
+    public ChangeLogExpiry? Expiry { get; }
+
+    private async ValueTask<bool> IsLayoutStableAsync(NodeFoundation node, string app)
+    {
+        var store = new LayoutStore(app, node.Parts.Engine, node.Tasks, node.Stopping);
+        return Commits.ChangingGateOf(app) is null
+            || await store.ReadPlanAsync() is null or { Step: LayoutStep.None };
+    }
 }

@@ -187,6 +187,8 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
             await Task.Yield();
         }
 
+        // A later erasure reaches only the partition that has the key then.
+        await store.CommitAsync(at, Erasure.Purge.ToCommit());
         await store.SetFenceAsync(at, revision, fence with { Phase = FencePhase.Stable });
     }
 

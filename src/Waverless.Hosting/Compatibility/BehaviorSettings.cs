@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Apps.Reading;
 using Waverless.Compatibility;
+using Waverless.Storage;
 
 namespace Waverless.Hosting;
 
@@ -38,6 +39,16 @@ internal static class BehaviorSettings
                 options.Compatibility.InheritPriority,
                 isLatest
             ),
+            EraseWaitingEvents = Choose(
+                nameof(Behaviors.EraseWaitingEvents),
+                options.Compatibility.EraseWaitingEvents,
+                isLatest
+            ),
+            ChangeLogBytesMax =
+                options.ChangeLogBytesMax
+                ?? (isLatest ? StorageLimits.ChangeLogBytesDefault : null),
+            ChangeLogRetention =
+                options.ChangeLogRetention ?? (isLatest ? TimeSpan.FromDays(7) : null),
             HideWorkflowTimers = Choose(
                 nameof(Behaviors.HideWorkflowTimers),
                 options.Compatibility.HideWorkflowTimers,

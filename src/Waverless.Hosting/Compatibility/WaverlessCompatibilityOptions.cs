@@ -24,6 +24,10 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? InheritPriority { get; set; }
 
+    /// <summary>Whether an erasure removes the key's values from events that have not run yet.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? EraseWaitingEvents { get; set; }
+
     /// <summary>Whether the unfiltered list of timers omits the waits of workflows.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? HideWorkflowTimers { get; set; }

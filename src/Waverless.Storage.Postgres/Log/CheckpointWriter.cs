@@ -85,18 +85,23 @@ internal sealed class CheckpointWriter
             return false;
         }
 
+        await TrimAsync(_connections, _head, revision);
+        return true;
+    }
+
+    /// <summary>Deletes the log entries up to a revision that the checkpoint covers.</summary>
+    public static async Task TrimAsync(ConnectionQuota connections, LogHead head, long revision)
+    {
         long? last = 0;
         while (last < revision)
         {
             var trim = Statement
                 .Of(LogStatements.Trim)
-                .With(_head.Id)
+                .With(head.Id)
                 .With(last.Value)
                 .With(revision);
-            last = await QueryAsync(_connections, trim);
+            last = await QueryAsync(connections, trim);
         }
-
-        return true;
     }
 
     private static async Task<long?> QueryAsync(

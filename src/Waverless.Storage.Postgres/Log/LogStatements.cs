@@ -281,6 +281,7 @@ internal static class LogStatements
                 FROM (
                     SELECT revision, octet_length(batch) AS bytes FROM wv_log
                     WHERE partition = $1 AND revision > $2 AND revision <= $3
+                        AND revision <= (SELECT flushed FROM wv_partition WHERE id = $1)
                     ORDER BY revision LIMIT 20000
                 ) AS entries
             ) AS sums

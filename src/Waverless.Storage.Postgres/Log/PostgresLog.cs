@@ -182,6 +182,9 @@ internal sealed class PostgresLog(
         return await writer.CompleteAsync((long)revision);
     }
 
+    public Task TrimAsync(LogHead head, ulong revision) =>
+        CheckpointWriter.TrimAsync(connections.Checkpoints, head, (long)revision);
+
     private static LogHead HeadOf(NpgsqlDataReader row) =>
         new(
             new PartitionId(row.GetString(1), row.GetInt32(2)),

@@ -23,6 +23,7 @@ internal sealed class CommitApplier
     private readonly RecordBatch _batch;
     private readonly GroupIndex _group;
     private readonly OldValues _old;
+    private readonly EventValues _events;
     private readonly ChangeRecord _changes = new();
 
     // Keys of the deduplication records that the current commit has written. Used to detect duplicate
@@ -44,6 +45,7 @@ internal sealed class CommitApplier
         _batch = batch;
         _group = new GroupIndex(batch);
         _old = new OldValues(keyspace, keys, _group);
+        _events = new EventValues(keys, _old, batch);
         _check = new CommitCheck(keyspace, keys, limits, _old);
         _usage = new UsageMeter(keyspace, keys, _old);
         _deferred = new DeferredMeter(keys, _old);
@@ -73,7 +75,10 @@ internal sealed class CommitApplier
         skipped.Clear();
         _once.Clear();
         _group.StartCommit();
-        if (commit.CommandId.IsPresent && CheckDuplicate(state, commit.CommandId) is { } response)
+        if (
+            commit.CommandId.IsPresent
+            && CommitCheck.FindDuplicate(state, _identity, commit.CommandId) is { } response
+        )
         {
             return ApplyDecision.FromResult(response);
         }
@@ -120,6 +125,10 @@ internal sealed class CommitApplier
             {
                 number = operation.Number == 0 ? revision : operation.Number;
             }
+            else if (operation.Tag == CommitTag.RequireEvent && Erasure.Of(commit) is not null)
+            {
+                _events.Erase(operation);
+            }
 
             Write(state, operation, number, ref ordinal, skipped);
         }
@@ -141,6 +150,9 @@ internal sealed class CommitApplier
         var key = _batch.Put(PartitionKeys.PrefixBytes + sizeof(ulong), log.Length, out var record);
         _keys.ChangeLog(key, revision);
         log.CopyTo(record);
+        state.AddedChangeBytes += key.Length + log.Length;
+        state.QuotaBytes =
+            log.Length > ChangeRecord.TimeBytes ? _check.QuotaBytes : state.QuotaBytes;
         if (commit.CommandId.IsPresent)
         {
             state.Commands.Record(_batch, _keys, commit.CommandId, revision);
@@ -154,19 +166,6 @@ internal sealed class CommitApplier
             CommitResult.Committed(_identity.At(revision))
         );
     }
-
-    private CommitResult? CheckDuplicate(PartitionState state, CommandId id) =>
-        state.Commands.Find(id) switch
-        {
-            0 => null,
-            null => new CommitResult(
-                CommitStatus.Unknown,
-                default,
-                Reason: $"commit: command {id.Sequence} of client {id.Client:x} is older than the "
-                    + $"{CommandWindow.SlotsPerClient} newest commands, so its result is unknown"
-            ),
-            { } revision => CommitResult.Committed(_identity.At(revision)),
-        };
 
     private void Write(
         PartitionState state,
@@ -446,11 +445,11 @@ internal sealed class CommitApplier
             case CommitTag.Reschedule:
                 Remove(o.State, o.Function, o.Position);
                 var due = o.Position with { DueMs = o.NewDueMs };
-                Store(state, EventState.Due, o.Function, due, o.Value);
+                Store(state, EventState.Due, o.Function, due, _events.ReplacementOf(o));
                 break;
             case CommitTag.Bury:
                 Remove(o.State, o.Function, o.Position);
-                Store(state, EventState.Dead, o.Function, o.Position, o.Value);
+                Store(state, EventState.Dead, o.Function, o.Position, _events.ReplacementOf(o));
                 break;
             case CommitTag.Cursor:
                 state.Functions.MoveCursor(_batch, _keys, o.Function, o.Position);

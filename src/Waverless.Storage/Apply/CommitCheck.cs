@@ -25,6 +25,13 @@ internal sealed class CommitCheck(
     /// </summary>
     public Usage? Quota { get; private set; }
 
+    /// <summary>Bytes of the last commit's quota, also if the quota was waived.</summary>
+    public long QuotaBytes
+    {
+        get => Quota is null ? long.MaxValue : field;
+        private set;
+    }
+
     /// <summary>
     /// Maximum numbers of timers and delayed messages, as specified by the last checked commit. Null
     /// if that commit specifies no limits.
@@ -121,6 +128,7 @@ internal sealed class CommitCheck(
         if (o.Tag == CommitTag.Quota)
         {
             Quota = QuotaOf(o);
+            QuotaBytes = Quota.Value.Bytes;
         }
         else if (o.Tag == CommitTag.DeferredMax)
         {
@@ -259,6 +267,24 @@ internal sealed class CommitCheck(
 
         return true;
     }
+
+    /// <summary>Returns the result of a command that was applied before. Null if it is new.</summary>
+    public static CommitResult? FindDuplicate(
+        PartitionState state,
+        PartitionIdentity identity,
+        CommandId id
+    ) =>
+        state.Commands.Find(id) switch
+        {
+            0 => null,
+            null => new CommitResult(
+                CommitStatus.Unknown,
+                default,
+                Reason: $"commit: command {id.Sequence} of client {id.Client:x} is older than the "
+                    + $"{CommandWindow.SlotsPerClient} newest commands, so its result is unknown"
+            ),
+            { } revision => CommitResult.Committed(identity.At(revision)),
+        };
 
     /// <summary>Returns whether a commit only removes past values of a key.</summary>
     public static bool IsErasure(Commit commit)

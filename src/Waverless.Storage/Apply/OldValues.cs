@@ -52,6 +52,18 @@ internal sealed class OldValues(IKeyspace keyspace, PartitionKeys keys, GroupInd
             ? record.Kind == RecordKind.Put
             : keyspace.GetHead(full, []) >= 0;
 
+    /// <summary>Returns the record of a complete key. Empty if there is none.</summary>
+    public byte[] ReadRecord(ReadOnlySpan<byte> full)
+    {
+        if (group.TryFind(full, out var record))
+        {
+            return record.Kind == RecordKind.Put ? record.Value.ToArray() : [];
+        }
+
+        using var value = keyspace.Pin(full);
+        return value.Bytes.ToArray();
+    }
+
     /// <summary>
     /// Returns a key's value, even if it has expired. Null if there is no record or the value is
     /// longer than <paramref name="bytesMax"/>.

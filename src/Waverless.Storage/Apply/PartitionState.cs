@@ -32,6 +32,12 @@ internal sealed class PartitionState
     /// </summary>
     public ulong ChangeLogFloor { get; set; }
 
+    /// <summary>Bytes that the unwritten batch adds to the change log.</summary>
+    public long AddedChangeBytes { get; set; }
+
+    /// <summary>Quota of the last commit with changes. <see cref="long.MaxValue"/> if it had none.</summary>
+    public long QuotaBytes { get; set; } = long.MaxValue;
+
     /// <summary>
     /// Number of keys, and total size in bytes of keys, values and blobs. Null until the first commit
     /// with a quota.

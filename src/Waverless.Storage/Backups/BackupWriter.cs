@@ -32,27 +32,29 @@ internal sealed class BackupWriter(string folder)
     }
 
     /// <summary>Copies a folder into the backup, as the subfolder <paramref name="part"/>.</summary>
-    public async Task AddAsync(
-        string part,
-        string source,
-        Func<string, bool> isWanted,
-        CancellationToken ct
-    )
+    public async Task AddAsync(string part, string source, CancellationToken ct)
     {
         var found = Directory.EnumerateFiles(source, "*", SearchOption.AllDirectories);
         foreach (var file in found.Order(StringComparer.Ordinal))
         {
             var relative = Path.GetRelativePath(source, file).Replace('\\', '/');
-            if (!isWanted(relative))
-            {
-                continue;
-            }
-
             var path = $"{part}/{relative}";
             var to = Path.Combine(_partial, path);
             Directory.CreateDirectory(Path.GetDirectoryName(to)!);
             var (bytes, sha256) = await FolderCopy.CopyAsync(file, to, ct);
             _files.Add(new BackupFile(path, bytes, sha256));
+        }
+    }
+
+    /// <summary>Adds a subfolder whose files a callback writes and flushes to disk.</summary>
+    public async Task CreateAsync(string part, Action<string> write, CancellationToken ct)
+    {
+        var target = Path.Combine(_partial, part);
+        write(target);
+        foreach (var file in Directory.GetFiles(target).Order(StringComparer.Ordinal))
+        {
+            var (bytes, sha256) = await FolderCopy.HashAsync(file, ct);
+            _files.Add(new BackupFile($"{part}/{Path.GetFileName(file)}", bytes, sha256));
         }
     }
 

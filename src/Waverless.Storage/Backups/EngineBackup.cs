@@ -10,11 +10,19 @@ namespace Waverless.Storage.Backups;
 
 /// <summary>
 /// Makes backups of an open store. Each backup first creates a checkpoint of hard links, which is
-/// fast, and then copies the checkpoint. Only one backup runs at a time.
+/// fast, and then copies the current records of the checkpoint. Only one backup runs at a time.
 /// </summary>
 internal sealed class EngineBackup(RocksDatabase database, string folder, TimeProvider time)
     : IDisposable
 {
+    private const int BatchBytes = 1024 * 1024;
+
+    private static readonly RocksTuning Target = RocksTuning.Small with
+    {
+        WriteBufferBytes = 16 * BatchBytes,
+        IsArchive = true,
+    };
+
     private readonly string _store = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
     private readonly SemaphoreSlim _semaphore = new(1, 1);
 
@@ -97,10 +105,14 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
             var created = time.GetUtcNow();
             DiskSpace.Check(Path.GetDirectoryName(backup)!, BytesOf(checkpoint));
             var (incarnation, partitions) = Read(checkpoint);
-            await writer.AddAsync(BackupLayout.Store, checkpoint, IsData, ct);
+            await writer.CreateAsync(
+                BackupLayout.Store,
+                target => CopyRecords(checkpoint, target, ct),
+                ct
+            );
             foreach (var (part, source) in beside)
             {
-                await writer.AddAsync(part, source, static _ => true, ct);
+                await writer.AddAsync(part, source, ct);
             }
 
             var manifest = writer.Complete(files => new BackupManifest
@@ -128,11 +140,38 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
     }
 
     /// <summary>
-    /// Returns whether a file belongs in the backup. The lock file and the text logs belong to the
-    /// running database.
+    /// Writes the records of a checkpoint to a new database. A copy of its files would also contain deleted
+    /// and erased values.
     /// </summary>
-    private static bool IsData(string file) =>
-        file != "LOCK" && !file.StartsWith("LOG", StringComparison.Ordinal);
+    private static void CopyRecords(string checkpoint, string target, CancellationToken ct)
+    {
+        using (var from = RocksDatabase.OpenReadOnly(checkpoint))
+        using (var to = RocksDatabase.Open(target, Target))
+        using (var cursor = from.OpenCursor([0], [0xFF, 0xFF, 0xFF, 0xFF, 0xFF]))
+        {
+            to.DisableLog();
+            var batch = new RecordBatch();
+            for (var hasMore = cursor.MoveNext(); hasMore; batch.Clear())
+            {
+                ct.ThrowIfCancellationRequested();
+                for (; hasMore && batch.Bytes < BatchBytes; hasMore = cursor.MoveNext())
+                {
+                    batch.Put(cursor.Key, cursor.Value);
+                }
+
+                if (to.Write(batch.Encoded, sync: false) is { } failure)
+                {
+                    throw failure;
+                }
+            }
+
+            to.Tables.Flush();
+        }
+
+        // The lock file and the text logs belong to a running database.
+        File.Delete(Path.Combine(target, "LOCK"));
+        Array.ForEach(Directory.GetFiles(target, "LOG*"), File.Delete);
+    }
 
     private static long BytesOf(string checkpoint) =>
         Directory.EnumerateFiles(checkpoint).Sum(file => new FileInfo(file).Length);

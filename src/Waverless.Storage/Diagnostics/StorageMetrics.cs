@@ -108,6 +108,14 @@ internal sealed class StorageMetrics
         );
     }
 
+    public void ObserveChangeLogs(Func<long> bytes) =>
+        _meter.CreateObservableGauge(
+            "waverless.storage.changes",
+            bytes,
+            "By",
+            "Approximate size of the change logs."
+        );
+
     /// <summary>Returns the start timestamp of a write. 0 if no listener is attached.</summary>
     public long Begin() => _duration.Enabled ? _time.GetTimestamp() : 0;
 

@@ -76,15 +76,6 @@ internal sealed class EngineContext
     /// </summary>
     public Gate CatchUps { get; } = new(concurrency: 2, queueMax: int.MaxValue);
 
-    /// <summary>Delegate that runs background work.</summary>
-    public required Action<Action> Background
-    {
-        init => Work = new BackgroundWork(value);
-    }
-
-    /// <summary>Runs work in the background, so that it does not delay commits.</summary>
-    public BackgroundWork Work { get; private init; } = null!;
-
     /// <summary>Whether triggers are paused, so that no event may start a function.</summary>
     public bool TriggersPaused
     {

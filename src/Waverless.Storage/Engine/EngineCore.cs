@@ -72,6 +72,10 @@ internal sealed class EngineCore
     /// <inheritdoc cref="IPartitionIndex.FindPartitions"/>
     public List<PartitionId> PartitionsOf(string app) => _directory.IdsOf(app);
 
+    /// <summary>Approximate size of all change logs in bytes.</summary>
+    public long ChangeLogBytes =>
+        _directory.All.Sum(partition => partition.Trimmer.EstimateBytes());
+
     /// <summary>See <see cref="IDeferredWork.Watches"/>.</summary>
     public int Watches => Volatile.Read(ref _watches);
 
@@ -93,13 +97,13 @@ internal sealed class EngineCore
 
             // This engine writes to a shared log. A new partition must be created in that log before
             // it is created locally.
-            return known is not null ? known.Sequencer.CommitAsync(commit, ct)
+            return known is not null ? CommitAsync(known, commit, ct)
                 : PartitionDirectory.Validate(p) is { } malformed ? new(malformed)
                 : CommitFirstAsync(logged, p, commit, ct);
         }
 
         var partition = _directory.Open(p, out var refusal);
-        return partition is null ? new(refusal) : partition.Sequencer.CommitAsync(commit, ct);
+        return partition is null ? new(refusal) : CommitAsync(partition, commit, ct);
     }
 
     /// <summary>See <see cref="ILoggedEngine.LoadAsync"/>.</summary>
@@ -109,8 +113,17 @@ internal sealed class EngineCore
         return _logged!.LoadAsync(head, ct);
     }
 
+    private ValueTask<CommitResult> CommitAsync(
+        Partition partition,
+        Commit commit,
+        CancellationToken ct
+    ) =>
+        Erasure.Of(commit) is { } erasure
+            ? new ErasureRun(_context.Keyspace, partition, commit, erasure, ct).RunAsync()
+            : partition.Sequencer.CommitAsync(commit, ct);
+
     /// <summary>Commits to a partition that must be created in the shared log first.</summary>
-    private static async ValueTask<CommitResult> CommitFirstAsync(
+    private async ValueTask<CommitResult> CommitFirstAsync(
         LoggedPartitions logged,
         PartitionId p,
         Commit commit,
@@ -120,7 +133,7 @@ internal sealed class EngineCore
         try
         {
             var partition = await logged.OpenAsync(p);
-            return await partition.Sequencer.CommitAsync(commit, ct);
+            return await CommitAsync(partition, commit, ct);
         }
         catch (StorageException e)
         {
@@ -280,7 +293,6 @@ internal sealed class EngineCore
     {
         Reader.Close();
         await _directory.CloseAsync();
-        await _context.Work.WaitAsync();
         _context.Keyspace.Dispose();
         try
         {

@@ -63,13 +63,7 @@ internal sealed partial class Partition
                 return;
             }
 
-            if (_batch.Count > 0)
-            {
-                // The batch may delete old records of the change log. Update Progress.Floor before the
-                // batch is written, so that watchers can detect that those records are missing.
-                Progress.Floor = _trimmer.TrimInto(_batch, GetState());
-            }
-
+            Trim();
             if (_batch.Count > 0 && group[first].NeedsTransaction)
             {
                 var within = group[first].Commit.Transaction!;

@@ -20,7 +20,6 @@ internal sealed partial class Partition
     private readonly CommitApplier _applier;
     private readonly RecordBatch _batch = new();
     private readonly SkippedOrdinals _skipped = new();
-    private readonly ChangeLogTrimmer _trimmer;
     private readonly GroupWrite _write;
     private PartitionState? _state;
     private volatile TouchedKeys? _touched;
@@ -47,7 +46,6 @@ internal sealed partial class Partition
         Identity = new PartitionIdentity(id, unchecked(context.Incarnation + offset));
         _applier = new CommitApplier(context.Keyspace, Keys, Identity, context.Limits.Kv, _batch);
         Reservations = head is null ? null : new Reservations(context, this, _applier, _batch);
-        _trimmer = new ChangeLogTrimmer(context, Keys);
         Sequencer = new PartitionSequencer(this, context);
         _write = new GroupWrite(_batch, Sequencer);
         var state = GetState();
@@ -59,6 +57,7 @@ internal sealed partial class Partition
         {
             Deferred = state.Deferred,
         };
+        Trimmer = new ChangeLogTrimmer(context, Keys, Progress);
     }
 
     /// <summary>Id of the partition.</summary>
@@ -80,6 +79,8 @@ internal sealed partial class Partition
 
     /// <inheritdoc cref="Relocation.FenceKeeper.Current"/>
     public PartitionFence? Fence => _applier.Fence.Current;
+
+    public ChangeLogTrimmer Trimmer { get; }
 
     /// <summary>Sequencer that orders the commits.</summary>
     public PartitionSequencer Sequencer { get; }
@@ -108,7 +109,7 @@ internal sealed partial class Partition
         }
 
         Failpoints.Hit(Failpoint.CommitDecided);
-        PublishFloor();
+        Trim();
         var outcome = _context.Write(_batch);
         OnWritten(outcome);
         if (!outcome.IsWritten)
@@ -134,7 +135,7 @@ internal sealed partial class Partition
         for (var first = HasQueuedWrite ? EndWrite() : 0; first < group.Count; first = EndWrite())
         {
             (_write.Commits, _write.Outcome) = ((first, Apply(group, first)), WriteOutcome.Written);
-            PublishFloor();
+            Trim();
             if (_batch.Count > 0 && !_context.SharedSync.TryWrite(_write))
             {
                 return false;
@@ -276,13 +277,15 @@ internal sealed partial class Partition
         }
     }
 
-    /// <summary>A batch may restart the change log. Watchers must notice that before it is written.</summary>
-    private void PublishFloor()
+    /// <summary>A batch may trim or restart the change log. Watchers must notice that first.</summary>
+    private void Trim()
     {
-        if (Fence is { Phase: FencePhase.Cleaning })
+        if (_batch.Count > 0 && _touched is null)
         {
-            Progress.Floor = GetState().ChangeLogFloor;
+            Trimmer.TrimInto(_batch, GetState());
         }
+
+        Progress.Floor = GetState().ChangeLogFloor;
     }
 
     private void OnWritten(in WriteOutcome outcome)
@@ -300,6 +303,7 @@ internal sealed partial class Partition
             // snapshot.
             Interlocked.MemoryBarrier();
             _touched?.Add(_batch);
+            Trimmer.OnWritten(GetState());
         }
     }
 
@@ -323,14 +327,6 @@ internal sealed partial class Partition
         {
             Progress.Deferred = state.Deferred;
             Progress.Advance(state.LastRevision, state.StoreTimeMs);
-            if (
-                _touched is null
-                && Log is null
-                && Fence?.Phase is not (FencePhase.Frozen or FencePhase.Closed)
-            )
-            {
-                _trimmer.TrimIfDue(state, Progress);
-            }
         }
     }
 }

@@ -375,7 +375,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         }
     }
 
-    private static CommitResult Unreadable(StorageException e) =>
+    public static CommitResult Unreadable(StorageException e) =>
         CommitResult.Rejected(
             e.Error == StorageError.Closed ? CommitRejection.Closed : CommitRejection.StorageFailed,
             e.Message

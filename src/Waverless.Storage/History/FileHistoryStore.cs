@@ -115,6 +115,18 @@ internal sealed class FileHistoryStore(
     }
 
     /// <inheritdoc />
+    public void Overwrite(Func<ReadOnlySpan<byte>, bool> isSelected)
+    {
+        foreach (var segment in _segments)
+        {
+            lock (_gate)
+            {
+                segment.Overwrite(isSelected);
+            }
+        }
+    }
+
+    /// <inheritdoc />
     public void Dispose()
     {
         lock (_gate)

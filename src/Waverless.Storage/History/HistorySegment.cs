@@ -208,6 +208,39 @@ internal sealed class HistorySegment(string folder, long number, long createdMs)
         }
     }
 
+    /// <summary>Replaces records with zeros, which readers skip as an unknown version.</summary>
+    public void Overwrite(Func<ReadOnlySpan<byte>, bool> isSelected)
+    {
+        if (!File.Exists(_path))
+        {
+            return;
+        }
+
+        var bytes = new byte[Bytes];
+        var (ends, hasChanged) = (
+            EndsOf(bytes.AsSpan(0, Math.Max(HeadBytes, ReadFile(bytes)))),
+            false
+        );
+        for (var index = 1; index < ends.Count; index++)
+        {
+            var frame = bytes.AsSpan(ends[index - 1]..ends[index]);
+            var record = frame[HistoryFrame.HeadBytes..];
+            if (isSelected(record))
+            {
+                record.Clear();
+                HistoryFrame.Write(frame, record);
+                hasChanged = true;
+            }
+        }
+
+        if (hasChanged)
+        {
+            using var file = File.OpenHandle(_path, FileMode.Open, FileAccess.Write, Shared);
+            RandomAccess.Write(file, bytes.AsSpan(0, ends[^1]), 0);
+            RandomAccess.FlushToDisk(file);
+        }
+    }
+
     public void Delete() => File.Delete(_path);
 
     /// <summary>

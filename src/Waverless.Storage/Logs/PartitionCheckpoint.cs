@@ -39,6 +39,11 @@ internal sealed class PartitionCheckpoint(
 
     private readonly Lock _gate = new();
     private readonly ProgressWatch _progress = new(context.Time);
+    private readonly long _bytesMax = LogBytesOf(context.Limits);
+
+    // Each purge waits for a checkpoint of its revision, and receives null or the reason of a failure.
+    private readonly List<(ulong Revision, TaskCompletionSource<string?> Ended)> _purges = [];
+    private ulong _purged;
     private volatile bool _isClosed;
 
     // Keys that have changed since the last checkpoint began. Null if they must be read from the log.
@@ -52,6 +57,13 @@ internal sealed class PartitionCheckpoint(
     // Completes when no checkpoint is running or waiting for a retry. Null if there is none.
     private TaskCompletionSource? _running;
     private TaskCompletionSource? _pause;
+
+    private string ClosedReason =>
+        $"storage: this node no longer uses its copy of {head.Partition}";
+
+    /// <summary>Returns the part of the change log's limit that the shared log may use.</summary>
+    public static long LogBytesOf(StorageLimits limits) =>
+        Math.Min(LogBytesMax, (limits.ChangeLogBytesMax ?? long.MaxValue) / 4);
 
     /// <summary>Counts the log entries that were imported, which the checkpoint does not cover.</summary>
     public void AddImported(LogImport loaded)
@@ -88,10 +100,53 @@ internal sealed class PartitionCheckpoint(
     /// <param name="openView">Opens a snapshot of the confirmed commits of the partition.</param>
     public void StartIfDue(ulong revision, Func<IKeyspaceView> openView)
     {
-        DueEntries? due;
         lock (_gate)
         {
             _revision = revision;
+        }
+
+        StartIfDue(openView);
+    }
+
+    /// <summary>
+    /// Waits until a checkpoint has replaced the log up to a confirmed revision. Concurrent calls share a
+    /// checkpoint. Returns null, or the reason of a failure.
+    /// </summary>
+    public Task<string?> PurgeAsync(ulong revision, Func<IKeyspaceView> openView)
+    {
+        var ended = new TaskCompletionSource<string?>(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
+        lock (_gate)
+        {
+            if (_isClosed || revision <= _purged)
+            {
+                return Task.FromResult(_isClosed ? ClosedReason : null);
+            }
+
+            _purges.Add((revision, ended));
+        }
+
+        StartIfDue(openView);
+        return ended.Task;
+    }
+
+    private void EndPurges(ulong through, string? failure)
+    {
+        lock (_gate)
+        {
+            _purged = failure is null ? through : _purged;
+            _purges.RemoveAll(purge =>
+                purge.Revision <= through && purge.Ended.TrySetResult(failure)
+            );
+        }
+    }
+
+    private void StartIfDue(Func<IKeyspaceView> openView)
+    {
+        DueEntries? due;
+        lock (_gate)
+        {
             if (_running is not null || (due = TakeIfDue()) is null)
             {
                 return;
@@ -110,6 +165,7 @@ internal sealed class PartitionCheckpoint(
         {
             _isClosed = true;
             _pause?.TrySetResult();
+            EndPurges(ulong.MaxValue, ClosedReason);
         }
     }
 
@@ -128,7 +184,11 @@ internal sealed class PartitionCheckpoint(
         if (
             _isClosed
             || _revision is not { } revision
-            || (_bytes < LogBytesMax && _entries < source.CheckpointEntries)
+            || (
+                _bytes < _bytesMax
+                && _entries < source.CheckpointEntries
+                && !(_purges is [var first, ..] && first.Revision <= revision)
+            )
         )
         {
             return null;
@@ -198,6 +258,10 @@ internal sealed class PartitionCheckpoint(
                 // statement of an earlier attempt has the same effect, so the changes must be kept.
                 Fail("Another owner or another checkpoint has taken over");
             }
+            else
+            {
+                EndPurges(due.Revision, failure: null);
+            }
 
             return isWritten;
         }
@@ -229,6 +293,7 @@ internal sealed class PartitionCheckpoint(
                     is not { } last
                 )
                 {
+                    await source.Log.TrimAsync(head, revision);
                     return true;
                 }
 
@@ -276,6 +341,10 @@ internal sealed class PartitionCheckpoint(
         if (!_isClosed)
         {
             source.Health.Fail(WorkKind.Checkpoint, head.Partition, reason);
+            EndPurges(
+                ulong.MaxValue,
+                $"storage: the checkpoint of {head.Partition} failed: {reason}"
+            );
         }
     }
 
@@ -320,10 +389,7 @@ internal sealed class PartitionCheckpoint(
     {
         if (_isClosed)
         {
-            throw new StorageException(
-                StorageError.Closed,
-                $"storage: this node no longer uses its copy of {head.Partition}"
-            );
+            throw new StorageException(StorageError.Closed, ClosedReason);
         }
     }
 

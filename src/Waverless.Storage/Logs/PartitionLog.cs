@@ -208,6 +208,10 @@ internal sealed class PartitionLog
         }
     }
 
+    /// <inheritdoc cref="PartitionCheckpoint.PurgeAsync"/>
+    public Task<string?> PurgeAsync(ulong revision, Func<IKeyspaceView> openView) =>
+        _checkpoint.PurgeAsync(revision, openView);
+
     /// <inheritdoc cref="PartitionCheckpoint.AddImported"/>
     public void AddImported(LogImport loaded) => _checkpoint.AddImported(loaded);
 

@@ -66,7 +66,7 @@ internal static class RocksOptions
         RocksDbNative.rocksdb_options_set_max_total_wal_size(options, (ulong)tuning.LogBytesMax);
         RocksDbNative.rocksdb_options_set_max_background_jobs(options, BackgroundJobsMax);
         RocksDbNative.rocksdb_options_set_max_open_files(options, OpenFilesMax);
-        RocksDbNative.rocksdb_options_set_compression(options, Lz4);
+        RocksDbNative.rocksdb_options_set_compression(options, tuning.IsArchive ? Zstd : Lz4);
         RocksDbNative.rocksdb_options_set_bottommost_compression(options, Zstd);
         RocksDbNative.rocksdb_options_set_wal_recovery_mode(options, PointInTime);
 

@@ -40,6 +40,9 @@ internal sealed record RocksTuning(long BlockCacheBytes, long WriteBufferBytes, 
     /// </summary>
     public bool HasSmallTables { get; init; }
 
+    /// <summary>Whether new table files get the stronger compression of the last level.</summary>
+    public bool IsArchive { get; init; }
+
     /// <summary>Settings for a database that is opened only briefly.</summary>
     public static RocksTuning Small { get; } = new(Mebibyte, Mebibyte, Mebibyte);
 }

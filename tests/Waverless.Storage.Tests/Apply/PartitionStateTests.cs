@@ -55,7 +55,6 @@ public sealed class PartitionStateTests
                 Identity = new StoreIdentity(1, Guid.Empty, IsNew: true),
                 Time = TimeProvider.System,
                 Sync = false,
-                Background = static work => work(),
             },
             new PartitionId("shop", 0),
             Keys.Number

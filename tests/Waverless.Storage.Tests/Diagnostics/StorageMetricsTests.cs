@@ -34,6 +34,7 @@ public sealed partial class StorageMetricsTests
         Assert.True(measured["waverless.storage.log"] >= 1000);
         Assert.True(measured["waverless.storage.memory"] >= 1000);
         Assert.True(measured["waverless.storage.disk.free"] > 0);
+        Assert.True(measured["waverless.storage.changes"] >= 0);
         Assert.All(measured.Keys, name => Assert.Matches(Name(), name));
     }
 

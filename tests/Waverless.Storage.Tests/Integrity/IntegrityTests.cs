@@ -179,7 +179,6 @@ public sealed class IntegrityTests
                 Time = TimeProvider.System,
                 Identity = new StoreIdentity(1, Guid.Empty, IsNew: true),
                 Sync = false,
-                Background = static work => work(),
             }
         );
         for (var i = 0; i < 3; i++)

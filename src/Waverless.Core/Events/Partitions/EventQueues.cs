@@ -50,6 +50,11 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
             Find(p)?.Debouncers?.OnCommitted(commit);
         }
 
+        if (Erasure.Of(commit) is { } erasure)
+        {
+            EraseValues(p, erasure);
+        }
+
         if (commit.EventCount == 0)
         {
             return;
@@ -178,6 +183,24 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
         _inboxes.TryGetValue(partition, out var inbox)
             ? inbox
             : _inboxes.GetOrAdd(partition, id => new PartitionInbox(id, parts));
+
+    private void EraseValues(PartitionId partition, Erasure erasure)
+    {
+        foreach (var lane in Find(partition)?.Lanes ?? [])
+        {
+            using var locked = lane.Queue.Lock.EnterScope();
+            foreach (var pending in lane.Events.Tracked.All)
+            {
+                if (
+                    erasure.IsIn(pending.Record, pending.Position)
+                    && erasure.Changes(pending.State, pending.Record)
+                )
+                {
+                    pending.Record = Erasure.WithoutValue(pending.Record);
+                }
+            }
+        }
+    }
 
     private void Wake()
     {

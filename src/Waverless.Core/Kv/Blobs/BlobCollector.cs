@@ -135,6 +135,30 @@ internal sealed class BlobCollector : IDisposable
             Owners.Untrack(partition, key, blob);
         });
 
+    /// <summary>
+    /// Deletes the unused blobs that were written for a key up to a revision, also those with an open writer
+    /// or a lease. Another node may own the partition.
+    /// </summary>
+    /// <exception cref="StorageException">The partition is unavailable.</exception>
+    public async Task EraseAsync(PartitionId partition, KvKey key, ulong until)
+    {
+        await foreach (var owner in EntriesAsync(partition, BlobKeys.Owners()))
+        {
+            var isDone = owner.Number > until || !owner.Value.Span.SequenceEqual(key.Span);
+            while (!isDone)
+            {
+                isDone = await MarkIfOrphanAsync(
+                    partition,
+                    BlobKeys.IdOf(owner.Key.Span),
+                    key,
+                    mayBeWritten: false
+                );
+            }
+        }
+
+        await DeleteMarkedAsync(partition);
+    }
+
     public void Dispose() => Leases?.Dispose();
 
     /// <summary>Requests a check for unused blobs in a partition.</summary>
@@ -207,6 +231,11 @@ internal sealed class BlobCollector : IDisposable
             throw;
         }
 
+        await DeleteMarkedAsync(partition);
+    }
+
+    private async Task DeleteMarkedAsync(PartitionId partition)
+    {
         await foreach (var doomed in EntriesAsync(partition, BlobKeys.DeletionMarks()))
         {
             await DeleteAsync(partition, BlobKeys.IdOf(doomed.Key.Span));
@@ -224,7 +253,8 @@ internal sealed class BlobCollector : IDisposable
     /// True if another node may still be writing the blob. The blob then gets a lease instead of
     /// being marked.
     /// </param>
-    private async Task MarkIfOrphanAsync(
+    /// <returns>False if the key has changed during the check.</returns>
+    private async Task<bool> MarkIfOrphanAsync(
         PartitionId partition,
         KvKey id,
         KvKey key,
@@ -236,12 +266,12 @@ internal sealed class BlobCollector : IDisposable
         if (read.Found && BlobDescriptor.Decode(into.WrittenSpan)?.Id == id)
         {
             Owners.Track(partition, key, id);
-            return;
+            return true;
         }
 
         if (mayBeWritten && Leases?.Renew(partition, id) == true)
         {
-            return;
+            return true;
         }
 
         var commit = new Commit();
@@ -261,12 +291,13 @@ internal sealed class BlobCollector : IDisposable
         {
             // The blob's key has changed since it was read. That change triggers another check for
             // unused blobs.
-            return;
+            return false;
         }
 
         ThrowIfFailed(result);
         Failpoints.Hit(Failpoint.BlobDoomed);
         Owners.Untrack(partition, key, id);
+        return true;
     }
 
     private async Task DeleteAsync(PartitionId partition, KvKey id)
@@ -302,8 +333,14 @@ internal sealed class BlobCollector : IDisposable
     private async IAsyncEnumerable<KvEntry> EntriesAsync(PartitionId partition, KvRange range)
     {
         KvRange? rest = range;
-        while (rest is { } page && !_tasks.IsStopping)
+        while (rest is { } page)
         {
+            if (_tasks.IsStopping)
+            {
+                // A list that ends early would make the caller delete a mark before its chunks.
+                throw new StorageException(StorageError.Closed, "The node is stopping.");
+            }
+
             var read = await _engine.ScanAsync(
                 partition,
                 page,

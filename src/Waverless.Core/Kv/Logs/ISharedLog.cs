@@ -36,6 +36,12 @@ internal interface ISharedLog
     Task<ulong?> ReadOldestAsync(LogHead head, LogPortion portion, ILogReader reader);
 
     /// <summary>
+    /// Deletes the entries up to a revision that an interrupted checkpoint covers but has not deleted.
+    /// </summary>
+    /// <exception cref="StorageException">The database cannot be reached.</exception>
+    Task TrimAsync(LogHead head, ulong revision) => Task.CompletedTask;
+
+    /// <summary>
     /// Appends a group of commits as one log entry. Completes when the outcome is known or the wait
     /// times out. The call cannot be cancelled, because the entry may already be stored.
     /// </summary>

@@ -27,6 +27,9 @@ internal sealed class AppKvStore(
     /// <summary>The entity types of the app. Null for a store that contains no entities.</summary>
     public AppEntities? Entities { get; init; }
 
+    /// <summary>Null for the store of the cluster's metadata, which erases no keys.</summary>
+    public KeyEraser? Eraser { get; init; }
+
     public AppLayouts Layouts => AppLayouts.Of(commits.Catalog, app);
 
     private bool IsOpen =>
@@ -163,10 +166,6 @@ internal sealed class AppKvStore(
         CallerContext.Leave();
         return await new KeyEdit(this, key, ct).EraseAsync();
     }
-
-    /// <inheritdoc cref="KeyEraser.EraseAsync"/>
-    public ValueTask<CommitResult?> ErasePastAsync(KvKey key, ulong until, CancellationToken ct) =>
-        KeyEraser.EraseAsync(commits, commits.PartitionOf(app, key.Span), key, until, ct);
 
     public async ValueTask<int> GetPartitionAsync(KvKey key, CancellationToken ct = default)
     {

@@ -1,31 +1,84 @@
+using System.Text;
+using Waverless.Apps;
+using Waverless.Compatibility;
+using Waverless.Concurrency;
+
 namespace Waverless.Kv;
 
-/// <summary>Removes the earlier values of deleted keys from the change log.</summary>
-internal static class KeyEraser
+/// <summary>Removes the earlier values of a deleted key from the store. Each step can be repeated.</summary>
+/// <param name="commits">The node's pipeline.</param>
+/// <param name="blobs">Deletes the key's blobs.</param>
+/// <param name="tasks">Provides the delays.</param>
+/// <param name="behaviors">Decides whether waiting events lose their values.</param>
+/// <param name="isBuiltIn">Whether the engine handles an <see cref="Erasure"/>.</param>
+/// <param name="isLayoutStable">Returns whether no repartitioning of an app is running.</param>
+internal sealed class KeyEraser(
+    CommitPipeline commits,
+    BlobCollector blobs,
+    BackgroundTasks tasks,
+    Behaviors behaviors,
+    bool isBuiltIn,
+    Func<string, ValueTask<bool>> isLayoutStable
+)
 {
     /// <summary>Number of change log entries that are rewritten in one step.</summary>
     private const int CommitsPerStep = 512;
 
-    /// <summary>
-    /// Maximum number of commits to search, going backwards from the key's deletion. A change log
-    /// holds fewer commits than this.
-    /// </summary>
+    /// <summary>Number of commits that are searched in steps. The first step covers all older ones.</summary>
     private const int CommitsMax = 128 * 1024;
 
-    /// <summary>Removes the values that a key had before a revision.</summary>
-    /// <returns>The result of the first commit that failed. Null if there is none.</returns>
-    public static async ValueTask<CommitResult?> EraseAsync(
-        CommitPipeline commits,
+    /// <summary>Time for which triggered functions can still receive the erased values.</summary>
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan FirstPollDelay = TimeSpan.FromMilliseconds(2);
+
+    /// <summary>Removes the values that a key had up to a revision.</summary>
+    /// <returns>The result of the first step that failed. Null if there is none.</returns>
+    public async ValueTask<CommitResult?> EraseAsync(
+        string app,
+        KvKey key,
+        ulong until,
+        bool hasIndexes,
+        CancellationToken ct
+    )
+    {
+        // A repartitioning keeps hidden copies in other partitions, and purges these copies when it ends.
+        var isStable = await PollAsync(() => isLayoutStable(app), LayoutGate.WaitTimeout, ct);
+        var partition = commits.PartitionOf(app, key.Span);
+        if (isBuiltIn && hasIndexes)
+        {
+            var expired = await SendAsync(partition, new(ErasureStep.Deadlines, key, until), ct);
+            if (!expired.IsCommitted)
+            {
+                return expired;
+            }
+
+            until = expired.Revision.Number;
+        }
+
+        return await EraseChangesAsync(partition, key, until, ct)
+            ?? await EraseBlobsAsync(partition, key, until)
+            ?? (isBuiltIn ? await EraseCopiesAsync(partition, key, until, ct) : null)
+            ?? (isStable ? null : Incomplete(key, $"App '{app}' is being repartitioned."));
+    }
+
+    private static CommitResult? Incomplete(KvKey key, string? reason) =>
+        CommitResult.Rejected(
+            CommitRejection.Unavailable,
+            $"'{key}' was deleted, but copies of its values can remain. Erase the key again. {reason}"
+        );
+
+    private async ValueTask<CommitResult?> EraseChangesAsync(
         PartitionId partition,
         KvKey key,
         ulong until,
         CancellationToken ct
     )
     {
-        var commit = new Commit();
-        for (var after = until - Math.Min(until, CommitsMax); after < until; )
+        var (commit, first) = (new Commit(), until - Math.Min(until, CommitsMax));
+        for (var after = 0UL; after < until; )
         {
-            var next = Math.Min(after + CommitsPerStep, until);
+            var next = Math.Min(Math.Max(after, first) + CommitsPerStep, until);
             commit.Clear();
             commit.EraseHistory(key.Span, after, next);
             var result = await commits.CommitAsync(partition.App, partition, commit, default, ct);
@@ -38,5 +91,118 @@ internal static class KeyEraser
         }
 
         return null;
+    }
+
+    private async ValueTask<CommitResult?> EraseBlobsAsync(
+        PartitionId partition,
+        KvKey key,
+        ulong until
+    )
+    {
+        try
+        {
+            await blobs.EraseAsync(partition, key, until);
+            return null;
+        }
+        catch (StorageException failure)
+        {
+            return Incomplete(key, failure.Message);
+        }
+    }
+
+    /// <summary>Erases the values in events and in the shared log.</summary>
+    private async ValueTask<CommitResult?> EraseCopiesAsync(
+        PartitionId home,
+        KvKey key,
+        ulong until,
+        CancellationToken ct
+    )
+    {
+        var step = behaviors.EraseWaitingEvents ? ErasureStep.Events : ErasureStep.DeadLetters;
+        foreach (var (partition, name) in PlacesOf(home, key))
+        {
+            var drain = new Erasure(ErasureStep.Drain, name, until);
+            await PollAsync(
+                async () =>
+                    (await SendAsync(partition, drain, ct)).Status != CommitStatus.ConditionFailed,
+                DrainTimeout,
+                ct
+            );
+            var result = await SendAsync(partition, drain with { Step = step }, ct);
+            if (result.Status == CommitStatus.ConditionFailed)
+            {
+                behaviors.Traps.Report(
+                    nameof(Behaviors.EraseWaitingEvents),
+                    $"Waiting events of app '{partition.App}' keep the value of an erased key."
+                );
+            }
+            else if (!result.IsCommitted)
+            {
+                return Incomplete(key, result.Reason);
+            }
+
+            if (await SendAsync(partition, Erasure.Purge, ct) is { IsCommitted: false } failed)
+            {
+                return Incomplete(key, failed.Reason);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the partitions and keys of the events with the values, senders first.</summary>
+    private IEnumerable<(PartitionId, KvKey)> PlacesOf(PartitionId home, KvKey key)
+    {
+        var qualified = new KvKey(
+            (byte[])[.. Encoding.UTF8.GetBytes($"@{home.App}/"), .. key.Span]
+        );
+        List<(PartitionId, KvKey)> places = [(home, key)];
+        foreach (var target in commits.Catalog.TriggersOn(home.App).Find(key.Span))
+        {
+            if (target.ValueAtEvent && target.Function.App != home.App)
+            {
+                places.AddRange((home, qualified), (new(target.Function.App, 0), qualified));
+            }
+            else if (target.ValueAtEvent && home.Epoch > PartitionId.PlainEpoch)
+            {
+                // A repartitioning leaves dead letters in their partitions.
+                var count =
+                    commits.Catalog.Apps.GetValueOrDefault(home.App)?.LayoutGate.Involved ?? 0;
+                places.AddRange(
+                    Enumerable
+                        .Range(0, count)
+                        .Select(number => (home with { Number = number }, key))
+                );
+            }
+        }
+
+        return places.Distinct();
+    }
+
+    private ValueTask<CommitResult> SendAsync(
+        PartitionId partition,
+        Erasure erasure,
+        CancellationToken ct
+    ) => commits.CommitQuietlyAsync(partition, erasure.ToCommit(), ct);
+
+    /// <summary>Waits for a condition. Returns false after the timeout.</summary>
+    private async ValueTask<bool> PollAsync(
+        Func<ValueTask<bool>> isDone,
+        TimeSpan timeout,
+        CancellationToken ct
+    )
+    {
+        for (var delay = FirstPollDelay; !await isDone(); delay *= 2)
+        {
+            if (timeout <= TimeSpan.Zero || tasks.IsStopping)
+            {
+                return false;
+            }
+
+            await tasks.DelayAsync(delay < timeout ? delay : timeout).OrCancelledAsync(ct);
+            timeout -= delay;
+        }
+
+        return true;
     }
 }

@@ -66,7 +66,13 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         }
 
         return deleted.IsCommitted
-            ? await store.ErasePastAsync(key, last.Revision.Number, ct) ?? deleted
+            ? await store.Eraser!.EraseAsync(
+                store.App,
+                key,
+                last.Revision.Number,
+                _areas.Count > 0,
+                ct
+            ) ?? deleted
             : deleted;
     }
 
