@@ -92,7 +92,7 @@ internal sealed record Behaviors
     /// <summary>Whether a pool whose size the host has set keeps connections for other keys.</summary>
     public bool ReserveSqlConnections { get; init; }
 
-    /// <summary>Whether transactions of functions are labelled although the host has an application name.</summary>
+    /// <summary>Whether transactions are labelled although the host has an application name.</summary>
     public bool LabelSqlTransactions { get; init; }
 
     /// <summary>Whether the context of a cancelled invocation throws like that of an ended one.</summary>

@@ -54,7 +54,7 @@ internal sealed class StagingStatements
     public static bool IsRefusal(PostgresException error) =>
         error.MessageText.Contains(Refusal, StringComparison.Ordinal);
 
-    /// <summary>Returns whether <see cref="Check"/> has run in a transaction that the function began.</summary>
+    /// <summary>Returns whether <see cref="Check"/> has run in another transaction.</summary>
     public static bool HasEnded(PostgresException error) =>
         error.MessageText.Contains(Ended, StringComparison.Ordinal);
 

@@ -161,7 +161,7 @@ internal sealed class ConnectionShares(int size, bool hasReserve, bool canOverdr
 /// <summary>The runs that share their part of the connections.</summary>
 /// <param name="App">Name of the app.</param>
 /// <param name="Name">The fairness key, or else the function. Null for the whole app.</param>
-/// <param name="Level">Runs of lower levels can hold their connections while they wait for this level.</param>
+/// <param name="Level">Runs of lower levels can hold connections while they wait for this level.</param>
 /// <param name="IsSandboxed">Whether the app is a script.</param>
 internal readonly record struct ShareKey(
     string App,

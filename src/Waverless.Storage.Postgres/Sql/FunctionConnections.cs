@@ -15,7 +15,7 @@ namespace Waverless.Storage.Postgres.Sql;
 /// </summary>
 internal sealed class FunctionConnections : IDisposable
 {
-    /// <summary>Number of connections if <c>Maximum Pool Size</c> is not set and the server has enough.</summary>
+    /// <summary>Most connections if <c>Maximum Pool Size</c> is not set.</summary>
     private const int ConnectionsMaxDefault = 40;
 
     /// <summary>The same behind a pooler, which often has only 15 or 20 connections for all hosts.</summary>

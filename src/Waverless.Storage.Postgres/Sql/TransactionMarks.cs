@@ -71,7 +71,7 @@ internal sealed partial class TransactionMarks(string? name, long cluster, uint 
             : null;
 
     /// <summary>
-    /// Sends statements with the connection's next command, as Npgsql sends <c>BEGIN</c>. Npgsql has no public
+    /// Sends statements with the next command, as Npgsql sends <c>BEGIN</c>. Npgsql has no public
     /// way to do so. Returns false if its version lacks the members, which costs a round trip.
     /// </summary>
     private static bool TryPrepend(NpgsqlConnection connection, string sql, int statements)

@@ -174,6 +174,7 @@ public sealed class StagingTests
         await using var transaction = await session.BeginAsync(Ct);
         await session.ExecuteAsync(
             Ct,
+            Statement.Of("SET LOCAL waverless.function = 'on'"),
             statements.Insert(head, new(1, commit.Encoded.ToArray()), isChecked: true),
             statements.Check(head, 0, hasSnapshot: false)
         );

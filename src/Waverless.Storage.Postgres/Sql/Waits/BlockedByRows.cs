@@ -50,7 +50,8 @@ internal sealed class BlockedByRows(ConnectionSlot slot, ServerProcess process)
             .FirstOrDefault(blocked.Contains);
 
     public override string Describe() =>
-        $"'{Waiter.Address}' waits for a lock in the database, which {Holders.MinBy(holder => holder.BlocksSince)} holds";
+        $"'{Waiter.Address}' waits for a lock in the database, which "
+        + $"{Holders.MinBy(holder => holder.BlocksSince)} holds";
 
     /// <summary>Makes <see cref="WaitMonitor"/> cancel the statement.</summary>
     public override void End(string deadlock, bool runsAgain)

@@ -20,7 +20,7 @@ internal sealed class WaitMonitor(
     BackgroundHealth health
 ) : IDisposable
 {
-    /// <summary>Usual interval. It is shorter after a deadlock, because the next waiter often has the same.</summary>
+    /// <summary>The interval is shorter after a deadlock, which the next waiter often repeats.</summary>
     private const int IntervalMs = 200;
 
     private static readonly TimeSpan LostCheckInterval = TimeSpan.FromSeconds(1);

@@ -118,7 +118,7 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
         }
     }
 
-    /// <summary>Ends the waits of runs whose rows can block the holder. Returns whether there were any.</summary>
+    /// <summary>Ends the waits of runs whose rows can block the holder. False if there are none.</summary>
     /// <param name="blocked">Invocations that wait for rows.</param>
     /// <param name="blocking">Invocations for whose rows others wait.</param>
     public bool EndWaitsOfRowHolders(List<Invocation> blocked, List<Invocation> blocking)
