@@ -85,7 +85,12 @@ internal sealed class ClusterConnection : IClusterConnection
             new ClusterSecret(time, cluster.Database?.Restore ?? 0),
             VersionOf,
             cluster.Database is null ? null : new CommandIds(bootId)
-        );
+        )
+        {
+            Transactions = cluster.Database is { Log: var log }
+                ? new(remote, client, Apps!, log, bootId)
+                : null,
+        };
         Members = new SwimMembership(
             new SwimParts
             {

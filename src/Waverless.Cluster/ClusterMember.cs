@@ -252,12 +252,14 @@ internal sealed class ClusterMember : IClusterMember
             _services.Commits,
             _connection.Engine.Inner,
             Owners,
+            Peers,
             _connection.VersionOf,
             _time,
             _services.BootId,
             _services.Ready
         );
         partitions.Serve(_requests);
+        _connection.Engine.Transactions?.Serve(_requests);
         new LockRequests(locks, partitions, _time).Serve(_requests);
         new CallRequests(
             _services.Invoker,

@@ -37,7 +37,7 @@ internal sealed class CallRouter(
             return PlaceOfExchange(function, route);
         }
 
-        // A stream from this node needs no connection, but only the owner can commit a database transaction.
+        // A stream from this node needs no connection, but a database transaction is faster on the owner.
         if (
             route.IsStreamed
             && !function.UsesTransaction
@@ -116,8 +116,8 @@ internal sealed class CallRouter(
         var apps = picker.Apps?.IsUploaded(function.Address.App) == false ? picker.Apps : null;
         if (apps is not null && caller is { } nested)
         {
-            // The hosts of a rolling update run different versions, and a function that uses SQL can
-            // commit only on the owner. The called function therefore runs in the owner's version.
+            // The hosts of a rolling update run different versions, and a function that uses SQL is
+            // faster on the owner. The called function therefore runs in the owner's version.
             caller = nested with
             {
                 App = null,

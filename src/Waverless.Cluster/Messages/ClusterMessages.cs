@@ -143,4 +143,16 @@ internal static class ClusterMessages
 
     /// <summary>Reports the sender's largest backlogs of fairness keys, and needs no reply.</summary>
     public const ushort Backlogs = 88;
+
+    /// <summary>
+    /// Commits to a partition in a database transaction of the sender. Nodes before 1.2.0 refuse this kind,
+    /// whereas they would apply a <see cref="Commit"/> without its transaction.
+    /// </summary>
+    public const ushort TransactionCommit = 104;
+
+    /// <summary>Asks the sender of a <see cref="TransactionCommit"/> to store the checked commit.</summary>
+    public const ushort TransactionWrite = 105;
+
+    /// <summary>Waits until the receiver has finished a <see cref="TransactionCommit"/>.</summary>
+    public const ushort TransactionWait = 106;
 }

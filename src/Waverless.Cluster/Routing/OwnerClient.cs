@@ -157,6 +157,9 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners owners, Time
             null,
             hasBegun,
             $"The request for {partition} to owner node {owner} failed: {reason}"
-        );
+        )
+        {
+            IsUnsupported = response.Refusal?.Code == Refusal.Types.Code.Malformed,
+        };
     }
 }

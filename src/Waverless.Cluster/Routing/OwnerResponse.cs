@@ -16,4 +16,8 @@ internal readonly record struct OwnerResponse<T>(
     bool MayHaveBegun,
     string? Reason
 )
-    where T : class;
+    where T : class
+{
+    /// <summary>Whether the owner could not read the request, as with a kind that it lacks.</summary>
+    public bool IsUnsupported { get; init; }
+}

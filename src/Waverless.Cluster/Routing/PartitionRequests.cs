@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using Google.Protobuf;
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
@@ -15,6 +16,7 @@ internal sealed class PartitionRequests(
     CommitPipeline commits,
     IStorageEngine engine,
     PartitionOwners owners,
+    PeerClient peers,
     Func<string, string?> versionOf,
     TimeProvider time,
     ulong bootId,
@@ -22,6 +24,7 @@ internal sealed class PartitionRequests(
 )
 {
     private readonly OpenSnapshots _snapshots = new(time, bootId);
+    private readonly ConcurrentDictionary<(NodeId, ulong), Task> _transactions = new();
 
     private const int ScanBytesMax = 1024 * 1024;
 
@@ -30,6 +33,16 @@ internal sealed class PartitionRequests(
         requests.OnRequest(ClusterMessages.Get, GetRequest.Parser, GetAsync);
         requests.OnRequest(ClusterMessages.Scan, ScanRequest.Parser, ScanAsync);
         requests.OnRequest(ClusterMessages.Commit, CommitRequest.Parser, CommitAsync);
+        requests.OnRequest(
+            ClusterMessages.TransactionCommit,
+            CommitRequest.Parser,
+            CommitTransactionAsync
+        );
+        requests.OnRequest(
+            ClusterMessages.TransactionWait,
+            CommitRequest.Parser,
+            WaitForTransactionAsync
+        );
         requests.OnRequest(ClusterMessages.Snapshot, SnapshotRequest.Parser, SnapshotAsync);
         requests.OnPost(ClusterMessages.SnapshotClose, CloseAsync);
         requests.OnStream(ClusterMessages.Watch, WatchAsync);
@@ -185,12 +198,59 @@ internal sealed class PartitionRequests(
                 }
 
                 commit.FollowsEvent = request.FollowsEvent;
-                return PartitionCodec.Reply(
-                    await commits.CommitForwardedAsync(partition, commit, request.IsRoot, ct)
+                var within =
+                    request.Transaction == 0
+                        ? null
+                        : new RemoteTransaction(peers, from, request.Transaction);
+                commit.Transaction = within;
+                var result = await commits.CommitForwardedAsync(
+                    partition,
+                    commit,
+                    request.IsRoot,
+                    ct
                 );
+                return PartitionCodec.Reply(within?.ResultOf(result) ?? result);
             },
             () => VersionRefusal(request),
             isRead: false
+        );
+
+    private async ValueTask<TransportReply> CommitTransactionAsync(
+        NodeId from,
+        CommitRequest request,
+        TimeSpan? timeout,
+        CancellationToken ct
+    )
+    {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _transactions[(from, request.Transaction)] = ended.Task;
+        try
+        {
+            return await CommitAsync(from, request, timeout, ct);
+        }
+        finally
+        {
+            _transactions.TryRemove((from, request.Transaction), out _);
+            ended.SetResult();
+        }
+    }
+
+    private ValueTask<TransportReply> WaitForTransactionAsync(
+        NodeId from,
+        CommitRequest request,
+        TimeSpan? timeout,
+        CancellationToken ct
+    ) =>
+        HandleAsync(
+            request.Target,
+            async _ =>
+            {
+                await _transactions.GetValueOrDefault(
+                    (from, request.Transaction),
+                    Task.CompletedTask
+                );
+                return new CommitReply();
+            }
         );
 
     private Refusal? VersionRefusal(CommitRequest request)

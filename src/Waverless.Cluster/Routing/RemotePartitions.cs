@@ -148,14 +148,15 @@ internal sealed class RemotePartitions(OwnerClient client)
         Commit commit,
         string version,
         bool isRoot,
-        CancellationToken ct
+        CancellationToken ct,
+        ulong transaction = 0
     )
     {
         // Copy the bytes, because the caller may reuse the commit object after a cancellation.
         var encoded = ByteString.CopyFrom(commit.Encoded);
         var response = await client.RequestAsync(
             p,
-            ClusterMessages.Commit,
+            transaction == 0 ? ClusterMessages.Commit : ClusterMessages.TransactionCommit,
             target => new CommitRequest
             {
                 Target = target,
@@ -163,10 +164,11 @@ internal sealed class RemotePartitions(OwnerClient client)
                 Version = version,
                 IsRoot = isRoot,
                 FollowsEvent = commit.FollowsEvent,
+                Transaction = transaction,
             },
             CommitReply.Parser,
             ct,
-            mayRepeat: commit.CommandId.IsPresent
+            mayRepeat: commit.CommandId.IsPresent && transaction == 0
         );
         if (response.Reply is { } reply)
         {
@@ -184,6 +186,15 @@ internal sealed class RemotePartitions(OwnerClient client)
         if (response.IsLocal)
         {
             return null;
+        }
+
+        if (transaction != 0 && response.IsUnsupported)
+        {
+            return CommitResult.Rejected(
+                CommitRejection.Unavailable,
+                $"Node {client.Owners.OwnerOf(p)} owns {p}, and the function's database transaction can be "
+                    + "committed only there until that node runs Waverless 1.2.0. Nothing was written."
+            );
         }
 
         return response.Failure is { } failure

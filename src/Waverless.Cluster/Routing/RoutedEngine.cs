@@ -28,6 +28,9 @@ internal sealed class RoutedEngine(
 
     public IStorageEngine Inner => inner;
 
+    /// <summary>Null unless the cluster shares a database.</summary>
+    public OpenTransactions? Transactions { get; init; }
+
     public ReadOnlyMemory<byte> TokenSecret => inner.As<ITokenSecret>()!.TokenSecret;
 
     public ValueTask<ReadOnlyMemory<byte>?> SharedTokenSecretAsync(CancellationToken ct) =>
@@ -395,12 +398,7 @@ internal sealed class RoutedEngine(
             }
             else if (commit.Transaction is not null)
             {
-                return doubt
-                    ?? CommitResult.Rejected(
-                        CommitRejection.Unavailable,
-                        $"Node {owners.OwnerOf(p)} owns {p}, and the function's database transaction can "
-                            + "be committed only there. Nothing was written; try again."
-                    );
+                result = await Transactions!.CommitAsync(p, commit, version, ct);
             }
             else
             {

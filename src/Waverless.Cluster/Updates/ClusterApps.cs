@@ -108,7 +108,7 @@ internal sealed class ClusterApps(PartitionOwners owners)
             {
                 return $"A partition of app '{displaced}' is on node {owner.Id}, which does not have "
                     + $"the app. The apps {string.Join(", ", apps)} share a shard, and no host has all "
-                    + $"of them. Functions of '{displaced}' that use SQL fail. Give each application "
+                    + $"of them. Functions of '{displaced}' run more slowly. Give each application "
                     + "its own schema.";
             }
         }

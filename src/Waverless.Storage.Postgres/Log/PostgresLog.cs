@@ -1,6 +1,7 @@
 using Npgsql;
 using Waverless.Cluster;
 using Waverless.Cluster.Placement;
+using Waverless.Cluster.Routing;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
@@ -139,8 +140,8 @@ internal sealed class PostgresLog(
         };
         return connections.Confirmed.TrackAsync(
             entry,
-            within is FunctionTransaction transaction
-                ? transaction.AppendAsync(entry, _writer)
+            within is FunctionTransaction transaction ? transaction.AppendAsync(entry, _writer)
+                : within is RemoteTransaction remote ? remote.AppendAsync(entry)
                 : _writer.AppendAsync(entry)
         );
     }
@@ -149,7 +150,10 @@ internal sealed class PostgresLog(
         LogHead head,
         StagedCommit commit,
         ISharedTransaction within
-    ) => ((FunctionTransaction)within).StageAsync(head, commit, resolver);
+    ) =>
+        within is RemoteTransaction remote
+            ? remote.StageAsync(head, commit, resolver, connections.Confirmed)
+            : ((FunctionTransaction)within).StageAsync(head, commit, resolver);
 
     public ValueTask<LogOutcome> AppendStagedAsync(
         LogHead head,

@@ -78,6 +78,12 @@ public sealed class Commit
     internal Logs.ISharedTransaction? Transaction { get; set; }
 
     /// <summary>
+    /// The function of <see cref="Transaction"/> if its call can run again on a new owner of the partition.
+    /// Otherwise null. Not encoded.
+    /// </summary>
+    internal Apps.DeployedFunction? MovableFunction { get; set; }
+
+    /// <summary>
     /// Receives the result of the commit before the commit is durable. Null if the caller waits until the
     /// commit is durable. Not encoded.
     /// </summary>
@@ -147,7 +153,7 @@ public sealed class Commit
     {
         _buffer.Clear();
         (Ownership, Transaction, Early, GuestThreads) = (null, null, null, null);
-        (Basis, OnApplied) = (null, null);
+        (Basis, OnApplied, MovableFunction) = (null, null, null);
         IsRoot = FollowsEvent = MayBlock = IsAwaited = false;
     }
 

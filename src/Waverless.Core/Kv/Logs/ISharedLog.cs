@@ -100,7 +100,7 @@ internal interface ILogReader
 /// <param name="BytesMax">Total size of the entries after which no further entry is read.</param>
 internal readonly record struct LogPortion(ulong Through, int EntriesMax, long BytesMax);
 
-/// <summary>Result of appending to the shared log.</summary>
+/// <summary>Result of appending to the shared log. The numbers are sent between nodes.</summary>
 internal enum LogOutcome
 {
     /// <summary>The entry is stored.</summary>

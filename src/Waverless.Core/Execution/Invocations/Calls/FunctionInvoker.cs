@@ -170,7 +170,7 @@ internal sealed class FunctionInvoker(
 
     /// <summary>
     /// Runs a function that may use a database transaction. If the function's partition moves during the
-    /// call, the call is retried on the new owner, because only the owner can commit.
+    /// call, the call is retried on the new owner.
     /// </summary>
     private async ValueTask<InvocationResult> RunWithRedirectsAsync(
         DeployedFunction function,

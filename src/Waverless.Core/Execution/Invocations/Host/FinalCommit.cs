@@ -2,6 +2,7 @@ using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
+using Waverless.Scheduling;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;
@@ -13,6 +14,12 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
 {
     public bool MustWaitForTurn =>
         !run.Runner.Turns.IsEmpty && run.Attempt.Rerun?.Turn is not { IsHeld: true };
+
+    /// <summary>Whether the call would run again on a new owner of its partition.</summary>
+    private bool CanMove =>
+        run is { Calls: null, Attempt.Claim: null, Function.Affinity.IsUnrestricted: true }
+        && run.Call
+            is { CanRunAgain: true, Trigger: not TriggerKind.Rpc, Request.Payload.Reader: null };
 
     public bool HasToCommit() =>
         run.Transaction is { HasWrites: true }
@@ -70,6 +77,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
             commit.GuestThreads = run.Runner.Waiter.CurrentPool;
             commit.IsAwaited = !run.Function.App.Loaded.Traits.RunsSynchronously;
             commit.Transaction = shared;
+            commit.MovableFunction = shared is not null && CanMove ? run.Function : null;
             var committed = await run.Commits.CommitAsync(
                 run.Function.Address.App,
                 run.Call.Home,

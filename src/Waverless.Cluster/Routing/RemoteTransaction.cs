@@ -1,0 +1,80 @@
+using Waverless.Cluster.Messages;
+using Waverless.Cluster.Messages.Wire;
+using Waverless.Cluster.Peers;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+
+namespace Waverless.Cluster.Routing;
+
+/// <summary>
+/// Represents, on the owner of a partition, one of the <see cref="OpenTransactions"/> of another node.
+/// </summary>
+internal sealed class RemoteTransaction(PeerClient peers, NodeId runner, ulong id)
+    : ISharedTransaction
+{
+    /// <summary>Maximum time for which a frozen node delays the other commits of the partition.</summary>
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
+
+    // Why the other node has reported no outcome. Null if it has.
+    private string? _error;
+
+    public TransactionFailure? Failure => null;
+
+    public Task WhenIdle => Task.CompletedTask;
+
+    /// <summary>False, so that even an idle partition stages the commit instead of waiting for it.</summary>
+    public bool IsChecked => false;
+
+    public bool IsIndependent { get; set; }
+
+    public Action? OnStaged { get; set; }
+
+    public ValueTask<bool> CompleteAsync(bool mayDefer = false) =>
+        throw new NotSupportedException();
+
+    public ValueTask CommitAsync() => throw new NotSupportedException();
+
+    /// <summary>Lets the other node store a commit in its transaction, and commit the transaction.</summary>
+    /// <param name="head">The partition's log.</param>
+    /// <param name="write">The staged commit or the log entry.</param>
+    /// <param name="timeToSend">Time that is added to the timeout for the size of the commit.</param>
+    /// <returns>The outcome. If it is unknown, the transaction can still commit later.</returns>
+    public async ValueTask<LogOutcome> WriteAsync(
+        LogHead head,
+        TransactionWrite write,
+        TimeSpan timeToSend
+    )
+    {
+        (write.Transaction, write.Log, write.Epoch) = (id, head.Id, head.Epoch);
+        var response = await peers.RequestAsync(
+            runner,
+            ClusterMessages.TransactionWrite,
+            write,
+            TransactionWriteReply.Parser,
+            ResponseTimeout + timeToSend,
+            CancellationToken.None
+        );
+        if (response.Reply is { Outcome: not (uint)LogOutcome.Unknown } reply)
+        {
+            return (LogOutcome)reply.Outcome;
+        }
+
+        _error =
+            response.Error?.Message ?? response.Refusal?.Message ?? "The database did not respond.";
+        return
+            response
+                is { Error.MayHaveBegun: false }
+                    or { Refusal.Code: Refusal.Types.Code.NotReady }
+            ? LogOutcome.TransactionFailed
+            : LogOutcome.Unknown;
+    }
+
+    /// <summary>Returns the result for the other node. A lost message is no error of the function.</summary>
+    public CommitResult ResultOf(in CommitResult result) =>
+        result.Rejection == CommitRejection.TransactionFailed && _error is not null
+            ? CommitResult.Rejected(
+                CommitRejection.Unavailable,
+                $"The database transaction on node {runner} was cancelled, and nothing was written. {_error}"
+            )
+            : result;
+}
