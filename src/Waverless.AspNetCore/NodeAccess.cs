@@ -24,6 +24,7 @@ namespace Waverless.AspNetCore;
 /// </summary>
 internal sealed class NodeAccess(IServiceProvider services)
 {
+    private Node? _node;
     private AppCatalog? _catalog;
     private IFunctionInvoker? _invoker;
     private DrainClock? _drain;
@@ -35,7 +36,7 @@ internal sealed class NodeAccess(IServiceProvider services)
         (_catalog ??= services.GetRequiredService<Node>().Catalog).Current;
 
     /// <summary>The node's membership in a cluster. Null if the node is not in a cluster.</summary>
-    public ClusterMember? Cluster => services.GetRequiredService<Node>().Cluster;
+    public ClusterMember? Cluster => (_node ??= services.GetRequiredService<Node>()).Cluster;
 
     /// <summary>Views of the state of all nodes.</summary>
     public NodeViews Views => services.GetRequiredService<NodeViews>();

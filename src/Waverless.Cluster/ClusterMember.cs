@@ -145,6 +145,30 @@ internal sealed class ClusterMember : IClusterMember
     /// <inheritdoc/>
     public bool MayArrive(string app) => Catalog?.MayBePending(app) == true;
 
+    /// <summary>Returns whether an uploaded app arrives when this node replaces an unreachable one.</summary>
+    public bool Inherits(string app) => Leases?.Handover.IsUploaded(app) == true && MayArrive(app);
+
+    /// <summary>Waits for an app that this node <see cref="Inherits"/>. False after a timeout.</summary>
+    public async Task<bool> WaitForAppAsync(string app, CancellationToken ct)
+    {
+        _services.Invoker.MarkRequest();
+        var began = _time.GetTimestamp();
+        while (Inherits(app) && _connection.FindDeployed(app) is null)
+        {
+            if (
+                ct.IsCancellationRequested
+                || _time.GetElapsedTime(began) > OwnerRequestLimits.TakeoverTimeout
+            )
+            {
+                return false;
+            }
+
+            await Task.Delay(OwnerRequestLimits.TakeoverRetryDelay, _time, CancellationToken.None);
+        }
+
+        return true;
+    }
+
     /// <summary>
     /// Starts to listen for other nodes, and catches up with the cluster's state.
     /// </summary>
@@ -340,6 +364,9 @@ internal sealed class ClusterMember : IClusterMember
                     Apps = _connection.Apps!,
                     AppChanged = _services.AppChanged,
                     Meter = _connection.ShardMeter,
+                    Invoker = _services.Invoker,
+                    IsIdle = () => _services.Warming.Gauge.Last.Active == 0,
+                    Behaviors = _services.Runner.Behaviors,
                     Metrics = new MoveMetrics(_services.Parts.Meters),
                     Members = Members,
                     Events = _services.Handover,

@@ -20,6 +20,9 @@ internal sealed record DataAlert(string Code, string Text)
     /// <summary>Code for a node that another process with the same id has replaced.</summary>
     public const string NodeReplaced = "node_replaced";
 
+    /// <summary>Whether the node accepts requests, because it can replace the unreachable node.</summary>
+    public bool IsStandby { get; init; }
+
     /// <summary>
     /// The problem of a node whose database was replaced with a backup while it was running.
     /// </summary>

@@ -97,6 +97,8 @@ internal static class LogId
     public const int Evicted = 3519;
     public const int PeerUnreachable = 3530;
     public const int NotAdmitted = 3532;
+    public const int StandingBy = 3534;
+    public const int HandingOver = 3535;
     public const int UploadNotLoaded = 4002;
     public const int PackageFileFailed = 4003;
     public const int JoinsNotAccepted = 4008;

@@ -30,6 +30,11 @@ internal sealed class FunctionEndpoint(
         var catalog = node.Catalog;
         if (Find(catalog, app, name) is not { } function)
         {
+            if (!catalog.Apps.ContainsKey(app) && node.Cluster?.Inherits(app) == true)
+            {
+                return InvokeInheritedAsync(context, app);
+            }
+
             if (OwnRoutes.FindOthers(own, request) is { Count: > 0 } others)
             {
                 return FunctionMethods.RejectAsync(context, others);
@@ -100,6 +105,21 @@ internal sealed class FunctionEndpoint(
                 StatusTable.NotFound,
                 DescribeMissing(node.Catalog, app, name)
             );
+    }
+
+    private async Task InvokeInheritedAsync(HttpContext context, string app)
+    {
+        if (await node.Cluster!.WaitForAppAsync(app, context.RequestAborted))
+        {
+            await InvokeAsync(context);
+            return;
+        }
+
+        await FunctionResponder.RejectAsync(
+            context,
+            StatusTable.Unavailable,
+            $"The app '{app}' has not arrived from the previous host yet. Try again later."
+        );
     }
 
     /// <summary>

@@ -130,7 +130,9 @@ internal sealed class KnownAppConstraint(NodeAccess node) : IRouteConstraint
         string routeKey,
         RouteValueDictionary values,
         RouteDirection routeDirection
-    ) => values[routeKey] is string app && node.Catalog.Apps.ContainsKey(app);
+    ) =>
+        values[routeKey] is string app
+        && (node.Catalog.Apps.ContainsKey(app) || node.Cluster?.Inherits(app) == true);
 }
 
 /// <summary>

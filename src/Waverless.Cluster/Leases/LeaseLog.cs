@@ -111,6 +111,21 @@ internal static partial class LeaseLog
         double messages
     );
 
+    [LoggerMessage(
+        3534,
+        LogLevel.Warning,
+        "The node stands by to replace the only other node. {Reason}"
+    )]
+    public static partial void StandingBy(ILogger logger, string reason);
+
+    [LoggerMessage(
+        3535,
+        LogLevel.Warning,
+        "All partitions move to the unreachable node {Node}, because that node receives requests and this "
+            + "node does not. Unless this is a deployment, repair the connection or stop one of the hosts."
+    )]
+    public static partial void HandingOver(ILogger logger, NodeAddress node);
+
     [LoggerMessage(3510, LogLevel.Warning, "The primary database server has restarted or changed.")]
     public static partial void ServerChanged(ILogger logger);
 

@@ -5,8 +5,10 @@ using Waverless.Cluster.Moves;
 using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
 using Waverless.Cluster.Updates;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Locks;
@@ -39,6 +41,13 @@ internal sealed record LeaseParts
 
     /// <summary>Null if this node does not allow shards to move by load.</summary>
     public required ShardMeter? Meter { get; init; }
+
+    public required FunctionInvoker Invoker { get; init; }
+
+    /// <summary>Returns whether no function is running.</summary>
+    public required Func<bool> IsIdle { get; init; }
+
+    public required Behaviors Behaviors { get; init; }
 
     public required MoveMetrics Metrics { get; init; }
 

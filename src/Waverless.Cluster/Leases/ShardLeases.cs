@@ -83,6 +83,8 @@ internal sealed class ShardLeases
                     + "until the database is reachable again."
             );
 
+    public IsolatedHandover Handover => _placement.Handover;
+
     /// <summary>The reason why the node has lost its place in the cluster. Null if it has not.</summary>
     public DataAlert? Eviction => Volatile.Read(ref _eviction);
 
@@ -233,7 +235,13 @@ internal sealed class ShardLeases
         // node no longer owns.
         lease.Extend(sent);
         var lost = _lost.Find(view.Nodes, sent, received);
-        if (_placement.Apply(view, node => _lost.TimeSinceRenewal(node) < SuspectTimeout))
+        if (
+            _placement.Apply(
+                view,
+                node => _lost.TimeSinceRenewal(node) < SuspectTimeout,
+                !_loader.IsDone
+            )
+        )
         {
             Wake();
         }
@@ -251,7 +259,12 @@ internal sealed class ShardLeases
             _started.TrySetResult();
         }
 
-        if (_placement.ReleasePlan is { } plan)
+        if (Handover.Successor is { } successor)
+        {
+            // Nodes without a connection must not split the shards.
+            _release.Start(view, new ShardPlan(_parts.Apps.Roster!, [successor]), int.MaxValue);
+        }
+        else if (_placement.ReleasePlan is { } plan)
         {
             _release.Start(view, plan);
         }

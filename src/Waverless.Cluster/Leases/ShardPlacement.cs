@@ -30,6 +30,8 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
 
     public NodeAdmission Admission => _admission;
 
+    public IsolatedHandover Handover { get; } = new(parts);
+
     /// <summary>Whether other nodes may give shards to this node.</summary>
     public bool IsReady => parts.IsReady && _admission.IsAdmitted;
 
@@ -69,7 +71,8 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
             FirstNodeOf,
             probes.Unreachable,
             parts.Apps.Roster?.Self.Registration.Node,
-            _balancer
+            _balancer,
+            Handover.WantsShards
         );
         return _details = details.AsSpan().SequenceEqual(_details) ? _details : details;
     }
@@ -77,8 +80,9 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
     /// <summary>Applies a new view of the registry.</summary>
     /// <param name="view">The view.</param>
     /// <param name="isLive">Returns whether a node has renewed its registration recently.</param>
-    /// <returns>Whether this node has a new <see cref="IsReady"/> or new pins to publish.</returns>
-    public bool Apply(RegistryView view, Func<NodeId, bool> isLive)
+    /// <param name="isLoading">Whether this node is loading shards.</param>
+    /// <returns>Whether this node has a new <see cref="IsReady"/> or new details to publish.</returns>
+    public bool Apply(RegistryView view, Func<NodeId, bool> isLive, bool isLoading)
     {
         var owners = view.Shards.Select(shard => shard.Node).ToHashSet();
         var before = parts.Apps.Roster;
@@ -101,19 +105,27 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
             _plan = PlanOf(roster, _ => true);
         }
 
-        var earlier = _admission;
-        _admission = NodeAdmission.Of(roster, probes);
+        var (earlier, wantedShards) = (_admission, Handover.WantsShards);
+        _admission = Handover.Step(roster, NodeAdmission.Of(roster, probes), isLoading);
         var isPending = roster.Self.Registration is { IsReady: false, IsLeaving: false };
         parts.Apps.Update(roster, _plan, isJoining: isPending && _admission.IsAdmitted);
         probes.Probe(roster);
         ReportChangedApps(view, roster);
-        if (earlier.Alert is null && _admission.Alert is { } alert)
+        if (_admission.Alert is { } alert && alert.IsStandby != earlier.Alert?.IsStandby)
         {
-            LeaseLog.NotAdmitted(parts.Logger, alert.Text);
+            if (alert.IsStandby)
+            {
+                LeaseLog.StandingBy(parts.Logger, alert.Text);
+            }
+            else
+            {
+                LeaseLog.NotAdmitted(parts.Logger, alert.Text);
+            }
         }
 
         return _balancer?.Step(roster, _plan) == true
-            || earlier.IsAdmitted != _admission.IsAdmitted;
+            || earlier.IsAdmitted != _admission.IsAdmitted
+            || wantedShards != Handover.WantsShards;
     }
 
     /// <summary>Returns the plan for a stop of this node. Null if no other node can take shards.</summary>

@@ -53,7 +53,7 @@ internal sealed class ShardRelease(LeaseParts parts)
     }
 
     /// <summary>Starts to release shards that other nodes should own, if there are any.</summary>
-    public void Start(RegistryView view, ShardPlan plan)
+    public void Start(RegistryView view, ShardPlan plan, int shardsMax = ShardsMax)
     {
         if (
             ChangesOf(view, plan, 1).Count > 0
@@ -64,7 +64,7 @@ internal sealed class ShardRelease(LeaseParts parts)
             {
                 try
                 {
-                    await ReleaseAsync(view, plan, ShardsMax);
+                    await ReleaseAsync(view, plan, shardsMax);
                     parts.Health.Clear(WorkKind.ShardMove, "other nodes");
                 }
                 catch (StorageException failure)

@@ -31,6 +31,7 @@ internal sealed class HostApps
         }
 
         (PlacementRules, Load, Pins) = (details.PlacementRules, details.Load, details.Pins);
+        WantsShards = details.WantsShards;
         Unreachable = [.. details.Unreachable.Select(id => new NodeId(id))];
         Versions = string.Join(' ', Apps.Select(app => $"{app.Key}={app.Value.Version}"));
     }
@@ -59,6 +60,9 @@ internal sealed class HostApps
     /// <summary>Running nodes to which the node has no connection.</summary>
     public HashSet<NodeId> Unreachable { get; }
 
+    /// <inheritdoc cref="IsolatedHandover.WantsShards"/>
+    public bool WantsShards { get; }
+
     /// <summary>A text that is equal for nodes with the same <see cref="Apps"/>.</summary>
     public string Versions { get; }
 
@@ -85,17 +89,20 @@ internal sealed class HostApps
     /// <param name="unreachable">Running nodes to which this node has no connection.</param>
     /// <param name="self">This node. Null until it has read the registry.</param>
     /// <param name="balancer">Null if this node does not allow moves by load.</param>
+    /// <param name="wantsShards">The value of <see cref="WantsShards"/>.</param>
     public static byte[] Encode(
         IEnumerable<DeployedApp> apps,
         Func<string, bool> isUploaded,
         Func<DeployedApp, uint> firstNodeOf,
         IEnumerable<NodeId> unreachable,
         ClusterNode? self,
-        ShardBalancer? balancer
+        ShardBalancer? balancer,
+        bool wantsShards
     ) =>
         new HostDetails
         {
             Format = 1,
+            WantsShards = wantsShards,
             PlacementRules = ShardPlan.Rules,
             Load = balancer?.Report,
             Pins = balancer?.Pins,

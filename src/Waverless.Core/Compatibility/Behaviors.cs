@@ -80,6 +80,9 @@ internal sealed record Behaviors
     /// <summary>Whether doubtful endpoints and database settings stop the host.</summary>
     public bool StrictStartup { get; init; }
 
+    /// <summary>Whether a host that cannot reach the only other host is ready to replace it.</summary>
+    public bool StandByWhenIsolated { get; init; }
+
     /// <summary>Whether conventions that can fail a probe apply to the health checks.</summary>
     public bool RestrictHealthChecks { get; init; }
 

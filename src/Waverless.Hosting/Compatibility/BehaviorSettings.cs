@@ -69,6 +69,11 @@ internal static class BehaviorSettings
                 options.Compatibility.StrictStartup,
                 isLatest
             ),
+            StandByWhenIsolated = Choose(
+                nameof(Behaviors.StandByWhenIsolated),
+                options.Compatibility.StandByWhenIsolated,
+                isLatest
+            ),
             RestrictHealthChecks = options.Compatibility.RestrictHealthChecks == true,
             SkipObjectValidation = options.Compatibility.SkipObjectValidation == true,
             LabelSqlTransactions = Choose(

@@ -50,6 +50,13 @@ public sealed class WaverlessCompatibilityOptions
     public bool? StrictStartup { get; set; }
 
     /// <summary>
+    /// Whether a host that cannot reach the only other host of its database reports that it is ready, so that
+    /// a platform without a private network can finish a deployment.
+    /// </summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? StandByWhenIsolated { get; set; }
+
+    /// <summary>
     /// Whether all conventions on <c>MapWaverless()</c> apply to the health checks, as in 1.0.0.
     /// </summary>
     /// <value>Default: false.</value>

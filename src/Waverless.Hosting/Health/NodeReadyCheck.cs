@@ -57,10 +57,10 @@ internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems a
 
     /// <summary>
     /// Maps a problem with the node's data to a health status. Waiting for other nodes counts only
-    /// as degraded, because an orchestrator might not start them until this node is ready.
+    /// as degraded, because an orchestrator might not start or stop them until this node is ready.
     /// </summary>
     private static HealthCheckResult Of(DataAlert concern) =>
-        concern.Code == DataAlert.NodesAwaited
+        concern.Code == DataAlert.NodesAwaited || concern.IsStandby
             ? HealthCheckResult.Degraded(concern.Text)
             : HealthCheckResult.Unhealthy(concern.Text);
 

@@ -15,15 +15,22 @@ public sealed class UnreachableHostTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [FullRunFact]
+    [FullRunTheory]
+    [InlineData(null, HealthStatus.Unhealthy)]
+    [InlineData("1.2", HealthStatus.Degraded)]
     [ExpectsLog(
         LogId.PeerUnreachable,
         LogId.NotAdmitted,
+        LogId.StandingBy,
+        LogId.TrapMet,
         UnhealthyCheck,
         LogId.NodeUnreachable,
         LogId.CatalogUnreachable
     )]
-    public async Task A_host_that_cannot_reach_the_owner_is_unhealthy_until_the_owner_leaves()
+    public async Task A_host_that_cannot_reach_the_owner_is_not_healthy_until_the_owner_leaves(
+        string? defaults,
+        HealthStatus expected
+    )
     {
         // The owner is registered and renews its registration, but its node never listens.
         var database = SharedServer.NewSchema();
@@ -39,7 +46,10 @@ public sealed class UnreachableHostTests
         ];
         await registry.AssignAsync(all, null, Ct);
 
-        var starting = PostgresHost.StartAsync(database);
+        var starting = PostgresHost.StartAsync(
+            database,
+            waverless => waverless.Configure(options => options.Defaults = defaults)
+        );
         while (!starting.IsCompleted)
         {
             view = await registry.RenewAsync(isReady: true, default, Ct);
@@ -49,7 +59,7 @@ public sealed class UnreachableHostTests
 
         await using var host = await starting;
         var health = await host.HealthAsync();
-        Assert.Equal(HealthStatus.Unhealthy, health.Status);
+        Assert.Equal(expected, health.Status);
         Assert.Contains(
             $"node {owner.Self.Id} (127.0.0.1:{owner.Self.Address.Port})",
             health.Description

@@ -21,12 +21,20 @@ internal sealed class FunctionInvoker(
     /// <summary>Maximum number of times that a call is redirected because its partition moved.</summary>
     private const int RedirectsMax = 3;
 
+    private bool _hasRequest;
+
     /// <summary>Counts the calls by host code. Null if they are not counted.</summary>
     public NodeActivity? Activity { get; init; }
 
     public required LossPolicy Losses { get; init; }
 
     public CatalogSnapshot Catalog => finder.Catalog;
+
+    /// <summary>Records that an HTTP request for a function with data has arrived.</summary>
+    public void MarkRequest() => Volatile.Write(ref _hasRequest, true);
+
+    /// <summary>Returns whether a request was marked since the last call of this method.</summary>
+    public bool TakeRequestMark() => Interlocked.Exchange(ref _hasRequest, false);
 
     public ValueTask<InvocationResult> InvokeAsync(
         InvocationRequest request,
@@ -121,6 +129,11 @@ internal sealed class FunctionInvoker(
         CancellationToken ct
     )
     {
+        if (!_hasRequest && request.Trigger == TriggerKind.Http && !function.IsStateless)
+        {
+            MarkRequest();
+        }
+
         if (
             function.App.LayoutGate.IsChanging
             && (!function.IsStateless || request.IdempotencyKey is not null)

@@ -53,6 +53,9 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
     /// <summary>Timeout for connecting to a node that does not respond.</summary>
     public TimeSpan HandshakeTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
+    /// <summary>Nodes from and to which no connection can be opened.</summary>
+    public HashSet<NodeId> Isolated { get; } = [];
+
     /// <summary>Number of lost messages.</summary>
     public long Lost { get; private set; }
 

@@ -445,6 +445,8 @@ internal sealed class MemoryTransport(
         error =
             peer is null || (peer.IsClosed && !peer._isSilent)
                 ? Error(to, TransportErrorCode.Unreachable, "is not listening")
+            : network.Isolated.Contains(to.Id) || network.Isolated.Contains(Local.Id)
+                ? Error(to, TransportErrorCode.Unreachable, "is in another network")
             : peer.Local.Id != to.Id
                 ? Error(to, TransportErrorCode.NotTrusted, $"is node {peer.Local.Id}")
             : null;
