@@ -84,6 +84,7 @@ internal sealed class ClusterConnection : IClusterConnection
             gate,
             new ClusterSecret(time, cluster.Database?.Restore ?? 0),
             VersionOf,
+            catalog,
             cluster.Database is null ? null : new CommandIds(bootId)
         )
         {

@@ -334,6 +334,8 @@ internal sealed class ClusterMember : IClusterMember
             _time,
             logger
         );
+        var generations = new ClusterGenerations(store, _services, _connection);
+        _services.Handover.Opening += generations.Check;
         return new ClusterCatalog(
             store,
             depot,
@@ -345,7 +347,10 @@ internal sealed class ClusterMember : IClusterMember
             logger
         )
         {
-            Removals = new ClusterRemovals(store, depot, _services, PresentNodes),
+            Removals = new ClusterRemovals(store, depot, _services, PresentNodes)
+            {
+                Generations = generations,
+            },
         };
     }
 

@@ -36,6 +36,7 @@ internal static class NodeFactory
     public static Node Create(IServiceProvider services)
     {
         var options = services.GetRequiredService<IOptions<WaverlessOptions>>().Value;
+        CheckDatabaseSettings(services, options);
         var cluster = CreateCluster(services);
         NodeMetrics.Observe(services.GetRequiredService<IMeterFactory>());
         var engine = services.GetRequiredService<IStorageEngine>();
@@ -80,6 +81,9 @@ internal static class NodeFactory
                 Health = health,
                 Layouts = CreateLayouts(services, options),
                 History = CreateHistory(services, options),
+                SharedHistory = cluster?.Database?.Failures is { } failures
+                    ? new(failures, options.HistoryBytesMax, options.HistoryRetention)
+                    : null,
                 Usage = new ProcessUsage(time).Read,
                 ProcessLoad = new ProcessMeter(time).Read,
                 OpenOnDemand = () =>
@@ -130,7 +134,7 @@ internal static class NodeFactory
                         Processors = Math.Max(2, Environment.ProcessorCount),
                         Store = options.DataFolder is null
                             ? null
-                            : new UsageFile(services.GetRequiredService<NodeFolders>().OnDisk),
+                            : services.GetRequiredService<NodeFolders>().Usage,
                     },
                 },
             }
@@ -143,6 +147,28 @@ internal static class NodeFactory
                 ?? services.GetRequiredService<TimeProvider>(),
             services.GetRequiredService<NodeLoggers>().CreateLogger("Waverless.Events")
         );
+
+    private static void CheckDatabaseSettings(IServiceProvider services, WaverlessOptions options)
+    {
+        if (
+            options.PostgresSetting is not { } setting
+            || services.GetService<ISharedDatabase>() is not null
+        )
+        {
+            return;
+        }
+
+        const string Advice =
+            "Call UsePostgres() of the package Waverless.Storage.Postgres, or remove the setting";
+        var trap = $"'{setting}' is set, but this host does not keep its data in PostgreSQL.";
+        var behaviors = services.GetRequiredService<Behaviors>();
+        if (behaviors.StrictStartup)
+        {
+            throw new ClusterSetupException($"{trap} {Advice}.");
+        }
+
+        behaviors.Traps.Report(nameof(Behaviors.StrictStartup), trap, Advice);
+    }
 
     /// <summary>Returns the settings and services of the cluster. Null for a single node.</summary>
     private static ClusterParts? CreateCluster(IServiceProvider services) =>

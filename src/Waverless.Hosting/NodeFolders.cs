@@ -52,6 +52,7 @@ internal sealed class NodeFolders : IDisposable
             IsTemporary = _isTemporary,
         };
         Removals = _isTemporary ? new(null) : RemovalsOf(_root);
+        Usage = new UsageFile(OnDisk, isShared: isDisposable);
     }
 
     /// <summary>
@@ -95,6 +96,8 @@ internal sealed class NodeFolders : IDisposable
 
     public AppFiles Files { get; }
 
+    public UsageFile Usage { get; }
+
     public RemovalFiles Removals { get; }
 
     /// <summary>
@@ -106,6 +109,10 @@ internal sealed class NodeFolders : IDisposable
     public static string StoreOf(string dataFolder) => Path.Combine(dataFolder, "store");
 
     private static string UploadsOf(string root) => Path.Combine(root, "packages");
+
+    /// <summary>Returns the uploaded packages in the data folder of a stopped node.</summary>
+    public static PackageFolder PackagesOf(string dataFolder) =>
+        new(UploadsOf(dataFolder), NullLogger.Instance, new(), TimeProvider.System);
 
     /// <summary>Returns the removals in a data folder. No app name begins with an underscore.</summary>
     public static RemovalFiles RemovalsOf(string dataFolder) =>
@@ -177,6 +184,7 @@ internal sealed class NodeFolders : IDisposable
     {
         try
         {
+            Usage.Dispose();
             _claim?.Dispose();
             if (_isTemporary && Directory.Exists(_root))
             {

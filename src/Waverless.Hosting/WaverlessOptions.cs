@@ -332,6 +332,9 @@ public sealed class WaverlessOptions
     /// </summary>
     internal IReadOnlyList<(string Found, string Meant)> Misspelled { get; private set; } = [];
 
+    /// <summary>Name of a setting that only <c>UsePostgres</c> reads. Null if none has a value.</summary>
+    internal string? PostgresSetting { get; set; }
+
     internal bool HasNestedDefaults { get; private set; }
 
     /// <summary>Names of the compatibility options in the configuration.</summary>
@@ -341,6 +344,12 @@ public sealed class WaverlessOptions
     internal void Read(IConfiguration section)
     {
         Misspelled = [.. MisspelledSettings.Find(section)];
+        PostgresSetting ??= section
+            .GetSection("Postgres")
+            .AsEnumerable()
+            .Where(one => !string.IsNullOrWhiteSpace(one.Value))
+            .Select(one => one.Key)
+            .Min(StringComparer.Ordinal);
         CompatibilityKeys.UnionWith(
             section.GetSection(nameof(Compatibility)).GetChildren().Select(one => one.Key)
         );

@@ -148,6 +148,7 @@ internal sealed class PostgresCluster(
                 Registry = registry,
                 Log = new PostgresLog(connections, resolver, own.Self.Id, tables.Format),
                 Lease = new NodeLease(static () => SuspendAwareClock.Now),
+                Failures = new PostgresFailures(connections),
                 Restore = tables.Restore,
                 BalancesLoad = options.BalanceLoad,
             },

@@ -108,7 +108,7 @@ public static class WaverlessPostgresExtensions
         ));
 
         services.TryAddScoped<ITransactionScope>(provider => new FunctionDatabase(
-            (PostgresCluster)provider.GetRequiredService<ISharedDatabase>()
+            (PostgresCluster?)provider.GetService<ISharedDatabase>()
         ));
         services.TryAddScoped<NpgsqlTransaction>(provider =>
             ((FunctionDatabase)provider.GetRequiredService<ITransactionScope>()).Begin()

@@ -70,7 +70,7 @@ public static class WaverlessTestingExtensions
     /// <summary>Removes the settings that connect the node to a cluster or a data folder.</summary>
     private static void MakeStandalone(WaverlessOptions options)
     {
-        options.DataFolder = null;
+        (options.DataFolder, options.PostgresSetting) = (null, null);
         (options.ClusterFile, options.NodeId) = (null, null);
         (options.Nodes, options.Join, options.JoinPort) = (null, null, null);
         options.DrainTimeout = DrainTimeout;

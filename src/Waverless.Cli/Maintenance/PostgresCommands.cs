@@ -36,10 +36,7 @@ internal static class PostgresCommands
                     run.Output,
                     () => WaverlessPostgres.AttachAsync(folder, run.Get(database), ct)
                 );
-                run.Output.Note(
-                    "Start the hosts with UsePostgres. Apps that were uploaded to the node must be "
-                        + "deployed again."
-                );
+                run.Output.Note("Start the hosts with UsePostgres.");
             }
         );
     }
@@ -64,10 +61,7 @@ internal static class PostgresCommands
                     run.Output,
                     () => WaverlessPostgres.DetachAsync(run.Get(database), folder, ct)
                 );
-                run.Output.Note(
-                    "Start one host with this DataFolder and without UsePostgres. Apps that were "
-                        + "uploaded to the cluster must be deployed again."
-                );
+                run.Output.Note("Start one host with this DataFolder and without UsePostgres.");
             }
         );
     }

@@ -138,6 +138,11 @@ internal sealed class CallRequests(
     private static bool TryEnter(CallRequest wire, DeployedApp? app, out DeployedApp? held)
     {
         held = null;
+        if (app is not null && AppGeneration.IsOther(wire.Generation, app.CurrentGeneration))
+        {
+            return false;
+        }
+
         if (wire.Version.Length == 0)
         {
             return true;

@@ -162,6 +162,7 @@ internal sealed class CallRouter(
             var outcome = request.Exchange is null
                 ? await remote.CallAsync(
                     node,
+                    function.App.CurrentGeneration,
                     caller,
                     request,
                     left,

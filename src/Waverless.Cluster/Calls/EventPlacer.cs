@@ -85,6 +85,7 @@ internal sealed class EventPlacer(
     {
         var lost = new HashSet<NodeId>();
         var request = EventCodec.Encode(home, storedName, pending);
+        request.Generation = function.App.CurrentGeneration;
         while (place.Node is { } node)
         {
             pending.MayHaveDuplicate = true;

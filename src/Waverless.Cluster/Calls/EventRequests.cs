@@ -326,7 +326,10 @@ internal sealed class EventRequests(
     {
         while (catalog.Current.TryFind(wire.App, wire.Function, out var function))
         {
-            if (runner.Stopping.IsCancellationRequested)
+            if (
+                runner.Stopping.IsCancellationRequested
+                || AppGeneration.IsOther(wire.Generation, function.App.CurrentGeneration)
+            )
             {
                 return null;
             }

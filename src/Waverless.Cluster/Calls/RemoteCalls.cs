@@ -24,6 +24,7 @@ internal sealed class RemoteCalls(
 
     /// <summary>Calls a function on a node, without retries.</summary>
     /// <param name="node">The node to call.</param>
+    /// <param name="generation">The <see cref="Waverless.Apps.AppGeneration"/> of the called app.</param>
     /// <param name="caller">The calling function. Null for a root call.</param>
     /// <param name="request">The call.</param>
     /// <param name="left">
@@ -34,6 +35,7 @@ internal sealed class RemoteCalls(
     /// <param name="ct">Cancelled when the caller disconnects.</param>
     public async ValueTask<CallOutcome> CallAsync(
         NodeId node,
+        long generation,
         Caller? caller,
         InvocationRequest request,
         TimeSpan? left,
@@ -43,6 +45,7 @@ internal sealed class RemoteCalls(
     )
     {
         var wire = CallCodec.Encode(request, caller, TraceRef.From(trace));
+        wire.Generation = generation;
         var chain = caller?.Invocation?.CallChain(bootId) ?? caller?.RemoteChain ?? [];
         wire.Callers.AddRange(chain.Select(LockWaitCodec.Encode));
         if (

@@ -121,14 +121,27 @@ internal sealed class CatalogStore(IKvStore store)
     {
         var began = Text(now.ToUnixTimeMilliseconds());
         var marker = await SetAsync(CatalogKeys.UploadOf(hash), began, ct);
+        foreach (var (key, value) in EntriesOf(hash, packed))
+        {
+            await SetAsync(key, value, ct);
+        }
+
+        return new Upload(hash, marker.Number);
+    }
+
+    /// <summary>Returns the keys and values that store a package, in the order of writing.</summary>
+    public static IEnumerable<(string Key, ReadOnlyMemory<byte> Value)> EntriesOf(
+        string hash,
+        byte[] packed
+    )
+    {
         for (var at = 0; at < packed.Length; at += PieceBytes)
         {
             var piece = packed.AsMemory(at, Math.Min(PieceBytes, packed.Length - at));
-            await SetAsync(CatalogKeys.PieceOf(hash, at / PieceBytes), piece, ct);
+            yield return (CatalogKeys.PieceOf(hash, at / PieceBytes), piece);
         }
 
-        await SetAsync(CatalogKeys.PackageOf(hash), Text(packed.Length), ct);
-        return new Upload(hash, marker.Number);
+        yield return (CatalogKeys.PackageOf(hash), Text(packed.Length));
     }
 
     /// <summary>
@@ -178,10 +191,18 @@ internal sealed class CatalogStore(IKvStore store)
 
     /// <summary>Returns the bytes of a package, or null if it is deleted or too large.</summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
-    public async Task<byte[]?> FetchAsync(string hash, int bytesMax, CancellationToken ct)
+    public Task<byte[]?> FetchAsync(string hash, int bytesMax, CancellationToken ct) =>
+        FetchAsync(hash, bytesMax, (key, into) => store.GetAsync(key, into, ct));
+
+    /// <summary>Reads a package with a function that reads the keys of the metadata.</summary>
+    public static async Task<byte[]?> FetchAsync(
+        string hash,
+        int bytesMax,
+        Func<KvKey, IBufferWriter<byte>, ValueTask<KvRead>> get
+    )
     {
         var into = new ArrayBufferWriter<byte>();
-        await store.GetAsync(CatalogKeys.PackageOf(hash), into, ct);
+        await get(CatalogKeys.PackageOf(hash), into);
         if (
             !int.TryParse(into.WrittenSpan, CultureInfo.InvariantCulture, out var length)
             || length > bytesMax
@@ -193,7 +214,7 @@ internal sealed class CatalogStore(IKvStore store)
         var bytes = new ArrayBufferWriter<byte>(Math.Max(1, length));
         for (var piece = 0; bytes.WrittenCount < length; piece++)
         {
-            var read = await store.GetAsync(CatalogKeys.PieceOf(hash, piece), bytes, ct);
+            var read = await get(CatalogKeys.PieceOf(hash, piece), bytes);
             if (!read.Found)
             {
                 return null;

@@ -29,6 +29,8 @@ internal sealed class ClusterRemovals(
     // Apps whose files could not be deleted. Only the catalog's loop uses the set.
     private readonly HashSet<string> _failed = new(StringComparer.Ordinal);
 
+    public required ClusterGenerations Generations { get; init; }
+
     private AppRemover Remover => node.Remover;
 
     private uint Self => node.Parts.Settings.NodeId;
@@ -152,6 +154,7 @@ internal sealed class ClusterRemovals(
     public void Follow(AppRecord record)
     {
         var app = record.App;
+        Generations.Apply(record);
         Remover.SetDraining(
             app,
             record.CurrentRemoval?.Step == RemovalStep.Drain && !depot.IsBuiltIn(app)
@@ -167,10 +170,14 @@ internal sealed class ClusterRemovals(
         }
     }
 
-    /// <summary>Ends the removals whose records the cluster's metadata has lost.</summary>
+    /// <summary>Ends the removals and generations whose records the cluster's metadata has lost.</summary>
     public void EndLost(IEnumerable<AppRecord> records)
     {
-        foreach (var app in _pending.Keys.Except(records.Select(record => record.App)))
+        foreach (
+            var app in _pending
+                .Keys.Union(node.Catalog.Removals.Keys)
+                .Except(records.Select(record => record.App))
+        )
         {
             Follow(new AppRecord { App = app });
         }
@@ -224,8 +231,17 @@ internal sealed class ClusterRemovals(
     {
         var isErasing = step.Step >= RemovalStep.Erase;
         List<uint>? own = isErasing ? null : [Self];
+
+        // The second pass deletes the failures that were being stored during the first.
+        var failures = isErasing ? node.Parts.SharedHistory?.Store : null;
         while (await FindAsync(app, step) is var (record, number))
         {
+            if (failures is not null)
+            {
+                await failures.DeleteAsync(app, AppGeneration.After(record.DeletedMicros));
+                failures = null;
+            }
+
             var finished = record.Removal.Finished;
             var all = isErasing
                 ? Enumerable.Range(0, PartitionId.CountMax).Select(partition => (uint)partition)
@@ -235,7 +251,8 @@ internal sealed class ClusterRemovals(
                 await Remover.EraseAsync(
                     app,
                     open.Select(partition => (int)partition),
-                    ConfirmAsync
+                    ConfirmAsync,
+                    Math.Max(1, step.Partitions)
                 )
             ).ConvertAll(partition => (uint)partition);
             if (step.Step == RemovalStep.Drain && depot.IsBuiltIn(app))
@@ -301,6 +318,9 @@ internal sealed class ClusterRemovals(
         {
             await store.DeleteVersionsAsync(record, number, default);
             record.Versions.Clear();
+            removal.Partitions = removal.DeletesData
+                ? await Remover.CountPartitionsAsync(record.App)
+                : 0;
         }
 
         removal.Finished.Clear();

@@ -1,3 +1,4 @@
+using Waverless.History;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 
@@ -14,6 +15,9 @@ internal sealed class ClusterDatabase
     public required ISharedLog Log { get; init; }
 
     public required NodeLease Lease { get; init; }
+
+    /// <summary>Stores the history of failures. Null if the database keeps none.</summary>
+    public IFailureStore? Failures { get; init; }
 
     /// <summary>Identifies the last restore of the database from a backup. 0 if there was none.</summary>
     public long Restore { get; init; }

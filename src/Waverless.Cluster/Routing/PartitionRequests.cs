@@ -58,7 +58,10 @@ internal sealed class PartitionRequests(
             request.Target,
             async partition =>
             {
-                var how = new ReadOptions(request.AtLeast);
+                var how = new ReadOptions(request.AtLeast)
+                {
+                    Generation = request.Target.Generation,
+                };
                 var snapshot = await engine.SnapshotAsync(partition, how, ct);
                 return new SnapshotReply
                 {
@@ -95,7 +98,10 @@ internal sealed class PartitionRequests(
             async partition =>
             {
                 var into = new ArrayBufferWriter<byte>();
-                var how = new ReadOptions(request.AtLeast, (KeyArea)request.Area);
+                var how = new ReadOptions(request.AtLeast, (KeyArea)request.Area)
+                {
+                    Generation = request.Target.Generation,
+                };
                 var key = new KvKey(request.Key.Memory);
                 var read =
                     request.Snapshot == 0
@@ -132,7 +138,10 @@ internal sealed class PartitionRequests(
                 {
                     Reverse = request.Reverse,
                 };
-                var how = new ReadOptions(request.AtLeast, (KeyArea)request.Area);
+                var how = new ReadOptions(request.AtLeast, (KeyArea)request.Area)
+                {
+                    Generation = request.Target.Generation,
+                };
                 return ToReply(
                     request.Snapshot == 0
                         ? await engine.ScanAsync(partition, range, how, ct)
@@ -198,6 +207,7 @@ internal sealed class PartitionRequests(
                 }
 
                 commit.FollowsEvent = request.FollowsEvent;
+                commit.WriterGeneration = request.Target.Generation;
                 var within =
                     request.Transaction == 0
                         ? null

@@ -29,7 +29,7 @@ internal sealed class RemotePartitions(OwnerClient client)
             ClusterMessages.Get,
             target => new GetRequest
             {
-                Target = target,
+                Target = Stamp(target, how.Generation),
                 Key = bytes,
                 Area = (uint)how.Area,
                 AtLeast = how.AtLeast,
@@ -68,7 +68,7 @@ internal sealed class RemotePartitions(OwnerClient client)
             ClusterMessages.Scan,
             target => new ScanRequest
             {
-                Target = target,
+                Target = Stamp(target, how.Generation),
                 From = UnsafeByteOperations.UnsafeWrap(range.From.Utf8),
                 To = UnsafeByteOperations.UnsafeWrap(range.To.Utf8),
                 Limit = range.Limit,
@@ -111,7 +111,11 @@ internal sealed class RemotePartitions(OwnerClient client)
         var response = await client.RequestAsync(
             p,
             ClusterMessages.Snapshot,
-            target => new SnapshotRequest { Target = target, AtLeast = how.AtLeast },
+            target => new SnapshotRequest
+            {
+                Target = Stamp(target, how.Generation),
+                AtLeast = how.AtLeast,
+            },
             SnapshotReply.Parser,
             ct,
             mayRepeat: true
@@ -159,7 +163,7 @@ internal sealed class RemotePartitions(OwnerClient client)
             transaction == 0 ? ClusterMessages.Commit : ClusterMessages.TransactionCommit,
             target => new CommitRequest
             {
-                Target = target,
+                Target = Stamp(target, commit.Generation),
                 Commit = encoded,
                 Version = version,
                 IsRoot = isRoot,
@@ -303,6 +307,12 @@ internal sealed class RemotePartitions(OwnerClient client)
                 }
             }
         }
+    }
+
+    private static Target Stamp(Target target, long generation)
+    {
+        target.Generation = generation;
+        return target;
     }
 
     private static CommitResult Unknown(string? reason) =>

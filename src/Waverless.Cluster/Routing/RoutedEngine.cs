@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
+using Waverless.Apps;
 using Waverless.Cluster.Placement;
 using Waverless.Events;
 using Waverless.Kv;
@@ -18,6 +19,7 @@ internal sealed class RoutedEngine(
     RoutingGate gate,
     ClusterSecret secret,
     Func<string, string?> versionOf,
+    AppCatalog catalog,
     CommandIds? ids = null
 ) : IStorageEngine, ITokenSecret, ISharedTokenSecret, IDeferredWork, IEarlyEvents, IPartitionIndex
 {
@@ -80,6 +82,7 @@ internal sealed class RoutedEngine(
         CancellationToken ct
     )
     {
+        how = Stamp(p, how);
         var changes = owners.Changes;
         if (!owners.IsServed(p))
         {
@@ -98,10 +101,14 @@ internal sealed class RoutedEngine(
         ReadOptions how,
         CancellationToken ct
     ) =>
-        owners.IsServed(p) ? ScanLocalAsync(p, range, how, ct) : ScanRemoteAsync(p, range, how, ct);
+        owners.IsServed(p)
+            ? ScanLocalAsync(p, range, Stamp(p, how), ct)
+            : ScanRemoteAsync(p, range, Stamp(p, how), ct);
 
     public ValueTask<CommitResult> CommitAsync(PartitionId p, Commit commit, CancellationToken ct)
     {
+        commit.Generation = GenerationOf(p, commit.WriterGeneration);
+
         // A commit in a database transaction is never repeated, and could not be staged with an id.
         if (ids is not null && !commit.CommandId.IsPresent && commit.Transaction is null)
         {
@@ -159,7 +166,10 @@ internal sealed class RoutedEngine(
         PartitionId p,
         ReadOptions how,
         CancellationToken ct
-    ) => owners.IsServed(p) ? inner.SnapshotAsync(p, how, ct) : SnapshotRemoteAsync(p, how, ct);
+    ) =>
+        owners.IsServed(p)
+            ? inner.SnapshotAsync(p, Stamp(p, how), ct)
+            : SnapshotRemoteAsync(p, Stamp(p, how), ct);
 
     public ValueTask<IReadOnlyList<ExpiringKey>> ReadExpiringAsync(
         PartitionId p,
@@ -196,6 +206,18 @@ internal sealed class RoutedEngine(
     }
 
     public ValueTask DisposeAsync() => inner.DisposeAsync();
+
+    private ReadOptions Stamp(PartitionId p, ReadOptions how) =>
+        how with
+        {
+            Generation = GenerationOf(p, how.Generation),
+        };
+
+    // The node's own work on an app that it has not loaded, such as key expiry, is valid in any generation.
+    private long GenerationOf(PartitionId p, long given) =>
+        given != AppGeneration.None ? given
+        : p.Epoch != 0 || catalog.Current.Apps.ContainsKey(p.App) ? catalog.GenerationOf(p.App)
+        : AppGeneration.None;
 
     private void ThrowIfRemote(PartitionId p, string what)
     {

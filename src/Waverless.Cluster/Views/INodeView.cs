@@ -28,6 +28,12 @@ internal interface IMergedView : INodeView
     /// <summary>Whether the merged result describes the nodes that are down in its own way.</summary>
     bool ReportsDownNodes => false;
 
+    /// <summary>
+    /// Reports from the cluster's database, which also covers former nodes. Only the requested node reads
+    /// this view, with the argument <c>node</c>. Null if there is none.
+    /// </summary>
+    INodeView? Shared => null;
+
     /// <summary>Merges the results of at least one node.</summary>
     /// <param name="reports">The result of each node, sorted by node.</param>
     /// <param name="query">The query. Its <c>limit</c> applies to the merged result.</param>

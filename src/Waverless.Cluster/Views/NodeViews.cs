@@ -30,6 +30,12 @@ internal sealed class NodeViews
         _self = cluster?.Self ?? new NodeId(1);
     }
 
+    /// <summary>Parses the argument <c>node</c>. Returns null unless it is the id of a node.</summary>
+    public static uint? IdOf(string? wanted) =>
+        uint.TryParse(wanted, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+            ? id
+            : null;
+
     /// <summary>Returns whether there is a public view with this name.</summary>
     public bool Has(string name) => _views.TryGetValue(name, out var view) && view.IsPublic;
 
@@ -48,7 +54,8 @@ internal sealed class NodeViews
         }
 
         var wanted = query[NodeArgument];
-        if (NodesOf(wanted) is not { } nodes)
+        var canBeFormer = view is IMergedView { Shared: not null } && IdOf(wanted) is not null;
+        if ((NodesOf(wanted) ?? (canBeFormer ? [] : null)) is not { } nodes)
         {
             return Unknown(wanted);
         }
@@ -150,7 +157,7 @@ internal sealed class NodeViews
         }
 
         return
-            uint.TryParse(wanted, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+            IdOf(wanted) is { } id
             && (
                 id == _self.Value
                 || _cluster?.Members.Current.Members.Any(member => member.Id.Value == id) == true
@@ -200,6 +207,22 @@ internal sealed class NodeViews
         );
     }
 
+    private static async Task<ViewResponse> ReadSharedAsync(
+        INodeView view,
+        ViewQuery query,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            return await view.ReadAsync(query, ct);
+        }
+        catch (StorageException failure)
+        {
+            return ViewResponse.Error(ViewResponse.NodeUnresponsive, failure.Message);
+        }
+    }
+
     private async ValueTask<ViewResponse> ReadAllAsync(
         IMergedView view,
         NodeId[] nodes,
@@ -208,6 +231,12 @@ internal sealed class NodeViews
     )
     {
         var reading = nodes.Select(node => ReadOneAsync(view, node, query, ct).AsTask()).ToList();
+        if (view.Shared is { } shared)
+        {
+            nodes = [.. nodes, _self];
+            reading.Add(ReadSharedAsync(shared, query, ct));
+        }
+
         var responses = new List<ViewResponse>(nodes.Length);
         foreach (var response in reading)
         {
@@ -229,7 +258,10 @@ internal sealed class NodeViews
         var told = nodes.Zip(responses).Where(pair => pair.Second.Code is null).ToList();
         if (told.Count == 0)
         {
-            return responses.First(response => response.Code is not null);
+            // An entry is not known to be missing while the database is unreachable.
+            return view.Shared is not null && responses[^1].Code == ViewResponse.NodeUnresponsive
+                ? responses[^1]
+                : responses[0];
         }
 
         var silent = nodes

@@ -19,6 +19,9 @@ internal sealed class HistoryRecorder(
 {
     private readonly long _boot = time.GetUtcNow().ToUnixTimeMilliseconds();
 
+    /// <inheritdoc cref="InvocationHistory.Shared"/>
+    public SharedHistory? Shared { get; init; }
+
     /// <summary>Returns the history id of an invocation on this node.</summary>
     public HistoryId IdOf(Invocation call) => IdOf(call.Id);
 
@@ -62,7 +65,13 @@ internal sealed class HistoryRecorder(
             return;
         }
 
-        queue.Add(HistoryCodec.Encode(EntryOf(end, failure)));
+        var entry = EntryOf(end, failure);
+        var record = HistoryCodec.Encode(entry);
+        queue.Add(record);
+        if (entry.Outcome is not (InvocationStatus.Completed or InvocationStatus.Throttled))
+        {
+            Shared?.Add(new(function.Address.App, function.App.CurrentGeneration, record));
+        }
     }
 
     private HistoryEntry EntryOf(in InvocationEnd end, InvocationResult? failure)

@@ -5,12 +5,25 @@ using Waverless.Kv;
 
 namespace Waverless.History;
 
+/// <summary>Finds the entries of a history.</summary>
+internal interface IHistoryReader
+{
+    /// <summary>Returns a page of entries, newest first.</summary>
+    ValueTask<HistoryPage> ListAsync(HistoryFilter filter);
+
+    /// <summary>Returns the entry with the given id, or null if it is not stored.</summary>
+    ValueTask<HistoryEntry?> FindAsync(HistoryId id);
+}
+
 /// <summary>
 /// Reads the history of the invocations that have ended on this node. Thread-safe. Reads run on the
 /// caller's thread and do not block invocations.
 /// </summary>
-internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
+internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue) : IHistoryReader
 {
+    /// <summary>The failures of all nodes. Null unless the cluster has a database.</summary>
+    public SharedHistory? Shared { get; init; }
+
     /// <summary>Hides the invocations of apps whose data was deleted. Null to hide none.</summary>
     public IReadOnlyDictionary<string, AppRemoval>? Removals { get; init; }
 
@@ -63,7 +76,7 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
     private void Read(IHistorySearch search) =>
         store.Read(Removals is { Count: > 0 } ? new WithoutDeleted(search, Removals) : search);
 
-    private sealed class WithoutDeleted(
+    internal sealed class WithoutDeleted(
         IHistorySearch inner,
         IReadOnlyDictionary<string, AppRemoval> removals
     ) : IHistorySearch

@@ -62,10 +62,10 @@ internal sealed class AppRemover(
             var records = await store.ScanAsync(
                 partition.Number,
                 KeyArea.System,
-                KvRange.Prefix(default, 2)
+                KvRange.Prefix(default, 3)
             );
             if (
-                records.Entries.Any(entry => !entry.Key.Span.SequenceEqual(PartitionFence.Key))
+                !records.Entries.All(PartitionEraser.IsKept)
                 || await store.HasAsync(partition.Number, KeyArea.Data, default)
                 // Only the owner can read events.
                 || (node.IsLocal(partition) && await HasEventsAsync(partition))
@@ -77,6 +77,11 @@ internal sealed class AppRemover(
 
         return false;
     }
+
+    /// <summary>Returns the number of partitions in the stored layout of an app.</summary>
+    /// <exception cref="StorageException">Partition 0 is unavailable.</exception>
+    public async Task<int> CountPartitionsAsync(string app) =>
+        (await new LayoutStore(app, Engine, Tasks, node.Stopping).ReadPlanAsync())?.Involved ?? 1;
 
     /// <summary>Rejects the new calls of an app and holds its events, or undoes this.</summary>
     public void SetDraining(string app, bool isDraining)
@@ -176,12 +181,14 @@ internal sealed class AppRemover(
     /// <param name="app">Name of the app.</param>
     /// <param name="numbers">Numbers of the partitions.</param>
     /// <param name="confirm">See <see cref="PartitionEraser"/>.</param>
+    /// <param name="used">Number of partitions that get the next generation even if they are empty.</param>
     /// <returns>The numbers of the partitions that are empty, including their outboxes.</returns>
     /// <exception cref="StorageException">A partition is unavailable.</exception>
     public async Task<List<int>> EraseAsync(
         string app,
         IEnumerable<int> numbers,
-        Func<Task> confirm
+        Func<Task> confirm,
+        int used = 0
     )
     {
         var store = new LayoutStore(app, Engine, Tasks, node.Stopping);
@@ -197,6 +204,7 @@ internal sealed class AppRemover(
 
         var stored = node
             .LocalEngine.Partitions.Where(partition => partition.App == app)
+            .Concat(PartitionsOf(app).Take(used))
             .ToHashSet();
         // A partition that has moved away in the meantime is missing without being empty.
         served.RemoveAll(number => !IsServed(number));
@@ -208,7 +216,12 @@ internal sealed class AppRemover(
                 node.LocalEngine.As<IRepartitionable>() is not null,
                 confirm,
                 events.Jobs
-            );
+            )
+            {
+                Generation = node.Connection is null
+                    ? AppGeneration.None
+                    : node.Catalog.GenerationOf(app),
+            };
             await eraser.EraseAsync();
             if (eraser.ForeignEvents > 0)
             {
@@ -256,7 +269,8 @@ internal sealed class AppRemover(
         }
     }
 
-    private void Wake(string app)
+    /// <summary>Starts the events and timers that the gate of an app no longer holds.</summary>
+    public void Wake(string app)
     {
         WakeLanes(app);
         foreach (var partition in PartitionsOf(app).Intersect(Engine.Partitions))

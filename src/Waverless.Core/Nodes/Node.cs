@@ -235,6 +235,7 @@ internal sealed class Node : IAsyncDisposable
         );
         await Clock.OpenAsync(ct);
         _node.Parts.History?.Open();
+        History?.Shared?.Start();
         _events.Parts.Metrics.ObserveDeferred(_node.Parts.Engine);
         await Triggers.RecoverAsync(ct);
         if (Triggers.ArePaused)
@@ -357,6 +358,7 @@ internal sealed class Node : IAsyncDisposable
         if (History is { } history)
         {
             await history.FlushAsync();
+            await (history.Shared?.StopAsync() ?? Task.CompletedTask);
             _node.Parts.History?.Dispose();
         }
 

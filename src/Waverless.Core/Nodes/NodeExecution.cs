@@ -89,22 +89,26 @@ internal sealed class NodeExecution
         InvocationHistory? history = null;
         if (parts.History is { } store)
         {
-            var queue = new HistoryQueue(
-                store,
-                parts.Scheduler,
-                new HistoryMetrics(parts.Meters, store)
-            )
-            {
-                Health = node.Health,
-            };
+            var counts = new HistoryMetrics(parts.Meters, store);
+            var shared = parts.SharedHistory is { } settings
+                ? new SharedHistory(settings, node.Catalog, node.Tasks, counts)
+                : null;
+            var queue = new HistoryQueue(store, parts.Scheduler, counts) { Health = node.Health };
             recorder = new HistoryRecorder(
                 queue,
                 node.Catalog,
                 parts.Settings.NodeId,
                 parts.Time,
                 node.BootId
-            );
-            history = new InvocationHistory(store, queue) { Removals = node.Catalog.Removals };
+            )
+            {
+                Shared = shared,
+            };
+            history = new InvocationHistory(store, queue)
+            {
+                Removals = node.Catalog.Removals,
+                Shared = shared,
+            };
         }
 
         return new InvocationListeners(node.Warming, metrics, node.Spans, parts.Observer)

@@ -99,6 +99,9 @@ internal sealed record NodeParts
     /// <summary>Stores the history of invocations. Null if no history is kept.</summary>
     public IHistoryStore? History { get; init; }
 
+    /// <summary>Keeps failures beyond the life of the node. Null without a database.</summary>
+    public SharedHistorySettings? SharedHistory { get; init; }
+
     /// <summary>Stores the partition layout of each app's data.</summary>
     public IPartitionLayouts Layouts { get; init; } = new MemoryPartitionLayouts();
 

@@ -203,9 +203,10 @@ internal sealed class AppStartup(
     private Dictionary<string, AppPackage> FindUploaded()
     {
         var found = new Dictionary<string, AppPackage>(StringComparer.Ordinal);
-        foreach (var (package, replacedHash) in folders.Packages.Load())
+        foreach (var stored in folders.Packages.Load())
         {
-            if (IsBuiltIn(package.Manifest.Name, replacedHash))
+            var (package, replacedHash) = stored;
+            if (stored.IsDetached || IsBuiltIn(package.Manifest.Name, replacedHash))
             {
                 found.Add(package.Manifest.Name, package);
             }

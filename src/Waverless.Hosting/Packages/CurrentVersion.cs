@@ -26,6 +26,10 @@ internal sealed record CurrentVersion(string? Hash, string? ReplacedHash)
     /// </summary>
     public IReadOnlyList<UploadedVersion>? Versions { get; init; }
 
+    /// <summary>Whether the upload replaces any version of the host, as it did in its cluster.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsDetached { get; init; }
+
     /// <summary>The stored versions of the app, without entries whose hash is invalid.</summary>
     [JsonIgnore]
     public IReadOnlyList<UploadedVersion> Kept =>

@@ -154,13 +154,47 @@ internal sealed class PackageFolder(
         return file.Exists ? new DateTimeOffset(file.LastWriteTimeUtc) : null;
     }
 
+    /// <summary>Returns the apps with uploads, and whether the last deployed one is current.</summary>
+    public IEnumerable<(string App, bool IsCurrent)> List() =>
+        from path in Directory.Exists(folder) ? Directory.GetDirectories(folder) : []
+        let app = Path.GetFileName(path)
+        where File.Exists(CurrentOf(app)) || Versions(app).Count > 0
+        select (app, File.Exists(CurrentOf(app)));
+
+    /// <summary>Stores the versions that a cluster has kept, the last deployed first.</summary>
+    /// <exception cref="IOException">The disk is full or has failed.</exception>
+    public async Task ImportAsync(
+        string app,
+        IReadOnlyList<(UploadedVersion Version, byte[] Zip)> versions,
+        bool isCurrent,
+        CancellationToken ct
+    )
+    {
+        Directory.CreateDirectory(FolderOf(app));
+        foreach (var (version, zip) in versions)
+        {
+            await WriteAsync(ZipOf(app, version.Hash!), zip, ct);
+        }
+
+        var current = new CurrentVersion(versions[0].Version.Hash, null)
+        {
+            Versions = [.. versions.Select(one => one.Version)],
+            IsDetached = true,
+        };
+        await WriteAsync(
+            Path.Combine(FolderOf(app), isCurrent ? CurrentFile : SupersededFile),
+            current.ToJson(),
+            ct
+        );
+    }
+
     private string FolderOf(string app) => Path.Combine(folder, app);
 
     private string CurrentOf(string app) => Path.Combine(FolderOf(app), CurrentFile);
 
     private string ZipOf(AppPackage package) => ZipOf(package.Manifest.Name, package.ContentHash);
 
-    private string ZipOf(string app, string hash) => Path.Combine(FolderOf(app), hash + ".zip");
+    public string ZipOf(string app, string hash) => Path.Combine(FolderOf(app), hash + ".zip");
 
     private StoredPackage? TryLoad(string app)
     {
@@ -178,7 +212,10 @@ internal sealed class PackageFolder(
 
         if (TryUnpack(app, current.Hash!, out var reason) is { } package)
         {
-            return new StoredPackage(package, current.ReplacedHash);
+            return new StoredPackage(package, current.ReplacedHash)
+            {
+                IsDetached = current.IsDetached,
+            };
         }
 
         Report(app, reason);
@@ -259,4 +296,8 @@ internal sealed class PackageFolder(
 /// If the upload replaced a version that is bundled with the host, the content hash of that version.
 /// Otherwise, null.
 /// </param>
-internal sealed record StoredPackage(AppPackage Package, string? ReplacedHash);
+internal sealed record StoredPackage(AppPackage Package, string? ReplacedHash)
+{
+    /// <inheritdoc cref="CurrentVersion.IsDetached"/>
+    public bool IsDetached { get; init; }
+}

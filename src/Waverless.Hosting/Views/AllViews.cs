@@ -26,6 +26,7 @@ internal static class AllViews
             .GetServices<IFunctionRuntime>()
             .OfType<WasmFunctionRuntime>()
             .FirstOrDefault();
+        var shared = node.History?.Shared;
         return
         [
             new NodesView(node, Get<NodeDetails>(), Get<Cluster.ClusterSetup>()),
@@ -53,10 +54,19 @@ internal static class AllViews
             new CountsView(workflows.Counter),
             new CountsView(new StateCounter(StatusKind.Jobs, node, time, stopping)),
             .. DeadLetterView.Names.Select(name => new DeadLetterView(node, name)),
-            new HistoryView(node.History),
-            new HistoryEntryView(node.History),
-            new HistoryRecordView(node.History),
-            new TraceView(node.History),
+            new HistoryView(node.History)
+            {
+                Shared = shared is null ? null : new HistoryView(shared),
+            },
+            new HistoryEntryView(node.History)
+            {
+                Shared = shared is null ? null : new HistoryEntryView(shared),
+            },
+            new HistoryRecordView(node.History)
+            {
+                Shared = shared is null ? null : new HistoryRecordView(shared),
+            },
+            new TraceView(node.History) { Shared = shared is null ? null : new TraceView(shared) },
             new LogsView(node, Get<LogRing>()),
             new AuditView(Get<AuditLog>()),
         ];

@@ -21,6 +21,8 @@ internal abstract class MergedView<TReport, TResponse>(string name, bool isPaged
 
     public virtual bool IsPublic => true;
 
+    public INodeView? Shared { get; init; }
+
     public virtual bool ReportsDownNodes => false;
 
     public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct) =>

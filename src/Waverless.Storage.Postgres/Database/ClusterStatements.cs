@@ -35,7 +35,10 @@ internal static class ClusterStatements
     [
         "UPDATE wv_cluster SET version = version + 1",
         "DELETE FROM wv_node",
-        "DELETE FROM wv_record WHERE partition = 0 AND NOT (key >= 'alias/' AND key < 'alias0')",
+        """
+            DELETE FROM wv_record WHERE partition = 0
+            AND NOT (key >= 'alias/' AND key < 'alias0') AND NOT (key >= 'failure' AND key < 'failure0')
+            """,
         "UPDATE wv_shard SET node = 0, epoch = epoch + 1",
         """
             UPDATE wv_partition SET

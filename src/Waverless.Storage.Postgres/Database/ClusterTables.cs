@@ -111,6 +111,7 @@ internal sealed record ClusterTables
                 );
                 await CreateAsync(session, connections, ct);
                 var tables = await ReadOrAddAsync(session, name, ct);
+                await CopiedTables.CompleteAsync(session, connections.Schema, !tables.IsNew, ct);
                 tables = await tables.CheckOriginAsync(session, system, isRestored, ct);
                 tables = await tables.CheckNameAsync(session, connections, name, ct);
                 if (connections.SkippedSchema is { } skipped)
@@ -241,6 +242,7 @@ internal sealed record ClusterTables
         if (isRestored)
         {
             origin = origin with { Restore = Random.Shared.NextInt64(1, long.MaxValue) };
+            await CopiedTables.SkipNodeIdsAsync(session, ct);
             await session.ExecuteAsync(
                 ct,
                 [.. ClusterStatements.BeginHistory.Select(Statement.Of)]

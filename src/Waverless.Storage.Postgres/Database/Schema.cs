@@ -37,12 +37,20 @@ internal static class Schema
         FROM (SELECT) AS one LEFT JOIN pg_namespace n ON n.nspname = $1
         """;
 
+    public static readonly string AddShards = $"""
+        INSERT INTO wv_shard
+            SELECT shard, 0, 0
+            FROM generate_series(0, {Cluster.Leases.IClusterRegistry.ShardCount - 1}) shard
+            ON CONFLICT DO NOTHING
+        """;
+
     /// <summary>The statements that create the tables.</summary>
     /// <remarks>
     /// <para>
     /// No partition has the id 0. Under this id, <c>wv_record</c> holds the cluster's own records:
     /// <c>origin</c>, <c>restored/PARTITION</c>, <c>node/NODE/certificate</c>, <c>node/NODE/format</c> and
     /// <c>node/NODE/details</c>. Adding such a record needs no lock on a table and no right to alter it.
+    /// <see cref="PostgresFailures"/> keeps its records there too.
     /// </para>
     /// <para>
     /// Log entries are short-lived, so they are not compressed. The staged commits of a partition are
@@ -113,9 +121,6 @@ internal static class Schema
             value bytea NOT NULL,
             PRIMARY KEY (partition, key)
         );
-        INSERT INTO wv_shard
-            SELECT shard, 0, 0
-            FROM generate_series(0, {Cluster.Leases.IClusterRegistry.ShardCount - 1}) shard
-            ON CONFLICT DO NOTHING
+        {AddShards}
         """.Split(';');
 }

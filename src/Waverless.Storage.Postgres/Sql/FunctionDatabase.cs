@@ -13,7 +13,7 @@ namespace Waverless.Storage.Postgres.Sql;
 /// The database connection and transaction of an invocation. They are opened when the function
 /// requests the transaction, and closed with the service scope of the invocation.
 /// </summary>
-internal sealed class FunctionDatabase(PostgresCluster cluster)
+internal sealed class FunctionDatabase(PostgresCluster? cluster)
     : ITransactionScope,
         IAsyncDisposable,
         IDisposable
@@ -28,8 +28,14 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
     public ISharedTransaction? Transaction => _transaction;
 
     private FunctionConnections Connections =>
-        cluster.Functions
-        ?? throw new InvalidOperationException("The host has not connected to its database yet.");
+        cluster?.Functions
+        ?? throw new InvalidOperationException(
+            cluster is null
+                ? "The test host keeps its data in memory, so functions have no database transaction. "
+                    + "Test SQL in a host that calls UsePostgres with a test database, without "
+                    + "WaverlessTestHost and AddWaverlessTesting."
+                : "The host has not connected to its database yet."
+        );
 
     /// <summary>
     /// Returns whether a service scope belongs to a function or a workflow step. Null if the host does
@@ -98,7 +104,7 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
 
     public TransactionFailure? FailureOf(Exception exception)
     {
-        var failure = cluster.Functions?.HandleFailure(exception, _used);
+        var failure = cluster?.Functions?.HandleFailure(exception, _used);
         return failure is null ? null : _transaction?.Fail(failure) ?? failure;
     }
 

@@ -1,4 +1,5 @@
 using NpgsqlTypes;
+using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Placement;
 using Waverless.Events;
 using Waverless.Hosting;
@@ -57,6 +58,17 @@ internal static class StoreAttachment
             new RocksDbStorageOptions { Folder = store }
         );
         await engine.OpenAsync(new NoListener(), TimeProvider.System, ct);
+
+        // The uploads are added to a copy of the metadata, because the folder must not change.
+        await using var metadata = new MemoryStorageEngine();
+        await metadata.OpenAsync(new NoListener(), TimeProvider.System, ct);
+        if (engine.Partitions.Contains(CatalogKeys.Partition))
+        {
+            CopyMetadata(engine, metadata);
+        }
+
+        await UploadTransfer.ToMetadataAsync(dataFolder, engine, metadata, ct);
+        var partitions = engine.Partitions.Union(metadata.Partitions).ToList();
         return await cluster.Connections.Loads.RunAsync(
             async (session, ct) =>
             {
@@ -72,18 +84,32 @@ internal static class StoreAttachment
                 }
 
                 var records = 0L;
-                foreach (var partition in engine.Partitions)
+                foreach (var partition in partitions)
                 {
-                    using var export = ((IPartitionTransfer)engine).Export(partition);
+                    IPartitionTransfer source =
+                        partition == CatalogKeys.Partition ? metadata : engine;
+                    using var export = source.Export(partition);
                     records += await CopyAsync(session, partition, export, ct);
                 }
 
                 await transaction.CommitAsync(CancellationToken.None);
-                return new PostgresTransferReport(engine.Partitions.Count, records);
+                return new PostgresTransferReport(partitions.Count, records);
             },
             Timeout.InfiniteTimeSpan,
             ct
         );
+    }
+
+    private static void CopyMetadata(IPartitionTransfer from, IPartitionTransfer to)
+    {
+        using var export = from.Export(CatalogKeys.Partition);
+        var import = to.Import(CatalogKeys.Partition, export.Incarnation);
+        for (List<MovedRecord> records = []; export.ReadNext(records, ReadBytes); records.Clear())
+        {
+            import.Write(records);
+        }
+
+        import.Complete();
     }
 
     private static async Task<long> CopyAsync(

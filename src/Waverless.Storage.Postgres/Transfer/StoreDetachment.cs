@@ -56,9 +56,9 @@ internal static class StoreDetachment
         }
     }
 
-    /// <summary>Copies the removals, so that kept events wait and unfinished deletions continue.</summary>
+    /// <summary>Copies the uploads and removals, so that kept events wait and deletions continue.</summary>
     /// <returns>The flow rules.</returns>
-    private static async Task<List<RulePage>> CopyRemovalsAsync(
+    private static async Task<List<RulePage>> CopyCatalogAsync(
         PostgresLog log,
         LogHead metadata,
         string dataFolder,
@@ -81,10 +81,12 @@ internal static class StoreDetachment
             );
             foreach (var entry in page.Entries)
             {
-                if (
-                    CatalogStore.Parse(entry.Value) is { } record
-                    && record.DataPhase is RemovalPhase.Kept or RemovalPhase.Deleting
-                )
+                var record = CatalogStore.Parse(entry.Value);
+                if (record?.DataPhase is RemovalPhase.None)
+                {
+                    await UploadTransfer.ToFolderAsync(engine, record, dataFolder, ct);
+                }
+                else if (record?.DataPhase is RemovalPhase.Kept or RemovalPhase.Deleting)
                 {
                     NodeFolders
                         .RemovalsOf(dataFolder)
@@ -147,7 +149,7 @@ internal static class StoreDetachment
         List<RulePage> rules = [];
         foreach (var metadata in all.Where(head => head.Partition == CatalogKeys.Partition))
         {
-            rules = await CopyRemovalsAsync(log, metadata, dataFolder, ct);
+            rules = await CopyCatalogAsync(log, metadata, dataFolder, ct);
         }
 
         var heads = all.Where(head => head.Partition.App != PartitionId.MetadataApp).ToList();

@@ -1,6 +1,8 @@
 using System.Buffers;
+using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 using Waverless.Storage.Logs;
 using Waverless.Storage.Relocation;
 
@@ -18,6 +20,9 @@ internal sealed class EngineReader(
     public bool IsClosed => _closed;
 
     public void Close() => _closed = true;
+
+    /// <summary>See <see cref="IRepartitionable.GenerationOf"/>.</summary>
+    public long GenerationOf(PartitionId p) => directory.Find(p)?.Generation ?? AppGeneration.None;
 
     /// <summary>Returns a partition and creates it if it does not exist.</summary>
     public async ValueTask<Partition> OpenAsync(PartitionId p)
@@ -89,6 +94,7 @@ internal sealed class EngineReader(
             context.Limits.Kv
         );
         context.ThrowIfStale();
+        ThrowIfDeleted(partition, how);
         return partition.Fence == fence ? page : await ScanAsync(p, range, how, ct);
     }
 
@@ -119,6 +125,7 @@ internal sealed class EngineReader(
         try
         {
             context.ThrowIfStale();
+            ThrowIfDeleted(partition, how);
             snapshot.Unconfirmed = how.IncludesUnconfirmed
                 ? partition.Queue?.GetUnconfirmed()
                 : null;
@@ -226,6 +233,18 @@ internal sealed class EngineReader(
             : new ValueTask(WaitForRevisionAsync(p, new ReadOptions(needed), ct).AsTask());
     }
 
+    // Follows the read, because the partition stores a generation before any data of that generation.
+    private static void ThrowIfDeleted(Partition partition, in ReadOptions how)
+    {
+        if (AppGeneration.IsOutdated(how.Generation, partition.Generation))
+        {
+            throw new StorageException(
+                StorageError.Unavailable,
+                KvRejection.Removed(partition.Id.App)
+            );
+        }
+    }
+
     private KvRead Get(
         PartitionId p,
         Partition partition,
@@ -248,6 +267,7 @@ internal sealed class EngineReader(
                 )
                 : ValueReader.Get(context.Keyspace, partition.Keys, how.Area, key.Span, time, into);
         context.ThrowIfStale();
+        ThrowIfDeleted(partition, how);
         partition.Fence?.ThrowIfRejected(p);
         return read;
     }

@@ -34,6 +34,9 @@ internal interface ICoreEngine
 
     void IStoreIdentity.UseTimeBasedRevisions() => Core.BeginRevisionsByTime();
 
+    long IRepartitionable.GenerationOf(PartitionId partition) =>
+        Core.Reader.GenerationOf(partition);
+
     int IDeferredWork.Watches => Core.Watches;
 
     DeferredCounts IDeferredWork.DeferredIn(PartitionId partition) => Core.DeferredIn(partition);

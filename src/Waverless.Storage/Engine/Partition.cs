@@ -82,6 +82,9 @@ internal sealed partial class Partition
 
     public ChangeLogTrimmer Trimmer { get; }
 
+    /// <summary>The stored <see cref="Apps.AppGeneration"/>.</summary>
+    public long Generation => _applier.Fence.Generation;
+
     /// <summary>Sequencer that orders the commits.</summary>
     public PartitionSequencer Sequencer { get; }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Waverless.Apps;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
@@ -15,18 +16,33 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
     /// <summary>The fence after the last applied commit. Null if there is none. Thread-safe.</summary>
     public PartitionFence? Current => _current;
 
-    public void Load(IKeyspaceView keyspace) => _current = HiddenRecords.FenceIn(keyspace, keys);
+    /// <summary>The <see cref="AppGeneration"/> after the last applied commit. Thread-safe.</summary>
+    public long Generation
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    }
+
+    public void Load(IKeyspaceView keyspace)
+    {
+        _current = HiddenRecords.FenceIn(keyspace, keys);
+        Generation = _current is null
+            ? AppGeneration.None
+            : HiddenRecords.GenerationIn(keyspace, keys);
+    }
 
     /// <summary>Returns a rejection, or null if the fence allows the commit.</summary>
     public ApplyDecision? Decide(Commit commit) =>
-        _current is { } fence
+        AppGeneration.IsOutdated(commit.Generation, Generation)
+            ? ApplyDecision.Reject(CommitRejection.Unavailable, KvRejection.Removed(app))
+        : _current is { } fence
         && (
             fence.Rejects(commit.Epoch)
             || commit.Ownership is { HasEnded: true }
             || ((fence.IsMoving || commit.IsRelocation) && !Allows(fence, commit))
         )
             ? ApplyDecision.Reject(CommitRejection.Unavailable, PartitionFence.ReasonFor(app))
-            : null;
+        : null;
 
     /// <summary>Applies the effects that the fence has on a commit. Returns its revision number.</summary>
     public ulong Apply(PartitionState state, Commit commit)
@@ -121,6 +137,13 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
             )
             {
                 _current = PartitionFence.Decode(o.Value);
+            }
+            else if (
+                o is { Tag: CommitTag.Put, Area: KeyArea.System }
+                && o.Key.SequenceEqual(AppGeneration.Key)
+            )
+            {
+                Generation = AppGeneration.Decode(o.Value);
             }
         }
 

@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Storage.Apply;
@@ -13,6 +14,14 @@ internal sealed class HiddenRecords(IKeyspaceView view, PartitionKeys keys, Relo
     {
         using var stored = view.Pin(FullKey(keys, PartitionFence.Key));
         return stored.IsFound ? PartitionFence.Decode(StoredValue.Bytes(stored.Bytes)) : null;
+    }
+
+    public static long GenerationIn(IKeyspaceView view, PartitionKeys keys)
+    {
+        using var stored = view.Pin(FullKey(keys, AppGeneration.Key));
+        return stored.IsFound
+            ? AppGeneration.Decode(StoredValue.Bytes(stored.Bytes))
+            : AppGeneration.None;
     }
 
     /// <summary>Returns the hidden records of a snapshot. Null if there are none.</summary>

@@ -79,6 +79,39 @@ public sealed class ClusterRemovalTests
         });
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [ExpectsLog(LogId.RemovalNotDrained)]
+    public void A_call_that_outlasts_the_drain_cannot_read_the_next_deployment(bool isScan)
+    {
+        var sim = Create(1, hasDatabase: false);
+        sim.Settings = sim.Settings with { DrainTimeout = TimeSpan.FromSeconds(2) };
+        var seen = new List<string?>();
+        var app = Shop(sim, 1)
+            .Function(
+                "peek",
+                f => f.Rpc().Reads("item_{}"),
+                async call =>
+                {
+                    await sim.Loop.DelayAsync(10);
+                    seen.Add(
+                        isScan ? (await call.ScanAsync("item_"))[0] : await call.GetAsync("item_0")
+                    );
+                }
+            );
+        sim.Run(async () =>
+        {
+            await sim.DeployAsync(sim.Nodes[1], app);
+            var running = sim.Nodes[2].CallAsync("shop/peek", "");
+            await sim.Loop.DelayAsync(1);
+            await RemoveAsync(sim.Nodes[3], AppDataPolicy.Delete);
+            await FillAsync(sim, 1, "new");
+            Assert.Contains("was removed", (await running).Error, StringComparison.Ordinal);
+            Assert.Empty(seen);
+        });
+    }
+
     [FullRunFact]
     [ExpectsLog(Faults.Peers | Faults.Store)]
     public void A_deletion_waits_visibly_for_a_node_that_is_down_and_blocks_deployments()

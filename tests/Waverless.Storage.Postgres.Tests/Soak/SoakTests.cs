@@ -30,7 +30,7 @@ public sealed class SoakTests
 
     /// <summary>Counts the records outside the windows of recent commits, commands and messages.</summary>
     private static readonly string LiveRecords =
-        "SELECT count(*) FROM wv_record WHERE get_byte(key, 0) NOT IN "
+        "SELECT count(*) FROM wv_record WHERE partition > 0 AND get_byte(key, 0) NOT IN "
         + $"({KeySpace.Accepted:D}, {KeySpace.Commands:D}, {KeySpace.ChangeLog:D})";
 
     /// <summary>Time after which a round counts as hung. A round takes a few seconds.</summary>

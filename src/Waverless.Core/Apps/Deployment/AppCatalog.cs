@@ -37,10 +37,17 @@ internal sealed class AppCatalog
         && !Current.Apps.ContainsKey(app)
         && _gates.GetValueOrDefault(app) is { IsRemoved: true };
 
+    /// <inheritdoc cref="LayoutGate.Generation"/>
+    public long GenerationOf(string app) =>
+        _hasRemovals && _gates.TryGetValue(app, out var gate)
+            ? gate.Generation
+            : AppGeneration.First;
+
     public void SetRemoval(string app, AppRemoval removal)
     {
         (_hasRemovals, _removals[app]) = (true, removal);
         GateOf(app).IsRemoved = removal.Phase is RemovalPhase.Kept or RemovalPhase.Deleting;
+        GateOf(app).Generation = AppGeneration.After(removal.DeletedMicros);
     }
 
     public void SetChanging(LayoutGate gate, bool isChanging)

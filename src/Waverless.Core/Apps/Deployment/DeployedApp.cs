@@ -110,6 +110,15 @@ internal sealed class DeployedApp
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>The <see cref="AppGeneration"/> for which this version was deployed.</summary>
+    public long Generation { get; init; }
+
+    /// <summary>Generation of this version's work. An app of the host also outlives a deletion.</summary>
+    public long CurrentGeneration => IsRemoved ? Generation : LayoutGate.Generation;
+
+    /// <summary>Whether the app was removed with its data. Invocations that still run cannot read.</summary>
+    public bool IsDeleted => IsRemoved && Generation < LayoutGate.Generation;
+
     /// <summary>Finds a function by its name or by one of its former names.</summary>
     public bool TryFind(string name, [NotNullWhen(true)] out DeployedFunction? function) =>
         Functions.TryGetValue(name, out function) || _byFormerName.TryGetValue(name, out function);

@@ -14,6 +14,7 @@ internal sealed class LayoutGate
 
     private volatile Pause? _pause;
     private volatile bool _isChanging;
+    private int _holds;
 
     /// <summary>Whether the layout may change soon, or is changing.</summary>
     public bool IsChanging
@@ -47,8 +48,20 @@ internal sealed class LayoutGate
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>The <see cref="AppGeneration"/> that this node has applied last.</summary>
+    public long Generation
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = AppGeneration.First;
+
     /// <summary>Whether events and timers must wait.</summary>
-    public bool HoldsWork => !IsOpen || IsDraining || IsRemoved;
+    public bool HoldsWork => !IsOpen || IsDraining || IsRemoved || Volatile.Read(ref _holds) > 0;
+
+    /// <summary>Holds events and timers until <see cref="Release"/> is called.</summary>
+    public void Hold() => Interlocked.Increment(ref _holds);
+
+    public void Release() => Interlocked.Decrement(ref _holds);
 
     public void Close(string reason) =>
         _pause = new Pause(

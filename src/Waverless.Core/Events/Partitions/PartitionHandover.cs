@@ -11,6 +11,9 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
 {
     private static readonly TimeSpan IdlePollInterval = TimeSpan.FromMilliseconds(2);
 
+    /// <summary>Raised before the events of a partition are loaded.</summary>
+    public event Action<PartitionId>? Opening;
+
     /// <summary>Loads all partitions that this node owns.</summary>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     public async Task OpenAllAsync(CancellationToken ct)
@@ -48,6 +51,7 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
         CancellationToken ct
     )
     {
+        Opening?.Invoke(partition);
         var ready = await engine.ReadEventFunctionsAsync(partition, EventState.Ready, ct);
         var due = await engine.ReadEventFunctionsAsync(partition, EventState.Due, ct);
         var delayed = await engine.ReadEventFunctionsAsync(partition, EventState.Delayed, ct);

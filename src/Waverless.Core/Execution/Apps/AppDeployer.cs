@@ -318,6 +318,7 @@ internal sealed class AppDeployer(
             var app = new DeployedApp(version, loaded, loader.FindManifest, time)
             {
                 LayoutGate = catalog.GateOf(version.App),
+                Generation = catalog.GenerationOf(version.App),
             };
             prepare?.Invoke();
             return app;

@@ -41,7 +41,15 @@ internal sealed class PartitionEraser(
     /// <summary>Number of deleted events that came from other apps and had not been processed.</summary>
     public int ForeignEvents { get; private set; }
 
+    /// <summary>The <see cref="AppGeneration"/> that follows the deletion. 0 on a single node.</summary>
+    public long Generation { get; init; }
+
     private PartitionId Id => store.IdOf(at);
+
+    /// <summary>Returns whether a system record stays in a partition after a deletion.</summary>
+    public static bool IsKept(KvEntry record) =>
+        record.Key.Span.SequenceEqual(PartitionFence.Key)
+        || record.Key.Span.SequenceEqual(AppGeneration.Key);
 
     /// <summary>Deletes everything except the outbox. Can be repeated.</summary>
     /// <exception cref="StorageException">The partition is unavailable.</exception>
@@ -71,8 +79,14 @@ internal sealed class PartitionEraser(
     {
         var fence = await store.GetRecordAsync(at, PartitionFence.Key.ToArray());
         await confirm();
+        var commit = NewCommit();
+        if (Generation != AppGeneration.None)
+        {
+            commit.Put(AppGeneration.Key, AppGeneration.Encode(Generation), KeyArea.System);
+        }
+
         // Epoch 0 accepts the first layout of a later deployment.
-        await store.SetFenceAsync(at, fence?.Number ?? 0, new PartitionFence(0, phase));
+        await store.SetFenceAsync(at, fence?.Number ?? 0, new PartitionFence(0, phase), commit);
     }
 
     private async Task EraseEventsAsync(EventQuery query)
@@ -131,7 +145,7 @@ internal sealed class PartitionEraser(
             var commit = NewCommit();
             foreach (var entry in page.Entries)
             {
-                if (area == KeyArea.Data || !entry.Key.Span.SequenceEqual(PartitionFence.Key))
+                if (area == KeyArea.Data || !IsKept(entry))
                 {
                     commit.DeleteIfRevision(entry.Key.Span, entry.Number, area);
                 }

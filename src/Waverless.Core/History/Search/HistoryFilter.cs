@@ -9,6 +9,9 @@ internal sealed record HistoryFilter
     /// <summary>Name of the app. Null for all apps.</summary>
     public string? App { get; init; }
 
+    /// <summary>Node on which the invocation ended. Null for all nodes.</summary>
+    public uint? Node { get; init; }
+
     /// <summary>Name of the function within its app. Null for all functions.</summary>
     public string? Function { get; init; }
 

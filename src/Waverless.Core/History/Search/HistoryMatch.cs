@@ -31,6 +31,7 @@ internal sealed class HistoryMatch(HistoryFilter filter)
         && head.StartedMicros < filter.UntilMicros
         && head.EndedMicros >= filter.SinceMicros
         && IsAfterCursor(head)
+        && (filter.Node is not { } node || node == head.Id.Node)
         && (
             filter.Completed is not { } completed
             || completed == (head.Outcome == InvocationStatus.Completed)

@@ -118,6 +118,12 @@ public sealed class Commit
     /// <summary><see cref="PartitionId.Epoch"/> of the commit's partition. Set by the engine.</summary>
     internal uint Epoch { get; set; }
 
+    /// <summary>The <see cref="Apps.AppGeneration"/> to check. Set only in a cluster.</summary>
+    internal long Generation { get; set; }
+
+    /// <summary>Generation for which the commit was created. 0 to use the node's current one.</summary>
+    internal long WriterGeneration { get; set; }
+
     /// <summary>Id by which the store detects that a commit is repeated.</summary>
     public CommandId CommandId => _buffer.CommandId;
 
@@ -154,6 +160,7 @@ public sealed class Commit
         _buffer.Clear();
         (Ownership, Transaction, Early, GuestThreads) = (null, null, null, null);
         (Basis, OnApplied, MovableFunction) = (null, null, null);
+        Generation = WriterGeneration = 0;
         IsRoot = FollowsEvent = MayBlock = IsAwaited = false;
     }
 

@@ -18,4 +18,7 @@ public readonly record struct ReadOptions(ulong AtLeast = 0, KeyArea Area = KeyA
     /// (<see cref="IEarlyEvents"/>).
     /// </summary>
     internal bool IncludesUnconfirmed { get; init; }
+
+    /// <summary>The reader's <see cref="Apps.AppGeneration"/>. Set only in a cluster.</summary>
+    internal long Generation { get; init; }
 }

@@ -3,7 +3,11 @@ using System.Buffers.Binary;
 namespace Waverless.Kv.Transfer;
 
 /// <summary>Marks an engine that obeys <see cref="PartitionFence"/> and can be repartitioned.</summary>
-internal interface IRepartitionable;
+internal interface IRepartitionable
+{
+    /// <summary>Returns the <see cref="Apps.AppGeneration"/> that a local partition stores.</summary>
+    long GenerationOf(PartitionId partition) => Apps.AppGeneration.None;
+}
 
 /// <summary>State of a partition during a repartitioning. The values are part of the disk format.</summary>
 internal enum FencePhase : byte

@@ -143,6 +143,7 @@ internal sealed class CommitPipeline(
     )
     {
         var snapshot = catalog.Current;
+        commit.WriterGeneration = catalog.GenerationOf(app);
         var invalid = Check(app, home, commit, origin, out var partition);
         var mixed = home is null ? BatchKeys.RejectMixed(snapshot, app, commit) : null;
         var removed = KvRejection.IfRemoved(catalog, app, origin.Function, commit);
@@ -404,9 +405,7 @@ internal sealed class CommitPipeline(
             : null;
     }
 
-    /// <summary>
-    /// Returns a failed result if a key is empty or a key or value is too long, otherwise null.
-    /// </summary>
+    /// <summary>Returns a rejection if a key is empty or a key or value is too long, or null.</summary>
     public CommitResult? CheckSizes(in CommitOperation operation)
     {
         var isRange = operation.Tag == CommitTag.RequireRangeUnchanged;

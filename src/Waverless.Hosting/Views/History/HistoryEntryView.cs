@@ -8,7 +8,7 @@ namespace Waverless.Hosting.Views;
 /// <summary>
 /// A view of a single history entry, including its input, output and log lines.
 /// </summary>
-internal sealed class HistoryEntryView(InvocationHistory? history)
+internal sealed class HistoryEntryView(IHistoryReader? history)
     : MergedView<InvocationDetail, InvocationDetail>("invocations/detail")
 {
     protected override async ValueTask<ViewResult<InvocationDetail>> ReportAsync(
@@ -23,7 +23,7 @@ internal sealed class HistoryEntryView(InvocationHistory? history)
         return entry is null ? NotFound(query) : HistoryDescriptions.DetailOf(entry);
     }
 
-    // Only one node stores the entry.
+    // The database can have a copy of the entry.
     protected override InvocationDetail Merge(Reports<InvocationDetail> reports, ViewQuery query) =>
         reports[0];
 

@@ -57,6 +57,8 @@ internal static class HistoryQuery
                 return filter with { Trigger = trigger };
             case "minMs" when ParseDouble(value) is { } ms and >= 0 and < 1e15:
                 return filter with { MicrosMin = (long)(ms * 1_000) };
+            case NodeViews.NodeArgument:
+                return filter with { Node = NodeViews.IdOf(value) };
             case "key":
                 return filter with { KeyPrefix = value };
             case "since" when ParseMicros(value) is { } since:

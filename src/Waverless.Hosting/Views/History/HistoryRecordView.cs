@@ -9,7 +9,7 @@ namespace Waverless.Hosting.Views;
 /// An internal view that returns the encoded history record of an invocation. Other nodes use this
 /// view to replay the invocation.
 /// </summary>
-internal sealed class HistoryRecordView(InvocationHistory? history)
+internal sealed class HistoryRecordView(IHistoryReader? history)
     : MergedView<HistoryRecordReport, HistoryRecordReport>(ViewName)
 {
     public const string ViewName = "invocations/record";
@@ -30,7 +30,7 @@ internal sealed class HistoryRecordView(InvocationHistory? history)
             : new HistoryRecordReport(HistoryCodec.Encode(entry));
     }
 
-    // Only one node stores the entry.
+    // The database can have a copy of the entry.
     protected override HistoryRecordReport Merge(
         Reports<HistoryRecordReport> reports,
         ViewQuery query

@@ -5,7 +5,7 @@ using Waverless.Hosting.Api;
 namespace Waverless.Hosting.Views;
 
 /// <summary>A view of the invocations that have ended on a node, newest first.</summary>
-internal sealed class HistoryView(InvocationHistory? history)
+internal sealed class HistoryView(IHistoryReader? history)
     : MergedView<InvocationList, InvocationList>(ViewName)
 {
     public const string ViewName = "invocations";
@@ -31,7 +31,7 @@ internal sealed class HistoryView(InvocationHistory? history)
 
     protected override InvocationList Merge(Reports<InvocationList> reports, ViewQuery query)
     {
-        var all = reports.SelectMany(report => report.Invocations);
+        var all = reports.SelectMany(report => report.Invocations).DistinctBy(one => one.Cursor);
         var (page, next) = reports.Page(query, all, one => one.Cursor, isDescending: true);
         return new(page, next);
     }

@@ -8,7 +8,7 @@ namespace Waverless.Hosting.Views;
 /// A view of all stored invocations of a trace on all nodes, ordered by start time. Each entry
 /// contains the id of the invocation that caused it, if that invocation is stored.
 /// </summary>
-internal sealed class TraceView(InvocationHistory? history)
+internal sealed class TraceView(IHistoryReader? history)
     : MergedView<TraceInfo, TraceInfo>("traces/detail")
 {
     protected override async ValueTask<ViewResult<TraceInfo>> ReportAsync(
@@ -25,7 +25,12 @@ internal sealed class TraceView(InvocationHistory? history)
             );
         }
 
-        var filter = new HistoryFilter { Trace = trace, Limit = HistoryLimits.PageMax };
+        var filter = new HistoryFilter
+        {
+            Trace = trace,
+            Node = NodeViews.IdOf(query[NodeViews.NodeArgument]),
+            Limit = HistoryLimits.PageMax,
+        };
         var entries = history is null ? [] : (await history.ListAsync(filter)).Entries;
         var spans = entries.Select(entry =>
             HistoryDescriptions.Describe(entry, new SpanInfo(0, null))
@@ -34,7 +39,10 @@ internal sealed class TraceView(InvocationHistory? history)
     }
 
     protected override TraceInfo Merge(Reports<TraceInfo> reports, ViewQuery query) =>
-        new(reports[0].Trace, Link(reports.SelectMany(report => report.Spans)));
+        new(
+            reports[0].Trace,
+            Link(reports.SelectMany(report => report.Spans).DistinctBy(span => span.Cursor))
+        );
 
     /// <summary>Sorts spans, makes their start times relative, and links them to their parents.</summary>
     private static SpanInfo[] Link(IEnumerable<SpanInfo> spans)

@@ -81,7 +81,9 @@ internal sealed class SimDepot(ClusterSim sim, ClusterSimNode node) : IPackageDe
         node.Node.Deployer.DeployAsync(node.Runtime.Version(OwnOf(own.Manifest.Name)!), ct);
 
     public Task RemoveAsync(string app, AppRemoval removal) =>
-        node.Node.Remover.UnloadAsync(app, removal);
+        sim.Full?.Invoke(node.Id) == true
+            ? throw new IOException($"The disk of node {node.Id} is full.")
+            : node.Node.Remover.UnloadAsync(app, removal);
 
     private TestApp? OwnOf(string app) =>
         (sim.OwnApps.GetValueOrDefault(node.Id) ?? [.. sim.Apps]).FirstOrDefault(own =>

@@ -35,6 +35,7 @@ internal sealed class InvocationBlobs(InvocationRun run)
                 _readers.Add(reader);
             }
 
+            run.ThrowIfDeleted();
             return reader;
         }
         catch (StorageException failure)
@@ -52,6 +53,7 @@ internal sealed class InvocationBlobs(InvocationRun run)
             KeyPermissions.Demand(CapabilityCheck.Denied(KvRejection.OtherApp(key.Span, function)));
         }
 
+        run.ThrowIfDeleted();
         run.ThrowIfDryRun("writes a blob");
         if (run.IsAtomic)
         {

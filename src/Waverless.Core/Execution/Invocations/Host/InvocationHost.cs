@@ -176,6 +176,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         var function = run.Function;
         var needed = mode == LockMode.Write ? KeyOperations.Set : KeyOperations.Get;
         run.Permissions.Demand(key.Span, needed);
+        run.ThrowIfDeleted();
         var (partition, local) = run.Commits.Locate(function.Address.App, key);
         if (run.IsAtomic && partition.App == function.Address.App)
         {
@@ -399,6 +400,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         CancellationToken ct
     )
     {
+        run.ThrowIfDeleted();
         if (!run.IsAtomic)
         {
             return run.Runner.Calls.CallAsync(

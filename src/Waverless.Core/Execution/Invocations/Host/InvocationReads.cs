@@ -113,6 +113,7 @@ internal readonly struct InvocationReads(InvocationRun run)
             throw CommitFailures.ToException(failure);
         }
 
+        run.ThrowIfDeleted();
         run.Traffic.RecordRead(page);
         run.Commits.Metrics.RecordScan(function.Address.App, began, page);
         page = scan.Qualify(keyed?.Filter(page) ?? page);
@@ -156,6 +157,7 @@ internal readonly struct InvocationReads(InvocationRun run)
         try
         {
             var entries = await SnapshotReads.ReadAsync(commits.Engine, places, ct, onRead);
+            run.ThrowIfDeleted();
             var found = new KvPage([.. entries.OfType<KvEntry>()], null);
             commits.Metrics.RecordScan(app, began, found);
             run.Traffic.RecordRead(found);
@@ -188,6 +190,7 @@ internal readonly struct InvocationReads(InvocationRun run)
 
     private void RecordRead(KvKey key, in KvRead read, long began)
     {
+        run.ThrowIfDeleted();
         run.Commits.Metrics.RecordGet(run.Call.Address.App, began, read.Length);
 
         // Count the round trips that the function would need if it did not run on the key's owner.

@@ -291,6 +291,18 @@ internal sealed class InvocationRun : IDisposable
 
     public void ExpectLogs() => _function.Sampler.ExpectLogs();
 
+    /// <summary>Keeps the run from the next app with the same name. Call this after a read.</summary>
+    public void ThrowIfDeleted()
+    {
+        if (_function.App.IsDeleted)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.Unavailable,
+                KvRejection.Removed(Call.Address.App)
+            );
+        }
+    }
+
     public void ThrowIfEnded()
     {
         if (HasEnded)
