@@ -83,6 +83,7 @@ IRow[] rows =
     new PostgresRateRow(),
     new PostgresHopsRow(),
     new PostgresDelegateHopsRow(),
+    new PostgresContentionRow(),
     new PostgresFanOutRow(),
     new PostgresReadRow(),
     new PostgresStopRow(),
