@@ -92,7 +92,7 @@ internal sealed record Behaviors
     /// <summary>Whether functions ignore the database's default isolation level.</summary>
     public bool ReadCommittedSql { get; init; }
 
-    /// <summary>Whether a pool whose size the host has set keeps connections for other keys.</summary>
+    /// <summary>Whether every pool keeps connections for other keys.</summary>
     public bool ReserveSqlConnections { get; init; }
 
     /// <summary>Whether transactions are labelled although the host has an application name.</summary>

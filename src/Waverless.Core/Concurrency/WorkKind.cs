@@ -39,7 +39,7 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
         };
 
     public static WorkKind Progress { get; } =
-        new("progress", "Making progress in", "Its calls can time out, and its events are delayed.")
+        new("progress", "Making progress in", "Calls can time out, and events are delayed.")
         {
             IsUrgent = true,
         };

@@ -295,30 +295,39 @@ internal sealed class DeadlockDetector(
             }
         }
 
-        // Otherwise, end the most recent wait in the cycle, because its invocation has probably done the
-        // least work.
-        var yielding = FindYielding(circle);
-        var victim = yielding ?? waits.FindLast(wait => circle.Exists(step => step.Wait == wait))!;
-        return new(victim, $"Deadlock: {string.Join("; ", text)}.", yielding is not null);
+        var deadlock = $"Deadlock: {string.Join("; ", text)}.";
+        if (FindInDatabaseCycle(circle) is ({ } chosen, var runsAgain))
+        {
+            return new(chosen, deadlock, runsAgain);
+        }
+
+        // End the most recent wait in the cycle, because its invocation has probably done the least
+        // work.
+        return new(
+            waits.FindLast(wait => circle.Exists(step => step.Wait == wait))!,
+            deadlock,
+            false
+        );
     }
 
-    /// <summary>
-    /// Returns a wait whose own run, and not a caller, holds what the cycle needs. Prefers the holder of
-    /// rows, because its next run avoids the cycle. Null if the database is not involved.
-    /// </summary>
-    private static BlockedInvocation? FindYielding(
+    /// <summary>Selects the wait to end. Null if the database is not involved.</summary>
+    /// <remarks>
+    /// Another run helps only if it releases what the cycle needs. It keeps its slot, and its callers keep
+    /// everything. The holder of rows is preferred, because other waiters would repeat the cycle with it.
+    /// </remarks>
+    private static (BlockedInvocation? Wait, bool RunsAgain) FindInDatabaseCycle(
         List<(BlockedInvocation Wait, Invocation Blocker)> circle
     ) =>
         (
             from step in circle.Index()
             let next = circle[(step.Index + 1) % circle.Count].Wait
             let holdsRows = step.Item.Wait.IsForTransaction
-            where
-                next is { CanGiveWay: true, Waiter.CanRunAgain: true }
+            where holdsRows || next.IsForTransaction
+            let runsAgain = next is { CanGiveWay: true, Waiter.CanRunAgain: true }
                 && next.Waiter == step.Item.Blocker
-                && (holdsRows || next.IsForTransaction)
-            orderby holdsRows descending
-            select next
+                && (holdsRows || step.Item.Wait.CanGiveWay)
+            orderby runsAgain descending, holdsRows descending
+            select (next, runsAgain)
         ).FirstOrDefault();
 
     private readonly record struct Victim(BlockedInvocation Wait, string Deadlock, bool RunsAgain);

@@ -75,7 +75,8 @@ public sealed class WaverlessCompatibilityOptions
     public bool? ReadCommittedSql { get; set; }
 
     /// <summary>
-    /// Whether one key or app can use only a part of a <c>Maximum Pool Size</c> that the host has set.
+    /// Whether one key or app can use only a part of the connections, also behind a pooler or with a
+    /// <c>Maximum Pool Size</c>.
     /// </summary>
     /// <value>Default: true with the defaults of 1.2.</value>
     public bool? ReserveSqlConnections { get; set; }

@@ -1,7 +1,4 @@
-using System.Diagnostics;
-using Npgsql;
 using Waverless.Invocations;
-using Waverless.Kv.Logs;
 
 namespace Waverless.Storage.Postgres.Sql;
 
@@ -23,7 +20,7 @@ internal sealed class ConnectionShares(int size, bool hasReserve, bool canOverdr
 
     public int HeldCount => _held.Count;
 
-    private int Reserve => hasReserve && Size >= 4 ? Math.Max(1, Size / 5) : 0;
+    private int Reserve => hasReserve ? Math.Max(Size / 5, Math.Min(2, Size / 3)) : 0;
 
     public void Resize(int next)
     {
@@ -107,7 +104,7 @@ internal sealed class ConnectionShares(int size, bool hasReserve, bool canOverdr
             return false;
         }
 
-        var kept = Math.Max(Math.Min(2 * ofKey, Reserve), Math.Min(ofApp, (Reserve + 3) / 4));
+        var kept = Math.Max(Math.Min(2 * ofKey, Reserve), Math.Min(ofApp, (Reserve + 2) / 4));
         return Size - all > kept || (canOverdraw && key.Level > 0 && ofApp == 0);
     }
 
@@ -186,38 +183,4 @@ internal readonly record struct ShareKey(
             call.App is { Loaded.Traits.IsSandboxed: true }
         );
     }
-}
-
-/// <summary>A run's right to a connection. The task completes when the right is granted.</summary>
-internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
-    : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
-{
-    public ShareKey Key => key;
-
-    /// <summary>Null if a custom runtime has replaced the host of the invocation.</summary>
-    public InvocationRun? Run => run;
-
-    /// <summary>
-    /// The invocation whose waits delay the release. Null for a workflow, whose steps end independently.
-    /// </summary>
-    public Invocation? Holder =>
-        !HasEnded && run?.Call is { Function.IsWorkflow: false } call ? call : null;
-
-    public long RequestedAt { get; } = Stopwatch.GetTimestamp();
-
-    public LinkedListNode<ConnectionSlot>? Node { get; set; }
-
-    public bool HasEnded { get; set; }
-
-    /// <summary>Null until the connection is open.</summary>
-    public NpgsqlConnection? Connection { get; set; }
-
-    /// <summary>The server's process. 0 behind a pooler.</summary>
-    public int ProcessId { get; set; }
-
-    /// <summary>The application name of the transaction. Null if it has no label.</summary>
-    public string? Label { get; set; }
-
-    /// <summary>Why the node has cancelled a statement. Null if it has not.</summary>
-    public TransactionFailure? Cancellation { get; set; }
 }

@@ -30,6 +30,14 @@ internal static class DatabaseFailure
                     $"The database cannot be reached: {cause.Message}"
                 );
             }
+
+            if (cause is NpgsqlException { InnerException: TimeoutException })
+            {
+                return new TransactionFailure(
+                    InvocationStatus.Failed,
+                    "A statement of the function did not end within its 'Command Timeout'."
+                );
+            }
         }
 
         return null;
@@ -58,7 +66,10 @@ internal static class DatabaseFailure
                 InvocationStatus.Conflict,
                 $"The function's SQL conflicted with another transaction: {error.MessageText} "
                     + $"({error.SqlState})."
-            ),
+            )
+            {
+                IsStatementError = true,
+            },
             PostgresErrorCodes.InFailedSqlTransaction => new TransactionFailure(
                 InvocationStatus.Failed,
                 "An earlier SQL statement of the function failed, which ended its transaction. To "

@@ -45,7 +45,7 @@ internal sealed class FunctionConnections : IDisposable
         var isAutomatic = node.Sources.FunctionsMax is null;
         Shares = new(
             SizeFor(hosts: 1),
-            isAutomatic || node.Behaviors.ReserveSqlConnections,
+            (isAutomatic && !node.Server.IsPooled) || node.Behaviors.ReserveSqlConnections,
             isAutomatic
         );
         var name = node.Sources.Settings.ApplicationName ?? DataSources.ApplicationName;

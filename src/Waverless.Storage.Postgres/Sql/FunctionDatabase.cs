@@ -157,16 +157,27 @@ internal sealed class FunctionDatabase(PostgresCluster? cluster)
     {
         var host = _context!.Host as InvocationHost;
         var slot = new ConnectionSlot(ShareKey.Of(_context.Call, host?.Run), host?.Run);
-        var threads = host?.Threads;
-        threads?.BeginConnectionWait();
+        var (threads, key) = (host?.Threads, _context.Call.FairnessKey);
+        var opening = Connections.OpenAsync(slot, ct);
+
+        // The waits of one key hold back only its own events, and count once for the function.
+        var queue = opening.IsCompleted || key is null ? null : host?.Run.Attempt.Lane?.Queue;
+        if (queue?.CountConnectionWait(key!, 1) is null or 1)
+        {
+            threads?.BeginConnectionWait();
+        }
+
         try
         {
-            await Connections.OpenAsync(slot, ct).ConfigureAwait(false);
+            await opening.ConfigureAwait(false);
             return slot;
         }
         finally
         {
-            threads?.EndConnectionWait();
+            if (queue?.CountConnectionWait(key!, -1) is null or 0)
+            {
+                threads?.EndConnectionWait();
+            }
         }
     }
 }

@@ -298,6 +298,7 @@ internal sealed class FunctionTransaction(
     private bool TryBeginCommit()
     {
         _guard?.Dispose();
+        slot.IsCommitting = true;
         return Failure is null;
     }
 

@@ -17,6 +17,9 @@ internal sealed class FunctionQueue : ILimitWaiter
     /// <summary>Idle time after which the worker threads are assumed to be asleep.</summary>
     private static readonly TimeSpan IdleThreshold = TimeSpan.FromMilliseconds(0.5);
 
+    /// <summary>Runs of one key that wait for a connection before its further events stay queued.</summary>
+    private const int ConnectionWaitsPerKey = 8;
+
     private readonly EventParts _parts;
 
     // Runs that have got their permit and wait for a drain.
@@ -29,6 +32,7 @@ internal sealed class FunctionQueue : ILimitWaiter
     private ulong _catalogVersion;
     private ImmutableArray<LimitUse> _limits = [];
     private int _concurrency = FunctionLimits.ConcurrencyDefault;
+    private Dictionary<string, int>? _connectionWaits;
     private FlowWait? _wait;
     private int _freeDrains;
     private int _remoteRuns;
@@ -261,6 +265,38 @@ internal sealed class FunctionQueue : ILimitWaiter
         _hadRoomForKeys = hasRoom;
     }
 
+    /// <summary>Counts the start (1) or end (-1) of a wait for a connection. Returns the count.</summary>
+    public int CountConnectionWait(string key, int change)
+    {
+        int count;
+        lock (Lock)
+        {
+            _connectionWaits ??= [];
+            _connectionWaits.Remove(key, out count);
+            if ((count += change) > 0)
+            {
+                _connectionWaits[key] = count;
+            }
+
+            if (
+                count >= ConnectionWaitsPerKey
+                || Schedule.Find(key) is not { Wait.Reason: WaitReason.Concurrency } account
+            )
+            {
+                return count;
+            }
+
+            Schedule.SetWait(account, null);
+            if (!NeedsDrain())
+            {
+                return count;
+            }
+        }
+
+        StartDrain();
+        return count;
+    }
+
     public void Wake() => Wake(null);
 
     /// <summary>Takes a permit that a limit offers to a key, or with null to the whole function.</summary>
@@ -377,6 +413,13 @@ internal sealed class FunctionQueue : ILimitWaiter
             if (IsKeyPaused(share.Account.Key))
             {
                 Schedule.SetWait(share.Account, new(WaitReason.Paused, IsForKey: true));
+            }
+            else if (
+                share.Account.Key is { } key
+                && _connectionWaits?.GetValueOrDefault(key) >= ConnectionWaitsPerKey
+            )
+            {
+                Schedule.SetWait(share.Account, new(WaitReason.Concurrency, IsForKey: true));
             }
             else if (share.Lane.KeepsEligible(share))
             {

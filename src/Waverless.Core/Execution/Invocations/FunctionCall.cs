@@ -54,4 +54,8 @@ internal readonly record struct FunctionOutcome(
     bool CompletionCommitted,
     bool IsConflict = false,
     CallLog? Calls = null
-);
+)
+{
+    /// <inheritdoc cref="Kv.Logs.TransactionFailure.IsStatementError"/>
+    public bool IsStatementError { get; init; }
+}

@@ -231,7 +231,13 @@ internal sealed class FunctionRunner
             outcome = await rerun.AdmitAsync() ?? await RunAgainAsync(function, call, rerun);
         }
 
-        return outcome;
+        // An error that has lasted until the deadline uses an attempt of its event.
+        return outcome.IsStatementError && !call.Cancellation.IsCancellationRequested
+            ? outcome with
+            {
+                IsConflict = false,
+            }
+            : outcome;
     }
 
     private ValueTask<FunctionOutcome> RunAgainAsync(

@@ -57,4 +57,8 @@ internal interface ISharedTransaction
 /// runs again at once.
 /// </param>
 /// <param name="Reason">Error message for users.</param>
-internal sealed record TransactionFailure(InvocationStatus Status, string Reason);
+internal sealed record TransactionFailure(InvocationStatus Status, string Reason)
+{
+    /// <summary>Whether the function's own SQL has caused a conflict, which can be permanent.</summary>
+    public bool IsStatementError { get; init; }
+}

@@ -88,18 +88,21 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
                 await withSql.TakeAsync(claims, context.Resources.InterruptToken);
             }
 
+            if (
+                (call.RemoteCaller is not null || call.Request is { Hops: > 0 })
+                && host is INodeHost { Threads: not null }
+            )
+            {
+                // The current thread reads all requests of the other node.
+                await Task.Yield();
+            }
+
             // A call from another node can belong to an event. Local calls inherit their caller's run.
             if (
                 (call.IsEventTriggered || call.RemoteCaller is not null)
                 && host is INodeHost { Threads: { } threads }
             )
             {
-                if (call.RemoteCaller is not null)
-                {
-                    // The current thread reads all requests of the other node.
-                    await Task.Yield();
-                }
-
                 watched = threads.CreateRun(ct);
                 watched.Begin();
             }

@@ -18,7 +18,7 @@ internal sealed class BlockedByConnection(ConnectionSlot slot, ConnectionShares 
 
     public override string Describe() =>
         slot.Task.IsCompletedSuccessfully
-            ? $"'{Waiter.Address}' waits for the database to accept a connection. Check 'max_connections'"
+            ? $"'{Waiter.Address}' waits for the database to accept a connection"
             : $"'{Waiter.Address}' waits for one of the host's {shares.Size} database connections";
 
     public override void End(string deadlock, bool runsAgain)

@@ -8,9 +8,6 @@ namespace Waverless.Storage.Postgres.Sql;
 internal sealed class BlockedByRows(ConnectionSlot slot, ServerProcess process)
     : BlockedInvocation(slot.Run!.Call, null)
 {
-    /// <summary>Time for which one transaction can block others before health shows it.</summary>
-    private static readonly TimeSpan StallDelay = TimeSpan.FromSeconds(5);
-
     // The locks of the node count upwards from 0.
     private readonly ulong _number = ~slot.Run!.Runner.NextId();
 
@@ -28,8 +25,7 @@ internal sealed class BlockedByRows(ConnectionSlot slot, ServerProcess process)
 
     public override bool CanGiveWay => true;
 
-    public override bool IsStalled =>
-        Stopwatch.GetElapsedTime(Holders.Min(holder => holder.BlocksSince)) >= StallDelay;
+    public override bool IsStalled => Array.Exists(Holders, holder => holder.IsStalling);
 
     public override LockWait InDatabase =>
         new(
@@ -76,6 +72,11 @@ internal sealed record RowHolder(
     long BlocksSince
 )
 {
+    /// <summary>Time for which one transaction can block others before health shows it.</summary>
+    public static readonly TimeSpan StallDelay = TimeSpan.FromSeconds(5);
+
+    public bool IsStalling => Stopwatch.GetElapsedTime(BlocksSince) >= StallDelay;
+
     public bool IsOfOtherNode => Slot is null && Label is not null;
 
     public override string ToString() =>

@@ -18,6 +18,10 @@ internal sealed class ServerProcesses(PostgresConnections connections, Transacti
         WHERE pid = $1 AND xact_start::text = $2 AND wait_event_type = 'Lock'
         """;
 
+    private const string End = """
+        SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid = $1 AND xact_start::text = $2
+        """;
+
     // Only the removal by another node increments the life. A node that has left ends its own transactions.
     private const string EndLost = """
         SELECT pg_terminate_backend(a.pid) FROM wv_node n, pg_stat_activity a
@@ -46,6 +50,10 @@ internal sealed class ServerProcesses(PostgresConnections connections, Transacti
             ct,
             Statement.Of(Cancel).With(process.Id).With(process.Transaction)
         );
+
+    /// <summary>Closes the connection of a process, if it still has the same transaction.</summary>
+    public Task EndAsync(ServerProcess process, CancellationToken ct) =>
+        connections.ExecuteAsync(ct, Statement.Of(End).With(process.Id).With(process.Transaction));
 
     /// <summary>Ends the transactions of functions on nodes that the cluster has removed.</summary>
     public Task EndLostAsync(CancellationToken ct) =>

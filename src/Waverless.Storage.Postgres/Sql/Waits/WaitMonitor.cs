@@ -59,7 +59,7 @@ internal sealed class WaitMonitor(
             return slot.Connection is { } open
                 && (open.FullState & (ConnectionState.Executing | ConnectionState.Fetching)) != 0;
         }
-        catch (NullReferenceException)
+        catch (Exception e) when (e is NullReferenceException or InvalidOperationException)
         {
             // Npgsql reads its state in two steps, between which the function can close the connection.
             return false;
@@ -82,6 +82,7 @@ internal sealed class WaitMonitor(
         finally
         {
             Replace([]);
+            ReportBlocking(null);
             Interlocked.Exchange(ref _isRunning, false);
         }
 
@@ -122,11 +123,19 @@ internal sealed class WaitMonitor(
                 slot => slot,
                 slot => _waits.GetValueOrDefault(slot) ?? new BlockedByConnection(slot, shares)
             );
-        var holders = held.Exists(slot => IsOld(slot) && IsExecuting(slot))
-            ? AddRowWaits(await _server.ReadAsync(default), held, found)
-            : [];
+        var isDue = held.Exists(slot =>
+            (IsOld(slot) && IsExecuting(slot))
+            || slot.IsAbandoned
+            || Stopwatch.GetElapsedTime(slot.RequestedAt) >= RowHolder.StallDelay
+        );
+        var holders = AddRowWaits(isDue ? await _server.ReadAsync(default) : [], held, found);
         Replace(found);
         var hasResolved = await ResolveAsync(holders);
+        foreach (var holder in holders.Where(holder => holder.Slot is { IsAbandoned: true }))
+        {
+            await _server.EndAsync(holder.Process, default);
+        }
+
         await EndLostAsync(holders);
         return hasResolved;
     }
@@ -177,12 +186,25 @@ internal sealed class WaitMonitor(
             .SelectMany(wait => wait.Holders)
             .DistinctBy(holder => holder.Process.Id)
             .ToList();
-        _blocksSince = holders.ToDictionary(
-            holder => (holder.Process.Id, holder.Process.Transaction),
-            holder => holder.BlocksSince
+        ReportBlocking(
+            Array.Find(ofOthers, holder => holder is { Slot: not null, IsStalling: true })
         );
+        _blocksSince =
+            all.Count == 0
+                ? _blocksSince
+                : holders.ToDictionary(
+                    holder => (holder.Process.Id, holder.Process.Transaction),
+                    holder => holder.BlocksSince
+                );
         return holders;
     }
+
+    private void ReportBlocking(RowHolder? holder) =>
+        health.Report(
+            WorkKind.Progress,
+            "the database",
+            holder is null ? null : $"another connection waits for a lock that {holder} holds"
+        );
 
     private void Replace(Dictionary<ConnectionSlot, BlockedInvocation> found)
     {

@@ -4,6 +4,7 @@ using Npgsql;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Runtime;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Storage.Postgres.Sql;
 
@@ -36,11 +37,19 @@ internal sealed class Bank
     public TaskCompletionSource Signal(string name) =>
         _signals.GetOrAdd(name, _ => new(TaskCreationOptions.RunContinuationsAsynchronously));
 
-    public void AddTo(IWaverlessBuilder waverless, string app = "bank") =>
+    public void AddTo(
+        IWaverlessBuilder waverless,
+        string app = "bank",
+        Action<FunctionBuilder>? configure = null
+    ) =>
         waverless.AddFunction(
             $"{app}/run",
             RunAsync,
-            f => f.Post().Rpc().Reads("k_{}").Writes("k_{}")
+            f =>
+            {
+                f.Post().Rpc().OnMessage().Reads("k_{}").Writes("k_{}");
+                configure?.Invoke(f);
+            }
         );
 
     private async Task RunAsync(Order order, NpgsqlTransaction sql, FunctionContext context)
@@ -84,6 +93,15 @@ internal sealed class Bank
                     }
 
                     break;
+                case "raise":
+                    await SqlDatabase.RunAsync(sql, $"DO $$BEGIN RAISE SQLSTATE '{name}'; END$$");
+                    break;
+                case "block":
+                    SpinWait.SpinUntil(
+                        () => Signal(name).Task.IsCompleted,
+                        TimeSpan.FromMinutes(1)
+                    );
+                    break;
                 case "set":
                     Signal(name).TrySetResult();
                     break;
@@ -96,5 +114,5 @@ internal sealed class Bank
         await SqlDatabase.RunAsync(sql, $"INSERT INTO done VALUES ('{order.Id}', '{order.Plan}')");
     }
 
-    private sealed record Order(string Id, string Plan);
+    public sealed record Order(string Id, string Plan);
 }

@@ -82,6 +82,12 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
 
         Assert.Equal(InvocationStatus.Deadlock, result.Status);
         Assert.Contains($"which '{AppOf(_host)}/run' holds", result.Error);
+
+        // A function that blocks its thread does not hold up other calls from the same node.
+        var blocking = Bank.CallAsync(_host, "set:began block:other", app: AppOf(second));
+        await _bank.Signal("began").Task;
+        Assert.Null((await Bank.CallAsync(_host, "set:other", app: AppOf(second))).Error);
+        Assert.Null((await blocking).Error);
     }
 
     [FullRunTheory]
@@ -241,6 +247,90 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
         Assert.Null((await Bank.CallAsync(_host, "wait:lock set:connection lock:a")).Error);
         Assert.Equal("1", await holding);
     }
+
+    [FullRunFact]
+    public async Task A_cycle_with_a_concurrency_slot_fails_only_the_holder_of_the_row()
+    {
+        await StartAsync(configure: w => _bank.AddTo(w, "one", f => f.Concurrency(1)));
+
+        var results = await Task.WhenAll(
+            Bank.CallAsync(_host, "row:1 set:row wait:slot call:one/row:2"),
+            Bank.CallAsync(_host, "set:slot wait:row row:1", app: "one"),
+            Bank.CallAsync(_host, "set:slot wait:row row:1", app: "one")
+        );
+
+        Assert.Equal(InvocationStatus.Deadlock, results[0].Status);
+        Assert.Equal(2, (await AssertConsistentAsync()).Count);
+    }
+
+    [FullRunFact]
+    [ExpectsLog(LogId.AbandonedFunctionThrew)]
+    public async Task A_function_that_ignores_its_cancellation_loses_its_rows()
+    {
+        await StartAsync();
+        using var caller = new CancellationTokenSource();
+        var calling = _host
+            .Services.GetRequiredService<IFunctionInvoker>()
+            .InvokeAsync(
+                new("bank/run", SqlDatabase.Json(new Bank.Order("1", "row:1 set:row wait:end"))),
+                caller.Token
+            );
+        await _bank.Signal("row").Task;
+        await caller.CancelAsync();
+        Assert.Equal(InvocationStatus.Cancelled, (await calling).Status);
+
+        Assert.Null((await Bank.CallAsync(_host, "row:1 set:end")).Error);
+        Assert.Single(await AssertConsistentAsync());
+    }
+
+    [FullRunFact]
+    public async Task Blocked_messages_of_one_key_do_not_hold_back_those_of_another()
+    {
+        await StartAsync(configure: w => w.UseDefaults("1.2"), settings: "Maximum Pool Size=8");
+        await Bank.CallAsync(_host, "row:0");
+        await using var holder = await LockRowAsync("report");
+
+        for (var i = 0; i < 60; i++)
+        {
+            await EnqueueAsync("bank", "a", "row:1");
+        }
+
+        await EnqueueAsync("bank", "b", "row:2");
+        await SqlDatabase.WaitAsync(_database, "SELECT count(*) = 2 FROM done");
+        await holder.CloseAsync();
+        await SqlDatabase.WaitAsync(_database, "SELECT count(*) = 62 FROM done");
+        Assert.Equal(62, _bank.Runs);
+    }
+
+    [FullRunFact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionOverdue)]
+    public async Task A_conflict_that_lasts_until_the_timeout_uses_an_attempt()
+    {
+        await StartAsync(configure: w =>
+            _bank.AddTo(
+                w.Configure(o => o.AttemptsMax = 1),
+                "short",
+                f => f.Timeout(TimeSpan.FromSeconds(1))
+            )
+        );
+
+        await EnqueueAsync("short", "a", "raise:40001");
+
+        await Eventually.HoldsAsync(() =>
+            _host.Log.Exists(line => line.Contains("dead letter", StringComparison.Ordinal))
+        );
+        Assert.Empty(await AssertConsistentAsync());
+    }
+
+    private async Task EnqueueAsync(string app, string key, string plan) =>
+        await _host
+            .Store(app)
+            .EnqueueJsonAsync(
+                "run",
+                new Bank.Order($"{Guid.NewGuid()}", plan),
+                new MessageOptions { FairnessKey = key },
+                Ct
+            );
 
     private async Task StartAsync(
         bool isPooled = false,

@@ -145,7 +145,10 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
     {
         run.ReleaseLocks();
         return failure.Status == InvocationStatus.Conflict
-            ? Conflicted(failure.Reason)
+            ? Conflicted(failure.Reason) with
+            {
+                IsStatementError = failure.IsStatementError,
+            }
             : Failed(failure.Status, failure.Reason);
     }
 

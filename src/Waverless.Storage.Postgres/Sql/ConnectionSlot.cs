@@ -1,0 +1,45 @@
+using System.Diagnostics;
+using Npgsql;
+using Waverless.Invocations;
+using Waverless.Kv.Logs;
+
+namespace Waverless.Storage.Postgres.Sql;
+
+/// <summary>A run's right to a connection. The task completes when the right is granted.</summary>
+internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
+    : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+{
+    public ShareKey Key => key;
+
+    /// <summary>Null if a custom runtime has replaced the host of the invocation.</summary>
+    public InvocationRun? Run => run;
+
+    /// <summary>
+    /// The invocation whose waits delay the release. Null for a workflow, whose steps end independently.
+    /// </summary>
+    public Invocation? Holder =>
+        !HasEnded && run?.Call is { Function.IsWorkflow: false } call ? call : null;
+
+    public long RequestedAt { get; } = Stopwatch.GetTimestamp();
+
+    public LinkedListNode<ConnectionSlot>? Node { get; set; }
+
+    public bool HasEnded { get; set; }
+
+    public bool IsCommitting { get; set; }
+
+    /// <summary>Whether the function still runs after its invocation has ended. It cannot commit.</summary>
+    public bool IsAbandoned => Holder is not null && run!.HasEnded && !IsCommitting;
+
+    /// <summary>Null until the connection is open.</summary>
+    public NpgsqlConnection? Connection { get; set; }
+
+    /// <summary>The server's process. 0 behind a pooler.</summary>
+    public int ProcessId { get; set; }
+
+    /// <summary>The application name of the transaction. Null if it has no label.</summary>
+    public string? Label { get; set; }
+
+    /// <summary>Why the node has cancelled a statement. Null if it has not.</summary>
+    public TransactionFailure? Cancellation { get; set; }
+}
