@@ -74,24 +74,12 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         InvocationResult result;
         try
         {
-            var withSql =
-                environment.HasTransactions && host is INodeHost { UsesTransaction: true } node
-                    ? node
-                    : null;
-            if (withSql is { ConnectsLate: false })
+            if (UsesSql(host))
             {
-                await context.Resources.ConnectAsync(context);
+                await PrepareSqlAsync((INodeHost)host, context);
             }
 
-            if (withSql is not null && call.FirstClaims is { } claims)
-            {
-                await withSql.TakeAsync(claims, context.Resources.InterruptToken);
-            }
-
-            if (
-                (call.RemoteCaller is not null || call.Request is { Hops: > 0 })
-                && host is INodeHost { Threads: not null }
-            )
+            if (IsForwarded(call, host))
             {
                 // The current thread reads all requests of the other node.
                 await Task.Yield();
@@ -109,7 +97,11 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
 
             host.InstanceReady();
             var pending = function.Handler(context);
-            withSql?.ConnectsLate = !context.Resources.KeepConnectionIfUsed();
+            if (UsesSql(host))
+            {
+                ((INodeHost)host).ConnectsLate = !context.Resources.KeepConnectionIfUsed();
+            }
+
             if (pending.IsCompleted)
             {
                 result = await pending;
@@ -161,6 +153,27 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private bool UsesSql(IInvocationHost host) =>
+        environment.HasTransactions && host is INodeHost { UsesTransaction: true };
+
+    private static bool IsForwarded(Invocation call, IInvocationHost host) =>
+        (call.RemoteCaller is not null || call.Request is { Hops: > 0 })
+        && host is INodeHost { Threads: not null };
+
+    // The connection comes first, because the runs that wait for the claims can hold all others.
+    private static async ValueTask PrepareSqlAsync(INodeHost host, FunctionContext context)
+    {
+        if (!host.ConnectsLate)
+        {
+            await context.Resources.ConnectAsync(context);
+        }
+
+        if (context.Call.FirstClaims is { } claims)
+        {
+            await host.TakeAsync(claims, context.Resources.InterruptToken);
+        }
+    }
 
     private static AppTraits TraitsOf(ManagedFunction[] functions)
     {

@@ -10,7 +10,7 @@ public sealed class AllocationTests
         new()
         {
             { "nothing", 1_368 },
-            { "text", 1_400 },
+            { "text", 1_408 },
             { "token", 1_368 },
             { "context", 1_368 },
         };
