@@ -151,7 +151,7 @@ internal sealed class ClusterMember : IClusterMember
     /// <summary>Waits for an app that this node <see cref="Inherits"/>. False after a timeout.</summary>
     public async Task<bool> WaitForAppAsync(string app, CancellationToken ct)
     {
-        _services.Invoker.MarkRequest();
+        _services.Invoker.Use.Mark();
         var began = _time.GetTimestamp();
         while (Inherits(app) && _connection.FindDeployed(app) is null)
         {

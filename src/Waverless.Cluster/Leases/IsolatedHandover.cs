@@ -47,7 +47,7 @@ internal sealed class IsolatedHandover(LeaseParts parts)
     /// <summary>Applies a new view. Returns the admission, which is changed if this node stands by.</summary>
     public NodeAdmission Step(Roster roster, NodeAdmission admission, bool isLoading)
     {
-        var (now, hasRequest) = (parts.Time.GetTimestamp(), parts.Invoker.TakeRequestMark());
+        var (now, hasRequest) = (parts.Time.GetTimestamp(), parts.Invoker.Use.Take());
         _usedAt = hasRequest || isLoading || (WantsShards && roster.Self.IsOwner) ? now : _usedAt;
         _hasSeenNetwork |= roster.Connected.Length > 1;
         FindSuccessor(roster);
@@ -84,8 +84,7 @@ internal sealed class IsolatedHandover(LeaseParts parts)
             return false;
         }
 
-        // A host that has given its shards away must be able to get them back, whatever its settings.
-        if (parts.Behaviors.StandByWhenIsolated || _hasHandedOver)
+        if (parts.Behaviors.StandByWhenIsolated)
         {
             return true;
         }
@@ -103,6 +102,7 @@ internal sealed class IsolatedHandover(LeaseParts parts)
         var self = roster.Self;
         var successor =
             self.IsOwner
+            && parts.Behaviors.StandByWhenIsolated
             && roster.Connected is [var only]
             && only == self
             && HasPassed(_usedAt, parts.IsIdle() ? IdleDelay : BusyDelay)

@@ -21,6 +21,8 @@ internal sealed class NodeReadiness
     /// </summary>
     public Func<Task>? Open { get; init; }
 
+    public DataUse Use { get; } = new();
+
     /// <summary>Whether the node serves calls.</summary>
     public bool IsReady => _ready.Task.IsCompletedSuccessfully;
 

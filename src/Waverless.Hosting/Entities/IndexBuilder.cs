@@ -39,6 +39,7 @@ internal sealed class IndexBuilder(
     /// <summary>Runs the build. Returns false if it was stopped or cannot succeed.</summary>
     public async Task<bool> RunAsync(CancellationToken stopping)
     {
+        DataUse.Ignore();
         try
         {
             await WaitForOwnerAsync(stopping);

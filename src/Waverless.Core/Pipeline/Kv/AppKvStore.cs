@@ -32,11 +32,17 @@ internal sealed class AppKvStore(
 
     public AppLayouts Layouts => AppLayouts.Of(commits.Catalog, app);
 
-    private bool IsOpen =>
-        ready.IsReady
-        && EarlyRead.Pending is null
-        && !commits.IsRemoved(app)
-        && commits.ChangingGateOf(app) is not { IsOpen: false };
+    private bool IsOpen
+    {
+        get
+        {
+            ready.MarkUse(app);
+            return ready.IsReady
+                && EarlyRead.Pending is null
+                && !commits.IsRemoved(app)
+                && commits.ChangingGateOf(app) is not { IsOpen: false };
+        }
+    }
 
     public async ValueTask<AppLayouts> GetLayoutsAsync(CancellationToken ct)
     {

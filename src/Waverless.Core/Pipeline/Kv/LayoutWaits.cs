@@ -23,6 +23,7 @@ internal static class LayoutWaits
         CancellationToken ct
     )
     {
+        ready.MarkUse(app);
         await ready.EnsureOpen().OrCancelledAsync(ct);
         if (EarlyRead.Pending is { } early && await early.WaitAsync(ct) is { } loss)
         {
@@ -101,6 +102,14 @@ internal static class LayoutWaits
             }
 
             commit.ResetTo(operations);
+        }
+    }
+
+    public static void MarkUse(this NodeReadiness ready, string? app)
+    {
+        if (app != PartitionId.MetadataApp)
+        {
+            ready.Use.Mark();
         }
     }
 }

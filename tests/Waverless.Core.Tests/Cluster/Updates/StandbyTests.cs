@@ -53,6 +53,27 @@ public sealed class StandbyTests
             Assert.Equal((All, false), (_hosts.Moves, IsStandby(extra)));
         });
 
+    [Fact, ExpectsLog(LogId.NotAdmitted)]
+    public void An_owner_whose_host_code_reads_keys_keeps_its_shards() =>
+        _hosts.Run(async () =>
+        {
+            var owner = await _hosts.StartAsync(Shop);
+            var extra = await StartIsolatedAsync(Shop);
+            await UseAsync(owner, seconds: 1);
+            var refused = RequestAsync(extra);
+
+            for (var i = 0; i < 30; i++)
+            {
+                Assert.Equal(1, await HostsSim.CountAsync(owner, "shop", "n"));
+                await _hosts.DelayAsync(1);
+            }
+
+            Assert.Equal(
+                (All, InvocationStatus.Unavailable),
+                (_hosts.Moves, (await refused).Status)
+            );
+        });
+
     [FullRunFact, ExpectsLog(LogId.NotAdmitted)]
     public void A_host_without_requests_stops_standing_by_after_ten_minutes() =>
         _hosts.Run(async () =>

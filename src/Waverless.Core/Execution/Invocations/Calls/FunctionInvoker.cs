@@ -21,8 +21,6 @@ internal sealed class FunctionInvoker(
     /// <summary>Maximum number of times that a call is redirected because its partition moved.</summary>
     private const int RedirectsMax = 3;
 
-    private bool _hasRequest;
-
     /// <summary>Counts the calls by host code. Null if they are not counted.</summary>
     public NodeActivity? Activity { get; init; }
 
@@ -30,11 +28,7 @@ internal sealed class FunctionInvoker(
 
     public CatalogSnapshot Catalog => finder.Catalog;
 
-    /// <summary>Records that an HTTP request for a function with data has arrived.</summary>
-    public void MarkRequest() => Volatile.Write(ref _hasRequest, true);
-
-    /// <summary>Returns whether a request was marked since the last call of this method.</summary>
-    public bool TakeRequestMark() => Interlocked.Exchange(ref _hasRequest, false);
+    public DataUse Use => ready.Use;
 
     public ValueTask<InvocationResult> InvokeAsync(
         InvocationRequest request,
@@ -129,9 +123,9 @@ internal sealed class FunctionInvoker(
         CancellationToken ct
     )
     {
-        if (!_hasRequest && request.Trigger == TriggerKind.Http && !function.IsStateless)
+        if (!function.IsStateless)
         {
-            MarkRequest();
+            Use.Mark();
         }
 
         if (
