@@ -72,7 +72,10 @@ internal sealed class NodeWrites
             settings.Behaviors,
             isBuiltIn,
             app => IsLayoutStableAsync(node, app)
-        );
+        )
+        {
+            Failures = node.Parts.SharedHistory?.Store,
+        };
         Expiry =
             isBuiltIn && settings.Behaviors.ChangeLogRetention is { } retention
                 ? new ChangeLogExpiry(Commits, node.Tasks, node.Readiness, retention)

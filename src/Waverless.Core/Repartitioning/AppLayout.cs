@@ -306,10 +306,14 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
 
     private void Record(LayoutPlan? before, LayoutPlan plan)
     {
+        // A stopped node must not write to its folder. The first partition also stores the layout.
         if (
-            parts.Known.Find(store.App) is { } known
-                ? !known.IsSameAs(plan.Layout)
-                : !plan.Layout.IsSingle || parts.Peers is { HasFailover: false }
+            !parts.Tasks.IsStopping
+            && (
+                parts.Known.Find(store.App) is { } known
+                    ? !known.IsSameAs(plan.Layout)
+                    : !plan.Layout.IsSingle || parts.Peers is { HasFailover: false }
+            )
         )
         {
             parts.Known.Save(store.App, plan.Layout);

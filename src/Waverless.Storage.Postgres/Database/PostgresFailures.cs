@@ -43,6 +43,17 @@ internal sealed class PostgresFailures(PostgresConnections connections) : IFailu
         )
         """;
 
+    private const string ReadUnredacted = $"""
+        SELECT key, value FROM wv_record
+        WHERE {IsFailure} AND key < $1 AND substr(key, 45) = $2 AND get_byte(value, 3) & $3 = 0
+        ORDER BY key DESC LIMIT $4
+        """;
+
+    private const string Replace = """
+        UPDATE wv_record r SET value = n.value FROM unnest($1::bytea[], $2::bytea[]) AS n (key, value)
+        WHERE r.partition = 0 AND r.key = n.key
+        """;
+
     private const string RaiseFloor = """
         INSERT INTO wv_record (partition, key, value) VALUES (0, 'failure-floor/' || $1, $2)
         ON CONFLICT (partition, key) DO UPDATE SET value = greatest(wv_record.value, excluded.value)
@@ -106,6 +117,35 @@ internal sealed class PostgresFailures(PostgresConnections connections) : IFailu
     public Task TrimAsync(long oldestMicros, long bytesMax) =>
         ExecuteAsync(Statement.Of(Trim).With(KeyAt(oldestMicros)).With(bytesMax));
 
+    public async Task RedactAsync(string app)
+    {
+        for (var before = KeyAt(long.MaxValue); ; )
+        {
+            var rows = await connections.QueryAsync(
+                row => (Key: (byte[])row[0], Record: Redact((byte[])row[1])),
+                CancellationToken.None,
+                Statement
+                    .Of(ReadUnredacted)
+                    .With(before)
+                    .With(Encoding.UTF8.GetBytes(app))
+                    .With((int)HistoryRecordHeader.Redacted)
+                    .With(PageRecords)
+            );
+            if (rows.Count == 0)
+            {
+                return;
+            }
+
+            await ExecuteAsync(
+                Statement
+                    .Of(Replace)
+                    .With(rows.Select(row => row.Key).ToArray())
+                    .With(rows.Select(row => row.Record).ToArray())
+            );
+            before = rows[^1].Key;
+        }
+    }
+
     public Task DeleteAsync(string app, long generation)
     {
         var (name, floor) = (Encoding.UTF8.GetBytes(app), Encode(generation));
@@ -114,6 +154,23 @@ internal sealed class PostgresFailures(PostgresConnections connections) : IFailu
             Statement.Of(Delete).With(name).With(floor)
         );
     }
+
+    /// <summary>Of a record that cannot be decoded, only the header stays.</summary>
+    private static byte[] Redact(byte[] record) =>
+        HistoryCodec.Decode(record) is { } entry
+            ? HistoryCodec.Encode(
+                entry with
+                {
+                    Cause = entry.Cause with { Path = null },
+                    Error = "The details were removed, because a key of the app was erased.",
+                    StackTrace = null,
+                    Input = entry.Input.Redacted(),
+                    Output = entry.Output.Redacted(),
+                    Lines = [],
+                    IsRedacted = true,
+                }
+            )
+            : record[..HistoryRecordHeader.Bytes];
 
     private static byte[] KeyAt(long micros) => [.. "failure/"u8, .. Encode(micros)];
 

@@ -100,10 +100,10 @@ internal static class StoreAttachment
         );
     }
 
-    private static void CopyMetadata(IPartitionTransfer from, IPartitionTransfer to)
+    private static void CopyMetadata(RocksDbStorageEngine from, MemoryStorageEngine to)
     {
-        using var export = from.Export(CatalogKeys.Partition);
-        var import = to.Import(CatalogKeys.Partition, export.Incarnation);
+        using var export = ((IPartitionTransfer)from).Export(CatalogKeys.Partition);
+        var import = ((IPartitionTransfer)to).Import(CatalogKeys.Partition, export.Incarnation);
         for (List<MovedRecord> records = []; export.ReadNext(records, ReadBytes); records.Clear())
         {
             import.Write(records);

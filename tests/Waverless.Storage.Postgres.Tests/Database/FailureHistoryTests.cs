@@ -48,6 +48,24 @@ public sealed class FailureHistoryTests
     }
 
     [FullRunFact]
+    public async Task An_erasure_leaves_only_the_metadata_of_stored_failures()
+    {
+        const string Marked = $"{Rows} AND value LIKE '%marker%'";
+        await using (var first = await StartAsync())
+        {
+            await first.Store("shop").SetTextAsync("user", "marker", Ct);
+            await FailAsync(first, 3, "marker");
+            await SqlDatabase.WaitAsync(_database, $"SELECT count(*) = 3 FROM {Marked}");
+
+            Assert.True((await first.Store("shop").EraseAsync("user", Ct)).IsCommitted);
+            Assert.Equal(0, await SqlDatabase.CountAsync(_database, Marked));
+        }
+
+        await using var next = await StartAsync();
+        Assert.Equal(3, (await ListAsync(next, "app", "shop")).Length);
+    }
+
+    [FullRunFact]
     public async Task Failures_are_trimmed_by_size_and_by_age()
     {
         const long BytesMax = 1024 * 1024;

@@ -284,6 +284,23 @@ public sealed class ErasureTests : IAsyncDisposable
         );
     }
 
+    [FullRunFact]
+    public async Task An_upload_stores_no_further_chunks_after_its_key_was_erased()
+    {
+        var store = (await StartAsync(false, _ => { })).Store("shop");
+        await using var blob = await store.OpenBlobWriteAsync("photo", Ct);
+        await blob.WriteAsync(new byte[3 * 1024 * 1024], Ct);
+
+        await EraseAsync(store, "photo");
+
+        await Assert.ThrowsAsync<KvWriteException>(async () =>
+        {
+            await blob.WriteAsync(Encoding.UTF8.GetBytes(Secret), Ct);
+            await blob.CompleteAsync(Ct);
+        });
+        Assert.Empty(await FindAsync(Secret));
+    }
+
     private static string ValueOf(FunctionContext context) =>
         Encoding.UTF8.GetString(context.Events[0].Value.GetValueOrDefault().Span);
 

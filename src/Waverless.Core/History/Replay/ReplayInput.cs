@@ -17,7 +17,9 @@ internal static class ReplayInput
 
     /// <summary>Returns an error message that explains why the input is not available.</summary>
     public static string DescribeMissing(HistoryEntry entry) =>
-        entry.IsRedacted
+        entry is { IsRedacted: true, Error: not null }
+            ? $"The input of '{entry.Id}' was erased; expected an input in the body."
+        : entry.IsRedacted
             ? $"The input of '{entry.Id}' was not stored, because '{entry.Function}' has 'history: "
                 + $"{nameof(HistoryMode.Metadata).ToLowerInvariant()}'; expected an input in the body."
         : entry.IsMasked

@@ -18,6 +18,9 @@ internal interface IFailureStore
     /// <summary>Deletes the records before a time, and the oldest records above a total size.</summary>
     Task TrimAsync(long oldestMicros, long bytesMax);
 
+    /// <summary>Removes the inputs, outputs, errors and log lines from the records of an app.</summary>
+    Task RedactAsync(string app);
+
     /// <summary>Deletes the records of an app's earlier generations, and rejects further ones.</summary>
     Task DeleteAsync(string app, long generation);
 }

@@ -185,7 +185,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
 
     private async ValueTask FlushAsync(BlobHeaders headers, CancellationToken ct)
     {
-        var commit = _hasOwner ? new Commit() : NewOwnedCommit();
+        var commit = NewOwnedCommit();
         if (_inChunk > 0)
         {
             var key = BlobKeys.Chunk(_id.Span, _chunks);

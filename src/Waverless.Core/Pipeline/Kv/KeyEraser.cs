@@ -2,6 +2,7 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
+using Waverless.History;
 
 namespace Waverless.Kv;
 
@@ -32,6 +33,9 @@ internal sealed class KeyEraser(
 
     private static readonly TimeSpan FirstPollDelay = TimeSpan.FromMilliseconds(2);
 
+    /// <summary>The failures in the cluster's database. Null if there is no database.</summary>
+    public IFailureStore? Failures { get; init; }
+
     /// <summary>Removes the values that a key had up to a revision.</summary>
     /// <returns>The result of the first step that failed. Null if there is none.</returns>
     public async ValueTask<CommitResult?> EraseAsync(
@@ -45,6 +49,7 @@ internal sealed class KeyEraser(
         // A repartitioning keeps hidden copies in other partitions, and purges these copies when it ends.
         var isStable = await PollAsync(() => isLayoutStable(app), LayoutGate.WaitTimeout, ct);
         var partition = commits.PartitionOf(app, key.Span);
+        var lastChange = until;
         if (isBuiltIn && hasIndexes)
         {
             var expired = await SendAsync(partition, new(ErasureStep.Deadlines, key, until), ct);
@@ -53,12 +58,13 @@ internal sealed class KeyEraser(
                 return expired;
             }
 
-            until = expired.Revision.Number;
+            lastChange = expired.Revision.Number;
         }
 
-        return await EraseChangesAsync(partition, key, until, ct)
+        return await EraseChangesAsync(partition, key, lastChange, ct)
             ?? await EraseBlobsAsync(partition, key, until)
             ?? (isBuiltIn ? await EraseCopiesAsync(partition, key, until, ct) : null)
+            ?? await RedactFailuresAsync(partition, key)
             ?? (isStable ? null : Incomplete(key, $"App '{app}' is being repartitioned."));
     }
 
@@ -110,6 +116,24 @@ internal sealed class KeyEraser(
         }
     }
 
+    /// <summary>Any failure of an app that has received the values can quote them.</summary>
+    private async ValueTask<CommitResult?> RedactFailuresAsync(PartitionId home, KvKey key)
+    {
+        try
+        {
+            foreach (var app in PlacesOf(home, key).Select(place => place.Item1.App).Distinct())
+            {
+                await (Failures?.RedactAsync(app) ?? Task.CompletedTask);
+            }
+
+            return null;
+        }
+        catch (StorageException failure)
+        {
+            return Incomplete(key, failure.Message);
+        }
+    }
+
     /// <summary>Erases the values in events and in the shared log.</summary>
     private async ValueTask<CommitResult?> EraseCopiesAsync(
         PartitionId home,
@@ -125,7 +149,10 @@ internal sealed class KeyEraser(
             await PollAsync(
                 async () =>
                     (await SendAsync(partition, drain, ct)).Status != CommitStatus.ConditionFailed,
-                DrainTimeout,
+                // Events that keep their values need only the time of a quick function.
+                behaviors.EraseWaitingEvents
+                    ? DrainTimeout
+                    : DrainTimeout / 10,
                 ct
             );
             var result = await SendAsync(partition, drain with { Step = step }, ct);

@@ -91,7 +91,7 @@ public interface IKvStore
     /// <remarks>
     /// Triggers functions as any deletion does. The key of an entity is also removed from all
     /// indexes. After a successful result, the values are also missing from blobs, dead letters and
-    /// new backups. Existing backups and the history of invocations are not changed.
+    /// new backups. Existing backups and each node's own history of invocations are not changed.
     /// </remarks>
     /// <param name="key">
     /// The key. Its earlier values are erased even if the key no longer exists.
