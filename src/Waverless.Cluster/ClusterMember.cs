@@ -293,7 +293,7 @@ internal sealed class ClusterMember : IClusterMember
             _time,
             _connection.Parts.RequestSettings
         ).Serve(_requests);
-        new ExchangeRequests(_services.Invoker).Serve(_requests);
+        new ExchangeRequests(_services.Invoker, _services.Catalog).Serve(_requests);
         new EventRequests(_services.Runner, _services.Catalog, _services.Parts.Threads).Serve(
             _requests
         );

@@ -27,7 +27,7 @@ internal sealed class ClusterGenerations(
         gate.Generation = AppGeneration.After(record.DeletedMicros);
         if (gate.Generation < before)
         {
-            Local.PartitionsOf(record.App).ForEach(Check);
+            Local.PartitionsOf(record.App).FindAll(connection.IsLocal).ForEach(Check);
         }
     }
 
@@ -47,17 +47,25 @@ internal sealed class ClusterGenerations(
 
     private async Task CatchUpAsync(PartitionId partition)
     {
-        var isRecorded = false;
         while (!node.Tasks.IsStopping && IsAhead(partition))
         {
             try
             {
-                if (!isRecorded && connection.IsServed(partition))
+                if (connection.IsServed(partition))
                 {
                     await ResetIfUnrecordedAsync(partition);
-                    isRecorded = true;
-                    continue;
                 }
+
+                if (!IsAhead(partition))
+                {
+                    break;
+                }
+
+                node.Tasks.Health.Fail(
+                    WorkKind.Removal,
+                    partition,
+                    "The node has not applied the deletion yet."
+                );
             }
             catch (StorageException failure)
             {

@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Cluster.Calls;
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
@@ -8,7 +9,7 @@ using Waverless.Messaging;
 namespace Waverless.Cluster.Exchanges;
 
 /// <summary>Forwards HTTP requests that other nodes received to apps on this node.</summary>
-internal sealed class ExchangeRequests(FunctionInvoker invoker)
+internal sealed class ExchangeRequests(FunctionInvoker invoker, AppCatalog catalog)
 {
     public void Serve(PeerRequests requests) =>
         requests.OnStream(ClusterMessages.HttpExchange, HandleAsync);
@@ -23,7 +24,15 @@ internal sealed class ExchangeRequests(FunctionInvoker invoker)
             return;
         }
 
-        var result = await invoker.InvokeAsync(request, ct);
+        var result = AppGeneration.IsOther(
+            wire.Generation,
+            catalog.GenerationOf(request.Function.App)
+        )
+            ? InvocationResult.Fail(
+                InvocationStatus.Unavailable,
+                $"The app '{request.Function.App}' was replaced; try again."
+            )
+            : await invoker.InvokeAsync(request, ct);
         if (!exchange.HasBegun)
         {
             PeerFrames.Write(stream.Output, 0, CallCodec.Encode(result));

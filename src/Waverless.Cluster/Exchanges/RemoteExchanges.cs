@@ -38,6 +38,7 @@ internal sealed class RemoteExchanges(PeerClient peers, TimeProvider time)
         try
         {
             var wire = CallCodec.Encode(request, null, TraceRef.From(trace));
+            wire.Generation = function.App.CurrentGeneration;
             return await RequestAsync(node, wire, request.Exchange!, connectTimeout, ending);
         }
         catch (TransportStreamException lost)

@@ -68,7 +68,7 @@ internal static class DatabaseFailure
                     + $"({error.SqlState})."
             )
             {
-                IsStatementError = true,
+                IsStatementError = error.Routine == "exec_stmt_raise",
             },
             PostgresErrorCodes.InFailedSqlTransaction => new TransactionFailure(
                 InvocationStatus.Failed,

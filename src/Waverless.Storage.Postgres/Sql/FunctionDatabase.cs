@@ -159,10 +159,9 @@ internal sealed class FunctionDatabase(PostgresCluster? cluster)
         var slot = new ConnectionSlot(ShareKey.Of(_context.Call, host?.Run), host?.Run);
         var (threads, key) = (host?.Threads, _context.Call.FairnessKey);
         var opening = Connections.OpenAsync(slot, ct);
-
-        // The waits of one key hold back only its own events, and count once for the function.
         var queue = opening.IsCompleted || key is null ? null : host?.Run.Attempt.Lane?.Queue;
-        if (queue?.CountConnectionWait(key!, 1) is null or 1)
+        queue?.CountConnectionWait(key!, 1, threads);
+        if (queue is null)
         {
             threads?.BeginConnectionWait();
         }
@@ -174,7 +173,8 @@ internal sealed class FunctionDatabase(PostgresCluster? cluster)
         }
         finally
         {
-            if (queue?.CountConnectionWait(key!, -1) is null or 0)
+            queue?.CountConnectionWait(key!, -1, threads);
+            if (queue is null)
             {
                 threads?.EndConnectionWait();
             }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Flow;
 
 namespace Waverless.Events;
@@ -32,7 +33,7 @@ internal sealed class FunctionQueue : ILimitWaiter
     private ulong _catalogVersion;
     private ImmutableArray<LimitUse> _limits = [];
     private int _concurrency = FunctionLimits.ConcurrencyDefault;
-    private Dictionary<string, int>? _connectionWaits;
+    private Dictionary<string, (int Count, IFunctionThreads? Threads)>? _connectionWaits;
     private FlowWait? _wait;
     private int _freeDrains;
     private int _remoteRuns;
@@ -265,36 +266,43 @@ internal sealed class FunctionQueue : ILimitWaiter
         _hadRoomForKeys = hasRoom;
     }
 
-    /// <summary>Counts the start (1) or end (-1) of a wait for a connection. Returns the count.</summary>
-    public int CountConnectionWait(string key, int change)
+    /// <summary>Counts the start (1) or end (-1) of a wait for a connection.</summary>
+    /// <remarks>The waits of a key hold back only its own events, and count once for the function.</remarks>
+    public void CountConnectionWait(string key, int change, IFunctionThreads? threads)
     {
-        int count;
         lock (Lock)
         {
             _connectionWaits ??= [];
-            _connectionWaits.Remove(key, out count);
-            if ((count += change) > 0)
+            if (!_connectionWaits.Remove(key, out var waits))
             {
-                _connectionWaits[key] = count;
+                (waits.Threads = threads)?.BeginConnectionWait();
+            }
+
+            if ((waits.Count += change) > 0)
+            {
+                _connectionWaits[key] = waits;
+            }
+            else
+            {
+                waits.Threads?.EndConnectionWait();
             }
 
             if (
-                count >= ConnectionWaitsPerKey
+                waits.Count >= ConnectionWaitsPerKey
                 || Schedule.Find(key) is not { Wait.Reason: WaitReason.Concurrency } account
             )
             {
-                return count;
+                return;
             }
 
             Schedule.SetWait(account, null);
             if (!NeedsDrain())
             {
-                return count;
+                return;
             }
         }
 
         StartDrain();
-        return count;
     }
 
     public void Wake() => Wake(null);
@@ -416,7 +424,7 @@ internal sealed class FunctionQueue : ILimitWaiter
             }
             else if (
                 share.Account.Key is { } key
-                && _connectionWaits?.GetValueOrDefault(key) >= ConnectionWaitsPerKey
+                && _connectionWaits?.GetValueOrDefault(key).Count >= ConnectionWaitsPerKey
             )
             {
                 Schedule.SetWait(share.Account, new(WaitReason.Concurrency, IsForKey: true));

@@ -59,6 +59,6 @@ internal interface ISharedTransaction
 /// <param name="Reason">Error message for users.</param>
 internal sealed record TransactionFailure(InvocationStatus Status, string Reason)
 {
-    /// <summary>Whether the function's own SQL has caused a conflict, which can be permanent.</summary>
+    /// <summary>Whether <c>RAISE</c> has reported the conflict, which can be permanent.</summary>
     public bool IsStatementError { get; init; }
 }
