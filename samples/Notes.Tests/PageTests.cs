@@ -4,7 +4,7 @@ namespace Notes;
 
 public sealed class PageTests
 {
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(360, ColorScheme.Dark)]
     [InlineData(1280, ColorScheme.Light)]
     public async Task A_new_user_writes_finds_and_shares_a_note(int width, ColorScheme colors)

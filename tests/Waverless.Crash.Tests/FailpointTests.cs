@@ -81,7 +81,7 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
         }
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_kill_at_a_random_time_neither_loses_nor_duplicates_work()
     {
         var kills = CrashSettings.Get("WAVERLESS_KILLS", FullRun.Choose(1, 2));

@@ -36,7 +36,7 @@ public sealed class WorkflowCrashTests : IDisposable
         Assert.Equal(Steps.SelectMany(step => new[] { step, step }), File.ReadLines(Journal));
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_step_whose_result_was_recorded_does_not_run_again()
     {

@@ -36,7 +36,7 @@ public sealed partial class ChaosTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(1)]
     [InlineData(
         2,

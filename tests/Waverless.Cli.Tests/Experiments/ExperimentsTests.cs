@@ -12,7 +12,7 @@ public sealed class ExperimentsTests
         Duration = TimeSpan.FromMilliseconds(200),
     };
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(FunctionKind.Wasm)]
     [InlineData(FunctionKind.Delegate)]
     [InlineData(FunctionKind.Process)]

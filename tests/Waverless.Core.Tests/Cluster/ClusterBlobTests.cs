@@ -24,7 +24,7 @@ public sealed class ClusterBlobTests
 
     private ClusterSimNode Other => _sim.Nodes.Values.Last(node => node != Home);
 
-    [FullRunFact]
+    [DeepRunFact]
     public void A_slow_blob_write_from_another_node_survives_orphan_cleanup_on_the_owner() =>
         Run(async () =>
         {

@@ -335,7 +335,7 @@ public sealed class ClusterDeploymentTests
         });
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public void Calls_during_many_deployments_never_fail_or_return_to_an_older_version()
     {
         var sim = new ClusterSim { Depots = true };

@@ -101,7 +101,7 @@ public sealed class RepartitionClusterTests
         }
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public void All_work_takes_effect_once_and_in_order_when_hosts_fail_during_repartitionings() =>
         SimSeeds.Run(
             quick: 1,

@@ -6,7 +6,7 @@ namespace Waverless.Dashboard.Actions;
 /// <summary>Comparison of benchmark results in the browser.</summary>
 public sealed class CompareTests(Site site)
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Compared_runs_are_labelled_by_their_differing_settings()
     {
         await using var tab = await site.OpenAsync("compare");

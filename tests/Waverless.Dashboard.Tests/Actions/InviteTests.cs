@@ -7,7 +7,7 @@ public sealed class InviteTests(Site site)
 {
     private const string Address = "ADDRESS-OF-THE-NEW-NODE:PORT";
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_host_can_join_with_the_settings_shown_on_the_page()
     {
         await using var cluster = await LiveCluster.StartAsync(2);

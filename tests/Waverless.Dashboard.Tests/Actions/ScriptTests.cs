@@ -15,7 +15,7 @@ public sealed class ScriptTests(Site site)
         }
         """;
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_script_is_created_corrected_tried_deployed_and_rolled_back()
     {
         await using var node = await LiveCluster.StartAsync(

@@ -5,7 +5,7 @@ namespace Waverless.Dashboard.Views;
 /// <summary>Jobs are listed with their progress, and can be cancelled.</summary>
 public sealed class JobTests(Site site)
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_running_job_shows_its_progress_and_is_cancelled()
     {
         await using var tab = await site.OpenAsync("jobs?app=shop&function=export");

@@ -11,7 +11,7 @@ public sealed class LiveListTests(Site site)
     /// <summary>Longer than the interval at which a live list is updated.</summary>
     private static readonly TimeSpan LongerThanAReading = TimeSpan.FromSeconds(8);
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData("invocations", true)]
     [InlineData("traces", false)]
     public async Task A_live_list_pauses_updates_while_a_row_is_hovered_or_selected(
@@ -92,7 +92,7 @@ public sealed class LiveListTests(Site site)
         await tab.Page.Keyboard.PressAsync("Tab");
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_hidden_page_sends_no_requests_and_refreshes_when_visible_again()
     {
         await using var tab = await site.OpenAsync("traces?app=shop");

@@ -13,7 +13,7 @@ public sealed partial class OrderTests(Site site)
     private const int Apps = 1_000;
     private const int PageDefault = 100;
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Apps_can_be_sorted_by_column_and_the_order_survives_a_reload()
     {
         await using var tab = await site.OpenAsync("overview");

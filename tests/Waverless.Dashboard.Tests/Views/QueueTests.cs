@@ -7,7 +7,7 @@ namespace Waverless.Dashboard.Views;
 /// <summary>Queues show their waiting events, and are paused and limited.</summary>
 public sealed class QueueTests(Site site)
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_function_is_paused_inspected_and_resumed_and_a_limit_is_changed()
     {
         await using var node = await LiveCluster.StartAsync(1);

@@ -5,7 +5,7 @@ namespace Waverless.Dashboard.Views;
 /// <summary>Timers are filtered, and can be run at once.</summary>
 public sealed class TimerTests(Site site)
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_timer_is_run_now_and_shows_its_result()
     {
         await using var tab = await site.OpenAsync("timers?app=shop&kind=manifest");

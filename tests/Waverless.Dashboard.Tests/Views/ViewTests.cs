@@ -29,7 +29,7 @@ public sealed class ViewTests(Site site)
             { "compare", "Open or drop result files", "compare" },
         };
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [MemberData(nameof(Views))]
     public async Task Each_view_shows_its_data_and_is_accessible(
         string view,
@@ -46,7 +46,7 @@ public sealed class ViewTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_overview_fits_a_phone_screen_in_dark_mode()
     {
         await using var tab = await site.OpenAsync(
@@ -67,7 +67,7 @@ public sealed class ViewTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_overview_of_a_node_without_apps_shows_an_empty_state()
     {
         await using var tab = await site.OpenAsync("compare");

@@ -6,7 +6,7 @@ namespace Waverless.Dashboard.Views;
 /// <summary>Workflows are shown with their steps, and continue when an event is sent.</summary>
 public sealed class WorkflowTests(Site site)
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_workflow_gets_its_event_and_runs_again_with_another_input()
     {
         using var input = new StringContent("\"tea\"", Encoding.UTF8, "application/json");

@@ -19,7 +19,7 @@ public sealed class GuestThreadsStressTests
             new Case(permits, threads, idleMs, producers, waits)
     );
 
-    [FullRunFact]
+    [DeepRunFact]
     public void Random_workloads_finish_within_the_thread_and_permit_limits() =>
         Cases.Seeded().Sample(Run, iter: 150, threads: 1);
 

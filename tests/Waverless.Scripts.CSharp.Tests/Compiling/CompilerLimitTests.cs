@@ -68,7 +68,7 @@ public sealed class CompilerLimitTests(CompilerFixture compiler)
         Assert.Contains("more memory than the limit of 256 MiB", error.Message);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_script_that_compiles_to_too_many_bytes_is_rejected()
     {
         var error = await compiler.RejectAsync(

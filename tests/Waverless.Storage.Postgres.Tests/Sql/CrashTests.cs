@@ -34,7 +34,7 @@ public sealed class CrashTests : IDisposable
         _server.Dispose();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Peers, LogId.RemovingNode)]
     public async Task Rows_and_messages_stay_consistent_when_the_host_is_killed()
     {

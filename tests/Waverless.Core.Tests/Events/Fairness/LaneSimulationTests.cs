@@ -10,7 +10,7 @@ namespace Waverless.Events;
 /// <summary>Random messages in lanes with little memory, slow reads, pauses, failures and crashes.</summary>
 public sealed class LaneSimulationTests
 {
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.EventFailed, LogId.BatchFailed)]
     public void Every_message_runs_once_and_in_the_order_of_its_ordering_key() =>
         SimSeeds.Run(quick: 60, full: 400, seed => new Story(new Sim(seed)).Run());

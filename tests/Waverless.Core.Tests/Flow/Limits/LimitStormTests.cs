@@ -10,7 +10,7 @@ namespace Waverless.Flow.Limits;
 [ExpectsLog(LogId.DrainTimedOut, LogId.EventFailed)]
 public sealed class LimitStormTests
 {
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void Limits_fairness_and_order_hold_under_random_faults(bool hasDatabase) =>

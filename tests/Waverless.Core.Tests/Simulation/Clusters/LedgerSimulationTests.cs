@@ -29,7 +29,7 @@ public sealed class LedgerSimulationTests(ITestOutputHelper output)
 
     public static TheoryData<int> Repeated => FullRun.IsSelected ? [5, 61] : [5];
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [MemberData(nameof(Repeated))]
     public void The_same_seed_produces_the_same_trace(int seed)
     {

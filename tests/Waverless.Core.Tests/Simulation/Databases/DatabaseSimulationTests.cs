@@ -29,7 +29,7 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
         Assert.True(added > items / 2, $"{added} of {items} were added");
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public void Functions_that_continue_before_their_commits_are_stored_leave_no_gaps()
     {
         var begun = 0;

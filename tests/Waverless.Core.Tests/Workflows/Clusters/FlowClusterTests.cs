@@ -19,7 +19,7 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
     public void Moves_crashes_and_wrong_clocks_change_neither_results_nor_effects() =>
         Compare(quick: 1, full: 12, hasDatabase: false);
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Clock | Faults.Database | Faults.Peers | Faults.Store, LogId.NotAdmitted)]
     public void Failovers_with_a_database_change_neither_results_nor_effects() =>
         Compare(quick: 1, full: 12, hasDatabase: true);
