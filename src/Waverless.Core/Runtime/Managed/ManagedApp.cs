@@ -86,9 +86,13 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             }
 
             // A call from another node can belong to an event. Local calls inherit their caller's run.
+            // Synchronous SQL that waits for a row must leave a thread for the commit of its holder.
             if (
-                (call.IsEventTriggered || call.RemoteCaller is not null)
-                && host is INodeHost { Threads: { } threads }
+                (
+                    call.IsEventTriggered
+                    || call.RemoteCaller is not null
+                    || (call.CallDepth == 0 && UsesSql(host))
+                ) && host is INodeHost { Threads: { } threads }
             )
             {
                 watched = threads.CreateRun(ct);

@@ -52,6 +52,12 @@ internal sealed class WaitMonitor(
 
     public void Dispose() => _isDisposed = true;
 
+    private static ConnectionSlot? SlotOf(ServerProcess process, List<ConnectionSlot> held) =>
+        held.Find(slot =>
+            slot is { HasEnded: false, Run: not null }
+            && (slot.ProcessId == 0 ? slot.Label == process.Name : slot.ProcessId == process.Id)
+        );
+
     private static bool IsExecuting(ConnectionSlot slot)
     {
         try
@@ -128,12 +134,23 @@ internal sealed class WaitMonitor(
             || slot.IsAbandoned
             || Stopwatch.GetElapsedTime(slot.RequestedAt) >= RowHolder.StallDelay
         );
-        var holders = AddRowWaits(isDue ? await _server.ReadAsync(default) : [], held, found);
+        var all = isDue ? await _server.ReadAsync(default) : [];
+        var holders = AddRowWaits(all, held, found);
         Replace(found);
         var hasResolved = await ResolveAsync(holders);
-        foreach (var holder in holders.Where(holder => holder.Slot is { IsAbandoned: true }))
+        foreach (var process in all.Values)
         {
-            await _server.EndAsync(holder.Process, default);
+            // NOWAIT and SKIP LOCKED never wait, so the deadline also ends a transaction.
+            if (
+                SlotOf(process, held) is { IsAbandoned: true, Run: { } run }
+                && (
+                    run.Call.Deadline.Remaining(run.Runner.Time) == TimeSpan.Zero
+                    || holders.Exists(holder => holder.Process == process)
+                )
+            )
+            {
+                await _server.EndAsync(process, default);
+            }
         }
 
         await EndLostAsync(holders);
@@ -147,12 +164,6 @@ internal sealed class WaitMonitor(
         Dictionary<ConnectionSlot, BlockedInvocation> found
     )
     {
-        ConnectionSlot? SlotOf(ServerProcess process) =>
-            held.Find(slot =>
-                slot is { HasEnded: false, Run: not null }
-                && (slot.ProcessId == 0 ? slot.Label == process.Name : slot.ProcessId == process.Id)
-            );
-
         var now = Stopwatch.GetTimestamp();
         var waits = (
             from process in all.Values
@@ -160,13 +171,13 @@ internal sealed class WaitMonitor(
                 .FindRoots(all)
                 .Select(root => new RowHolder(
                     root,
-                    SlotOf(root),
+                    SlotOf(root, held),
                     marks.Parse(root.Name),
                     _blocksSince.GetValueOrDefault((root.Id, root.Transaction), now)
                 ))
                 .ToArray()
             where roots.Length > 0
-            select (Process: process, Slot: SlotOf(process), Holders: roots)
+            select (Process: process, Slot: SlotOf(process, held), Holders: roots)
         ).ToList();
         RowHolder[] ofOthers =
         [
