@@ -22,12 +22,13 @@ internal sealed class EventValues(PartitionKeys keys, OldValues old, RecordBatch
 
     /// <summary>
     /// Returns the new record of an event that has failed. A run that began before an erasure must not store
-    /// the value again.
+    /// the value again, also not in its error.
     /// </summary>
     public ReadOnlySpan<byte> ReplacementOf(in CommitOperation o) =>
-        EventRecord.HasFlag(o.Value, EventFlags.HasValue)
+        EventRecord.Decode(o.Value) is { } failed
+        && failed.Kind.IsKeyChange()
         && EventRecord.Decode(old.ReadRecord(KeyOf(o))) is { LastError: Erasure.Notice } erased
-        && erased.CreatedMs == EventRecord.Decode(o.Value)?.CreatedMs
+        && erased.CreatedMs == failed.CreatedMs
             ? WithoutValue(o.Value)
             : o.Value;
 

@@ -159,7 +159,7 @@ internal sealed class ErasureRun(
             var position = PartitionKeys.ReadPosition(key[^PartitionKeys.PositionBytes..]);
             var encoded = EventValues.RecordIn(state, cursor.Value);
             if (
-                !EventRecord.HasFlag(encoded, EventFlags.HasValue)
+                encoded.IndexOf(erasure.Key.Span) < 0
                 || EventRecord.Decode(encoded) is not { } record
                 || !erasure.IsIn(record, position)
             )

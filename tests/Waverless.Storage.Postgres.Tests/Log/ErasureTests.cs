@@ -301,6 +301,45 @@ public sealed class ErasureTests : IAsyncDisposable
         Assert.Empty(await FindAsync(Secret));
     }
 
+    [FullRunTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
+    public async Task The_error_in_a_dead_letter_does_not_keep_the_value(bool failsLate)
+    {
+        TaskCompletionSource began = new(TaskCreationOptions.RunContinuationsAsynchronously),
+            erased = new();
+        var host = await StartAsync(
+            false,
+            w =>
+                w.UseDefaults("1.2")
+                    .Configure(o => o.AttemptsMax = 1)
+                    .AddFunction(
+                        "shop/quote",
+                        async () =>
+                        {
+                            began.SetResult();
+                            await (failsLate ? erased.Task : Task.CompletedTask);
+                            throw new InvalidOperationException(Secret);
+                        },
+                        f => _ = failsLate ? f.OnSet("name").ValueAtEvent() : f.OnSet("name")
+                    )
+        );
+        await host.Store("shop").SetTextAsync("name", Secret, Ct);
+        await began.Task;
+        await Eventually.HoldsAsync(async () =>
+            failsLate || await host.CountDeadLettersAsync() == 1
+        );
+
+        await EraseAsync(host.Store("shop"), "name");
+        erased.SetResult();
+
+        await Eventually.HoldsAsync(async () => await host.CountDeadLettersAsync() == 1);
+
+        // An erasure does not change the host's own history.
+        Assert.Empty((await FindAsync(Secret)).Except(["history"]));
+    }
+
     private static string ValueOf(FunctionContext context) =>
         Encoding.UTF8.GetString(context.Events[0].Value.GetValueOrDefault().Span);
 

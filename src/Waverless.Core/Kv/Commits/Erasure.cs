@@ -55,7 +55,7 @@ internal sealed record Erasure(ErasureStep Step, KvKey Key = default, ulong Unti
     public static EventRecord WithoutValue(EventRecord record) =>
         record with
         {
-            Payload = default,
+            Payload = HasValue(record) ? default : record.Payload,
             Flags = record.Flags & ~EventFlags.HasValue,
             LastError = Notice,
             Errors = [.. record.Errors.Select(error => error with { Text = Notice })],
@@ -69,9 +69,16 @@ internal sealed record Erasure(ErasureStep Step, KvKey Key = default, ulong Unti
         return commit;
     }
 
-    /// <summary>Returns whether an event contains an erased value.</summary>
+    /// <summary>Returns whether an event contains an erased value, or an error that can quote it.</summary>
     public bool IsIn(EventRecord record, EventPosition position) =>
-        record.Flags.HasFlag(EventFlags.HasValue)
+        (
+            HasValue(record)
+            || (
+                Step != ErasureStep.Drain
+                && record.Kind.IsKeyChange()
+                && record.LastError is not (null or "" or Notice)
+            )
+        )
         && record.Key.Span.SequenceEqual(Key.Span)
         && (
             record.KeyRevision != 0
@@ -84,8 +91,14 @@ internal sealed record Erasure(ErasureStep Step, KvKey Key = default, ulong Unti
         Step == ErasureStep.Events
         || (
             Step == ErasureStep.DeadLetters
-            && (state == EventState.Dead || record.Flags.HasFlag(EventFlags.Parked))
+            && (
+                !HasValue(record)
+                || state == EventState.Dead
+                || record.Flags.HasFlag(EventFlags.Parked)
+            )
         );
+
+    private static bool HasValue(EventRecord record) => record.Flags.HasFlag(EventFlags.HasValue);
 
     private static Erasure? Read(CommitReader reader) =>
         reader.TryRead(out var first) && first.Number >= FirstStep

@@ -221,12 +221,9 @@ public sealed record EventRecord
     /// event needs the value that its key had before the commit.
     /// </summary>
     internal static bool WantsOldValue(ReadOnlySpan<byte> encoded) =>
-        HasFlag(encoded, EventFlags.WantsOldValue);
-
-    internal static bool HasFlag(ReadOnlySpan<byte> encoded, EventFlags flag) =>
         encoded.Length > FlagsOffset
         && encoded[0] >= VersionWithErrors
-        && (encoded[FlagsOffset] & (byte)flag) != 0;
+        && (encoded[FlagsOffset] & (byte)EventFlags.WantsOldValue) != 0;
 
     /// <summary>
     /// Copies an encoded event and sets its payload to <paramref name="value"/>, the key's previous
