@@ -16,6 +16,9 @@ internal sealed class ReleaseCheck(
 
     private static readonly TimeSpan HangTimeout = TimeSpan.FromSeconds(15);
 
+    // Samples start whole clusters. With those of several releases at once, they exceed their time limits.
+    private static readonly SemaphoreSlim SamplesTurn = new(1);
+
     private readonly string _release = tree.Release.Name;
 
     public async Task RunAsync(Lazy<Task<string>> today)
@@ -97,7 +100,16 @@ internal sealed class ReleaseCheck(
             }
             else
             {
-                await TestAsync(project, form);
+                var turn = ShortName(project) == "Samples" ? SamplesTurn : null;
+                await (turn?.WaitAsync() ?? Task.CompletedTask);
+                try
+                {
+                    await TestAsync(project, form);
+                }
+                finally
+                {
+                    turn?.Release();
+                }
             }
         }
     }
