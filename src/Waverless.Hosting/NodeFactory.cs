@@ -200,11 +200,12 @@ internal static class NodeFactory
             ? null
             : new AppQuota { Bytes = options.AppBytesMax, Keys = options.AppKeysMax };
 
+    // A host with a database deletes its folder when it stops, so no process would read the file.
     private static IPartitionLayouts CreateLayouts(
         IServiceProvider services,
         WaverlessOptions options
     ) =>
-        options.DataFolder is null
+        options.DataFolder is null || services.GetService<ISharedDatabase>() is not null
             ? new MemoryPartitionLayouts()
             : new PartitionLayoutFile(
                 services.GetRequiredService<NodeFolders>().Uploads,
