@@ -140,6 +140,17 @@ public sealed class CacheTests : IDisposable
         Assert.Contains("cannot be used", Assert.Single(_logger.Warnings), default);
     }
 
+    [FullRunFact]
+    public void Concurrent_writers_all_store_their_entries()
+    {
+        var folder = new CacheFolder(_folder, bytesMax: 1 << 20, TimeProvider.System);
+        folder.Prepare();
+
+        Parallel.For(0, 200, number => folder.Write($"{number}", [], new byte[10]));
+
+        Assert.Equal(200, Directory.GetFiles(_folder).Length);
+    }
+
     [Fact]
     public void A_full_cache_evicts_the_least_recently_used_entries()
     {

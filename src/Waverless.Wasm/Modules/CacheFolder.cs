@@ -42,11 +42,19 @@ internal sealed class CacheFolder(string path, long bytesMax, TimeProvider time)
     internal PooledBytes? Read(string name)
     {
         var path = FileOf(name);
-        if (!File.Exists(path))
+        try
         {
+            return File.Exists(path) ? ReadFile(path) : null;
+        }
+        catch (FileNotFoundException)
+        {
+            // A writer has just evicted the file.
             return null;
         }
+    }
 
+    private PooledBytes ReadFile(string path)
+    {
         // Full sharing prevents .NET from locking the file. That is safe because files never
         // change.
         using var file = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
@@ -124,8 +132,10 @@ internal sealed class CacheFolder(string path, long bytesMax, TimeProvider time)
 
     private void Trim()
     {
+        // Another writer can rename or evict a listed file. Exists reads all attributes at once.
         var files = new DirectoryInfo(path)
             .EnumerateFiles("*" + Extension + "*")
+            .Where(file => file.Exists)
             .OrderByDescending(file => file.LastWriteTimeUtc);
         long total = 0;
         foreach (var file in files)
