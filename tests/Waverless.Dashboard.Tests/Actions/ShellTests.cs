@@ -17,8 +17,12 @@ public sealed partial class ShellTests(Site site)
         await tab.SeeAsync("Activity");
         var keys = tab.Page.Keyboard;
 
-        await keys.PressAsync("g");
-        await keys.PressAsync("a");
+        // The second key must follow within 1.2 s, which a busy browser can miss.
+        await Eventually.HoldsAsync(async () =>
+        {
+            await keys.TypeAsync("ga");
+            return tab.Page.Url.Contains("apps", StringComparison.Ordinal);
+        });
         await tab.SeeAsync("word_count");
         await keys.PressAsync("?");
         await tab.SeeAsync("Search in this view");

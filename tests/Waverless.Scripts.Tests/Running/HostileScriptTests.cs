@@ -173,14 +173,19 @@ public sealed class HostileScriptTests
 
     private async Task WaitWithoutThreadsAsync(ScriptTestHost host)
     {
-        var calls = Enumerable
-            .Range(0, Waiters)
-            .Select(n => host.CallAsync("good/wait", $"{n}"))
-            .ToList();
-        await Eventually.HoldsAsync(
-            () => Volatile.Read(ref _waiting) == Waiters || calls.Exists(call => call.IsCompleted),
-            () => $"{_waiting} calls wait."
-        );
+        // A call needs a thread until it waits. On a slow machine, one burst would start a thread for each.
+        List<Task<string>> calls = [];
+        foreach (var group in Enumerable.Range(0, Waiters).Chunk(100))
+        {
+            calls.AddRange(group.Select(n => host.CallAsync("good/wait", $"{n}")));
+            await Eventually.HoldsAsync(
+                () =>
+                    Volatile.Read(ref _waiting) == calls.Count
+                    || calls.Exists(call => call.IsCompleted),
+                () => $"{_waiting} calls wait."
+            );
+        }
+
         using var process = System.Diagnostics.Process.GetCurrentProcess();
         var threads = process.Threads.Count;
         Assert.Equal("1", await host.CallAsync("bad/remember", "1"));
