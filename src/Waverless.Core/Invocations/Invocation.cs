@@ -227,6 +227,10 @@ public sealed class Invocation
     /// </summary>
     internal IWaitReason? WaitReason { get; set; }
 
+    /// <inheritdoc cref="DeployedFunction.UsesTransaction"/>
+    internal bool UsesTransaction =>
+        App?.Functions.GetValueOrDefault(Address.Function) is { UsesTransaction: true };
+
     /// <summary>Null unless a run has given way in a deadlock with the database.</summary>
     internal FirstClaims? FirstClaims { get; set; }
 

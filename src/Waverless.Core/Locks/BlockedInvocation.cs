@@ -38,9 +38,7 @@ internal abstract class BlockedInvocation(Invocation waiter, WaitCancellation? b
 
     /// <summary>Whether a function that uses SQL has waited for so long that health shows it.</summary>
     public virtual bool IsStalled =>
-        Checks >= DeadlockDetector.ChecksPerStall
-        && waiter.App?.Functions.GetValueOrDefault(waiter.Address.Function)
-            is { UsesTransaction: true };
+        Checks >= DeadlockDetector.ChecksPerStall && waiter.UsesTransaction;
 
     /// <summary>Whether the invocation has received the lock or was admitted.</summary>
     public abstract bool IsGranted { get; }

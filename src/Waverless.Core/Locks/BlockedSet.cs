@@ -23,6 +23,9 @@ internal sealed class BlockedSet
     /// <summary>Whether a wait also reports blockers that it cannot prove.</summary>
     public bool IncludesSuspects { get; init; }
 
+    /// <summary>The blocked invocations that hold named limits.</summary>
+    public HashSet<Invocation> PermitHolders { get; } = [];
+
     public bool Contains(Invocation invocation) => _waits.ContainsKey(invocation);
 
     /// <summary>
@@ -42,6 +45,7 @@ internal sealed class BlockedSet
             }
 
             _waits.Remove(blocked);
+            PermitHolders.Remove(blocked);
             if (blocked.Gate is { } gate)
             {
                 _slotHolders[gate].Remove(blocked);
@@ -54,6 +58,11 @@ internal sealed class BlockedSet
         for (var blocked = waiter; blocked is not null; blocked = blocked.Parent)
         {
             _waits[blocked] = _waits.GetValueOrDefault(blocked) + 1;
+            if (blocked.Permit is not null)
+            {
+                PermitHolders.Add(blocked);
+            }
+
             if (_waits[blocked] > 1 || blocked.Gate is not { } gate)
             {
                 continue;

@@ -12,6 +12,8 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
     private CircuitBreakerSettings? _breaker;
     private int _failuresInRow;
 
+    public IReadOnlyList<Charge> Charges => charges;
+
     /// <summary>Whether runs usually end within the margin of a rate.</summary>
     public bool IsUsuallyShort { get; set; }
 

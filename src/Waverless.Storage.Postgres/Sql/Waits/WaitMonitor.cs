@@ -137,7 +137,7 @@ internal sealed class WaitMonitor(
         var all = isDue ? await _server.ReadAsync(default) : [];
         var holders = AddRowWaits(all, held, found);
         Replace(found);
-        var hasResolved = await ResolveAsync(holders);
+        var hasResolved = await ResolveAsync(holders, held);
         foreach (var process in all.Values)
         {
             // NOWAIT and SKIP LOCKED never wait, so the deadline also ends a transaction.
@@ -244,20 +244,38 @@ internal sealed class WaitMonitor(
         slot.Run!.Runner.Locks.Deadlocks.End(wait, isGranted: true);
     }
 
-    private async Task<bool> ResolveAsync(List<RowHolder> holders)
+    private async Task<bool> ResolveAsync(List<RowHolder> holders, List<ConnectionSlot> held)
     {
-        if (_waits.Where(one => one.Value is BlockedByRows).ToList() is not [var first, ..] blocked)
+        if (_waits.Keys.FirstOrDefault()?.Run!.Runner is not { } runner)
         {
             return false;
         }
 
-        var runner = first.Key.Run!.Runner;
-        var hasResolved =
-            runner.Locks.Deadlocks.ResolveByReruns()
-            | runner.HotKeys.Queues.EndWaitsOfRowHolders(
-                blocked.ConvertAll(one => one.Value.Waiter),
-                [.. holders.Select(holder => holder.Slot?.Holder).OfType<Invocation>()]
-            );
+        // The holder of a turn can wait for a connection while the runs behind it hold all of them.
+        var queued = held.Where(slot => slot.Run?.Turns?.Awaited is not null)
+            .Select(slot => slot.Holder)
+            .OfType<Invocation>()
+            .ToList();
+        var starved = _waits
+            .Keys.Where(slot =>
+                slot is { Task.IsCompleted: false, Run.Turns: not null }
+                && shares.FindBlocker(slot.Key, queued.Contains) is not null
+            )
+            .Select(slot => slot.Run!.Call)
+            .ToList();
+        var blocked = _waits.Where(one => one.Value is BlockedByRows).ToList();
+        var turns = runner.HotKeys.Queues;
+        var hasResolved = starved.Count > 0 && turns.EndWaitsOfRowHolders(starved, queued);
+        if (blocked.Count > 0)
+        {
+            hasResolved |=
+                runner.Locks.Deadlocks.ResolveByReruns()
+                | turns.EndWaitsOfRowHolders(
+                    blocked.ConvertAll(one => one.Value.Waiter),
+                    [.. holders.Select(holder => holder.Slot?.Holder).OfType<Invocation>()]
+                );
+        }
+
         foreach (var (slot, wait) in blocked.Where(one => one.Value.Deadlock is not null))
         {
             await _server.CancelAsync(((BlockedByRows)wait).Process, default);

@@ -264,6 +264,27 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
     }
 
     [FullRunFact]
+    public async Task A_cycle_with_a_named_limit_throttles_the_holder_of_the_row()
+    {
+        await StartAsync(configure: w =>
+            _bank.AddTo(
+                w.AddLimit("api", limit => limit.Concurrency(1)),
+                "one",
+                f => f.Limit("api")
+            )
+        );
+
+        var results = await Task.WhenAll(
+            Bank.CallAsync(_host, "row:1 set:row wait:slot call:one/row:2"),
+            Bank.CallAsync(_host, "set:slot wait:row row:1", app: "one")
+        );
+
+        Assert.Equal(InvocationStatus.Throttled, results[0].Status);
+        Assert.Contains("'one/run' waits for the limit 'api'", results[0].Error);
+        Assert.Single(await AssertConsistentAsync());
+    }
+
+    [FullRunFact]
     [ExpectsLog(LogId.AbandonedFunctionThrew)]
     public async Task A_function_that_ignores_its_cancellation_loses_its_rows()
     {

@@ -38,7 +38,19 @@ internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
             : TimeSpan.Zero;
         if (waitMax > TimeSpan.Zero && !(wait.Until > runner.Time.GetUtcNow() + waitMax))
         {
-            (permit, wait) = await TakeAsync(uses, waitMax, ct);
+            using var bound =
+                MayHoldRows(call.Parent) && uses.Any(HasSlots)
+                    ? WaitCancellation.Of(call.Deadline, runner.Time, ct)
+                    : null;
+            var taking = TakeAsync(uses, waitMax, bound?.Token ?? ct).AsTask();
+            var blocked = bound is null ? null : new BlockedByLimit(call, uses, bound, taking);
+            runner.Locks.Deadlocks.Begin(blocked);
+            (permit, wait) = await taking;
+            runner.Locks.Deadlocks.End(blocked, isGranted: permit is not null);
+            if (permit is null && blocked?.Deadlock is { } deadlock)
+            {
+                return (null, Throttle.FromMs(null, isRequested: false).ToResult(deadlock));
+            }
         }
 
         if (permit is not null)
@@ -136,6 +148,12 @@ internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
 
         return HeldLimits.Contains(limit);
     }
+
+    private bool HasSlots(LimitUse use) =>
+        runner.Limiter.SettingsOf(use.Name) is { Concurrency: > 0 } or { ConcurrencyPerKey: > 0 };
+
+    private static bool MayHoldRows(Invocation? caller) =>
+        caller is not null && (caller.UsesTransaction || MayHoldRows(caller.Parent));
 
     private static bool Uses(FunctionManifest function, string limit) =>
         function.LimitedBy.Any(use => use.Name == limit);
