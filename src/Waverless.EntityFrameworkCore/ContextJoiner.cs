@@ -34,9 +34,9 @@ internal sealed class ContextJoiner<TContext>
     /// <exception cref="InvalidOperationException">The context cannot join the transaction.</exception>
     public TContext Create(IServiceProvider scope)
     {
-        var isInFunction = FunctionDatabase.IsInFunction(scope);
+        var database = FunctionDatabase.Of(scope);
         if (
-            isInFunction is null
+            database is null
             && Interlocked.Exchange(ref _hasWarned, 1) == 0
             && scope.GetService<ILoggerFactory>() is { } loggers
         )
@@ -44,24 +44,18 @@ internal sealed class ContextJoiner<TContext>
             Log.NoSharedDatabase(loggers.CreateLogger("Waverless.EntityFrameworkCore"), Name);
         }
 
-        if (isInFunction != true)
+        if (database is not { IsInFunction: true })
         {
             return ActivatorUtilities.CreateInstance<TContext>(scope);
         }
 
-        var transaction = scope.GetRequiredService<NpgsqlTransaction>();
+        var connection = database.CanBeginLate
+            ? database.GetConnection()
+            : scope.GetRequiredService<NpgsqlTransaction>().Connection!;
         var context = ActivatorUtilities.CreateInstance<TContext>(scope);
         try
         {
-            var transactions = Join(context, transaction);
-            FunctionDatabase.CheckBeforeCommit(
-                scope,
-                () =>
-                    transactions.HasOpenSavepoint
-                        ? $"The function has begun a transaction of '{Name}', and has neither committed "
-                            + "nor disposed it."
-                        : null
-            );
+            Join(context, database, connection);
             return context;
         }
         catch
@@ -96,7 +90,7 @@ internal sealed class ContextJoiner<TContext>
         return (string)command.ExecuteScalar()!;
     }
 
-    private ContextTransactions Join(TContext context, NpgsqlTransaction transaction)
+    private void Join(TContext context, FunctionDatabase database, NpgsqlConnection connection)
     {
         if (!context.Database.IsNpgsql())
         {
@@ -123,10 +117,15 @@ internal sealed class ContextJoiner<TContext>
             );
         }
 
-        CheckTarget(context, transaction.Connection!);
-        CheckEnums(context, transaction.Connection!);
-        context.Database.SetDbConnection(transaction.Connection);
-        transactions.Join(transaction);
+        if (SkippedInterceptors.CanSeeJoin(context))
+        {
+            database.Begin();
+        }
+
+        CheckTarget(context, database);
+        CheckEnums(context, database);
+        context.Database.SetDbConnection(connection);
+        transactions.Join(database, Name);
         if (context.Database.CreateExecutionStrategy().RetriesOnFailure)
         {
             throw Refusal(
@@ -134,12 +133,10 @@ internal sealed class ContextJoiner<TContext>
                     + "OnConfiguring. Move the call of EnableRetryOnFailure to AddWaverlessDbContext."
             );
         }
-
-        return transactions;
     }
 
     /// <summary>Throws unless the context uses the same tables inside and outside functions.</summary>
-    private void CheckTarget(TContext context, NpgsqlConnection ofFunction)
+    private void CheckTarget(TContext context, FunctionDatabase database)
     {
         var connectionString = context.Database.GetConnectionString();
         if (string.IsNullOrEmpty(connectionString) || connectionString == _checkedConnectionString)
@@ -148,13 +145,18 @@ internal sealed class ContextJoiner<TContext>
         }
 
         var target = TargetOf(connectionString);
-        if (target != TargetOf(ofFunction.ConnectionString) && !_aliases.ContainsKey(target))
+        if (
+            target != TargetOf(database.GetConnection().ConnectionString)
+            && !_aliases.ContainsKey(target)
+        )
         {
+            var expected = IdentityOf(database.Begin().Connection!);
+
             // One server can have several addresses, such as that of a pooler, so ask the server.
             context.Database.OpenConnection();
             var own = IdentityOf(context.Database.GetDbConnection());
             context.Database.CloseConnection();
-            if (IdentityOf(ofFunction) is var expected && own != expected)
+            if (own != expected)
             {
                 throw Refusal(
                     $"it connects to ({own}), but functions connect to ({expected}). Use the "
@@ -170,7 +172,7 @@ internal sealed class ContextJoiner<TContext>
     }
 
     /// <summary>Throws if the function's connection cannot write an enum of the model.</summary>
-    private void CheckEnums(TContext context, NpgsqlConnection ofFunction)
+    private void CheckEnums(TContext context, FunctionDatabase database)
     {
         if (_areEnumsChecked)
         {
@@ -185,7 +187,7 @@ internal sealed class ContextJoiner<TContext>
             .DistinctBy(mapping => mapping.ClrType);
         foreach (var mapping in enums)
         {
-            using var command = new NpgsqlCommand("SELECT @value", ofFunction);
+            using var command = new NpgsqlCommand("SELECT @value", database.Begin().Connection!);
             var value = Enum.GetValues(mapping.ClrType).GetValue(0);
             command.Parameters.Add(mapping.CreateParameter(command, "value", value));
             try

@@ -4,6 +4,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Npgsql;
+using Waverless.Storage.Postgres.Sql;
 using Transaction = System.Transactions.Transaction;
 
 namespace Waverless.EntityFrameworkCore;
@@ -14,16 +15,27 @@ namespace Waverless.EntityFrameworkCore;
 /// </summary>
 internal sealed class ContextTransactions(IRelationalConnection connection)
     : IRelationalTransactionManager,
-        ITransactionEnlistmentManager
+        ITransactionEnlistmentManager,
+        IDisposable
 {
     private readonly List<SavepointTransaction> _savepoints = [];
-    private NpgsqlTransaction? _joined;
+    private bool _isDisposed;
 
-    public IDbContextTransaction? CurrentTransaction =>
-        _savepoints.FindLast(static savepoint => !savepoint.HasEnded)
-        ?? connection.CurrentTransaction;
+    /// <summary>Null outside of functions.</summary>
+    public FunctionDatabase? Database { get; private set; }
 
-    public bool HasOpenSavepoint => _savepoints.Exists(static savepoint => !savepoint.HasEnded);
+    /// <summary>Whether the context is in a function whose transaction has not begun.</summary>
+    public bool IsWaiting { get; private set; }
+
+    public IDbContextTransaction? CurrentTransaction
+    {
+        get
+        {
+            Database?.Begin();
+            return _savepoints.FindLast(static savepoint => !savepoint.HasEnded)
+                ?? connection.CurrentTransaction;
+        }
+    }
 
     public Transaction? CurrentAmbientTransaction => Enlistment.CurrentAmbientTransaction;
 
@@ -32,37 +44,57 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
     private ITransactionEnlistmentManager Enlistment => (ITransactionEnlistmentManager)connection;
 
     /// <summary>Returns whether a context uses the transaction of a function.</summary>
-    public static bool IsJoined(DbContext? context) =>
-        context?.GetService<IDbContextTransactionManager>()
-            is ContextTransactions { _joined: not null };
+    public static bool IsJoined(DbContext? context) => Of(context)?.Database is not null;
 
-    public void Join(NpgsqlTransaction transaction)
+    public static ContextTransactions? Of(DbContext? context) =>
+        context?.GetService<IDbContextTransactionManager>() as ContextTransactions;
+
+    public void Join(FunctionDatabase database, string context)
     {
-        connection.UseTransaction(transaction);
-        _joined = transaction;
+        IsWaiting = true;
+        database.Join(transaction =>
+        {
+            IsWaiting = false;
+            if (_isDisposed)
+            {
+                return;
+            }
+
+            connection.UseTransaction(transaction);
+            database.CheckBeforeCommit(() =>
+                _savepoints.Exists(static savepoint => !savepoint.HasEnded)
+                    ? $"The function has begun a transaction of '{context}', and has neither committed "
+                        + "nor disposed it."
+                    : null
+            );
+        });
+        Database = database;
     }
 
+    public void Dispose() => _isDisposed = true;
+
     public IDbContextTransaction BeginTransaction() =>
-        _joined is null
+        Database is null
             ? connection.BeginTransaction()
             : BeginTransaction(IsolationLevel.Unspecified);
 
     public Task<IDbContextTransaction> BeginTransactionAsync(
         CancellationToken cancellationToken = default
     ) =>
-        _joined is null
+        Database is null
             ? connection.BeginTransactionAsync(cancellationToken)
             : BeginTransactionAsync(IsolationLevel.Unspecified, cancellationToken);
 
     public IDbContextTransaction BeginTransaction(IsolationLevel isolationLevel)
     {
-        if (_joined is null)
+        if (Database is null)
         {
             return connection.BeginTransaction(isolationLevel);
         }
 
-        var savepoint = CreateSavepoint(_joined, isolationLevel);
-        _joined.Save(savepoint.Name);
+        var joined = Database.Begin();
+        var savepoint = CreateSavepoint(joined, isolationLevel);
+        joined.Save(savepoint.Name);
         _savepoints.Add(savepoint);
         return savepoint;
     }
@@ -72,13 +104,14 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         CancellationToken cancellationToken = default
     )
     {
-        if (_joined is null)
+        if (Database is null)
         {
             return await connection.BeginTransactionAsync(isolationLevel, cancellationToken);
         }
 
-        var savepoint = CreateSavepoint(_joined, isolationLevel);
-        await _joined.SaveAsync(savepoint.Name, cancellationToken);
+        var joined = await Database.RequestAsync(cancellationToken);
+        var savepoint = CreateSavepoint(joined, isolationLevel);
+        await joined.SaveAsync(savepoint.Name, cancellationToken);
         _savepoints.Add(savepoint);
         return savepoint;
     }
@@ -121,7 +154,9 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         UseTransaction(transaction, Guid.NewGuid());
 
     public IDbContextTransaction? UseTransaction(DbTransaction? transaction, Guid transactionId) =>
-        _joined is null ? connection.UseTransaction(transaction, transactionId) : Keep(transaction);
+        Database is null
+            ? connection.UseTransaction(transaction, transactionId)
+            : Keep(transaction);
 
     public Task<IDbContextTransaction?> UseTransactionAsync(
         DbTransaction? transaction,
@@ -133,7 +168,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         Guid transactionId,
         CancellationToken cancellationToken = default
     ) =>
-        _joined is null
+        Database is null
             ? connection.UseTransactionAsync(transaction, transactionId, cancellationToken)
             : Task.FromResult(Keep(transaction));
 
@@ -161,7 +196,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
     }
 
     private IDbContextTransaction? Keep(DbTransaction? transaction) =>
-        transaction == _joined
+        transaction == Database!.Begin()
             ? CurrentTransaction
             : throw new InvalidOperationException(
                 "The context uses the function's transaction and cannot switch to another one. "

@@ -30,7 +30,8 @@ internal static class JoinableOptions
         }
 
         options.ReplaceService<IDbContextTransactionManager, ContextTransactions>();
-        options.AddInterceptors(TransactionGuard.Instance);
+        options.ReplaceService<IDatabaseFacadeDependencies, FirstUseFacade>();
+        options.AddInterceptors(FirstUseInterceptor.Instance, TransactionGuard.Instance);
         if (
             relational?.ExecutionStrategyFactory is { } ordinary
             && options.Options.Extensions.Any(IsNpgsql)

@@ -15,14 +15,30 @@ internal static class SkippedInterceptors
 
     /// <summary>Returns the name of a method that would not run. Null if there is none.</summary>
     public static string? Find(DbContext context) =>
-        context
-            .GetService<IDbContextOptions>()
-            .FindExtension<CoreOptionsExtension>()
-            ?.Interceptors?.Where(interceptor => interceptor is not TransactionGuard)
+        OfUser(context)
             .Select(interceptor =>
                 Known.GetOrAdd(interceptor.GetType(), static (_, found) => Find(found), interceptor)
             )
             .FirstOrDefault(method => method is not null);
+
+    /// <summary>Returns whether an interceptor would notice that the context joins late.</summary>
+    public static bool CanSeeJoin(DbContext context) =>
+        OfUser(context)
+            .Any(one =>
+                one
+                    is IDbConnectionInterceptor
+                        or IDbTransactionInterceptor
+                        or IDbCommandInterceptor
+            );
+
+    private static IEnumerable<IInterceptor> OfUser(DbContext context) =>
+        context
+            .GetService<IDbContextOptions>()
+            .FindExtension<CoreOptionsExtension>()
+            ?.Interceptors?.Where(interceptor =>
+                interceptor is not (TransactionGuard or FirstUseInterceptor)
+            )
+        ?? [];
 
     private static string? Find(IInterceptor interceptor)
     {

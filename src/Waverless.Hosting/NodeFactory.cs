@@ -84,6 +84,8 @@ internal static class NodeFactory
                 SharedHistory = cluster?.Database?.Failures is { } failures
                     ? new(failures, options.HistoryBytesMax, options.HistoryRetention)
                     : null,
+                EraseHistories = (app, key, ct) =>
+                    HistoryErasure.RequestAsync(services, app, key, ct),
                 Usage = new ProcessUsage(time).Read,
                 ProcessLoad = new ProcessMeter(time).Read,
                 OpenOnDemand = () =>

@@ -16,6 +16,7 @@ namespace Waverless.Hosting;
 public sealed class CallerTests
 {
     [Fact]
+    [ExpectsLog(LogId.TrapMet)]
     public async Task No_work_of_the_node_continues_on_the_callers_context()
     {
         using var folder = new TempFolder();

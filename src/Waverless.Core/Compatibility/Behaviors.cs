@@ -59,6 +59,9 @@ internal sealed record Behaviors
     /// <summary>Whether an erasure removes the key's values from events that have not run yet.</summary>
     public bool EraseWaitingEvents { get; init; }
 
+    /// <summary>Whether an erasure removes the details of the invocations that used the key.</summary>
+    public bool EraseHistory { get; init; }
+
     /// <summary>Maximum size of a partition's change log. Null if only a quota limits the size.</summary>
     public long? ChangeLogBytesMax { get; init; }
 
@@ -94,6 +97,9 @@ internal sealed record Behaviors
 
     /// <summary>Whether every pool keeps connections for other keys.</summary>
     public bool ReserveSqlConnections { get; init; }
+
+    /// <summary>Whether a function's DbContext takes its connection at its first use.</summary>
+    public bool ConnectContextsLate { get; init; }
 
     /// <summary>Whether transactions are labelled although the host has an application name.</summary>
     public bool LabelSqlTransactions { get; init; }

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Kv;
 
 namespace Waverless.History;
@@ -15,12 +16,15 @@ namespace Waverless.History;
 /// 2. Length-prefixed (LEB128) values: app, function, key, version, method, path, caller, replayed
 /// invocation, error and the event's app.
 /// 3. The event's partition, revision and ordinal, unless the event's app is empty.
-/// 4. The input, the output, the log lines, and the partition key if the header has its flag.
+/// 4. The input, the output, the log lines, and if the header has their flags, the partition key and
+/// the used keys.
 /// The error is an <see cref="AnnotatedText"/> with the stack trace, and a log line is one with its
 /// category.
 /// </remarks>
 internal static class HistoryCodec
 {
+    private const string ErasedError = "The details were removed, because a key was erased.";
+
     [ThreadStatic]
     private static HistoryWriter? t_writer;
 
@@ -62,8 +66,34 @@ internal static class HistoryCodec
             to.WriteText(partitionKey);
         }
 
+        if (entry.Keys is { } keys)
+        {
+            to.WriteFixed(keys.Low);
+            to.WriteFixed(keys.High);
+        }
+
         return to.ToArray();
     }
+
+    /// <summary>Returns a record without the texts that can quote a value. It is never longer.</summary>
+    /// <remarks>Of a record that cannot be decoded, only the header stays.</remarks>
+    public static byte[] Erase(ReadOnlySpan<byte> record) =>
+        Decode(record) is { } entry
+            ? Encode(
+                entry with
+                {
+                    Cause = entry.Cause with { Path = null },
+                    Error = null,
+                    StackTrace = null,
+                    Input = entry.Input.Redacted(),
+                    Output = entry.Output.Redacted(),
+                    Lines = [],
+                    Keys = null,
+                    IsRedacted = true,
+                    IsErased = true,
+                }
+            )
+            : record[..HistoryRecordHeader.Bytes].ToArray();
 
     /// <summary>
     /// Decodes a record and copies its data. Returns null if the record is not valid.
@@ -90,7 +120,7 @@ internal static class HistoryCodec
             || !TryReadPayload(ref rest, out var output)
             || !TryReadLines(ref rest, out var lines)
             || (head.HasKey && !TryReadText(ref rest, out partitionKey))
-            || !rest.IsEmpty
+            || (!head.IsErased && rest.Length != (head.Keys is null ? 0 : UsedKeys.Bytes))
         )
         {
             return null;
@@ -113,7 +143,12 @@ internal static class HistoryCodec
             IsMasked = head.IsMasked,
             LacksCaller = head.LacksCaller,
             Outcome = head.Outcome,
-            Error = error.Length == 0 ? null : error,
+            Keys = head.Keys,
+            IsErased = head.IsErased,
+            Error =
+                head is { IsErased: true, Outcome: not InvocationStatus.Completed } ? ErasedError
+                : error.Length == 0 ? null
+                : error,
             StackTrace = stackTrace,
             Trace = head.Trace,
             Span = head.Span,

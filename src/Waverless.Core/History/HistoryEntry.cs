@@ -77,6 +77,12 @@ internal sealed record HistoryEntry
     /// <summary>Whether a guest could read headers, a user or a key that are not recorded.</summary>
     public bool LacksCaller { get; init; }
 
+    /// <summary>The keys that the invocation has used. Null if none were recorded.</summary>
+    public UsedKeys? Keys { get; init; }
+
+    /// <summary>Whether an erasure has removed the details.</summary>
+    public bool IsErased { get; init; }
+
     /// <summary>End time in Unix microseconds.</summary>
     public long EndedMicros => StartedMicros + DurationMicros;
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -26,6 +27,12 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
     /// <summary>Flag for <see cref="HistoryEntry.LacksCaller"/>.</summary>
     public const byte WithoutCaller = 16;
 
+    /// <summary>Flag of a record whose last bytes are <see cref="UsedKeys"/>.</summary>
+    public const byte WithUsedKeys = 32;
+
+    /// <summary>Flag for <see cref="HistoryEntry.IsErased"/>. Such a record can end with zeros.</summary>
+    public const byte Erased = 64;
+
     private readonly ReadOnlySpan<byte> _record = record;
 
     /// <summary>Whether the record has a header in a supported version.</summary>
@@ -44,6 +51,26 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
     public bool HasKey => (_record[3] & Keyed) != 0;
 
     public bool LacksCaller => (_record[3] & WithoutCaller) != 0;
+
+    public bool IsErased => (_record[3] & Erased) != 0;
+
+    public UsedKeys? Keys =>
+        (_record[3] & WithUsedKeys) == 0
+            ? null
+            : new(
+                ReadInt64(_record.Length - UsedKeys.Bytes),
+                ReadInt64(_record.Length - sizeof(long))
+            );
+
+    /// <summary>Name of the app in UTF-8. Empty if the record is not valid.</summary>
+    public ReadOnlySpan<byte> App
+    {
+        get
+        {
+            var names = IsSupported ? _record[Bytes..] : default;
+            return Leb128.TryReadBytes(ref names, out var app) ? app : default;
+        }
+    }
 
     public int Attempt => BinaryPrimitives.ReadInt32LittleEndian(_record[4..]);
 
@@ -81,6 +108,8 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
                 | (entry.IsMasked ? Masked : 0)
                 | (entry.PartitionKey is null ? 0 : Keyed)
                 | (entry.LacksCaller ? WithoutCaller : 0)
+                | (entry.Keys is null ? 0 : WithUsedKeys)
+                | (entry.IsErased ? Erased : 0)
             )
         );
         to.WriteFixed(entry.Attempt);

@@ -22,6 +22,9 @@ internal sealed class HistoryRecorder(
     /// <inheritdoc cref="InvocationHistory.Shared"/>
     public SharedHistory? Shared { get; init; }
 
+    /// <summary>Whether entries contain the keys by which an erasure finds them.</summary>
+    public bool RecordsKeys { get; init; }
+
     /// <summary>Returns the history id of an invocation on this node.</summary>
     public HistoryId IdOf(Invocation call) => IdOf(call.Id);
 
@@ -147,7 +150,24 @@ internal sealed class HistoryRecorder(
             Lines = isFull ? end.Lines ?? [] : [],
             IsRedacted = !isFull,
             IsMasked = isMasked,
+            Keys = RecordsKeys && isFull ? KeysOf(end) : null,
         };
+    }
+
+    private static UsedKeys? KeysOf(in InvocationEnd end)
+    {
+        var keys = end.Keys;
+        var batch = end.Call.Batch?.Pending.Select(EventRecord? (pending) => pending.Record);
+        foreach (var record in batch ?? [end.Call.Event])
+        {
+            if (record?.Kind.IsKeyChange() == true)
+            {
+                keys.Add(record.Key.Span);
+            }
+        }
+
+        // A function without keys can have passed a value on, or have used an injected store.
+        return keys.Low == 0 ? null : keys;
     }
 
     private static HistoryCause CauseOf(

@@ -26,7 +26,8 @@ internal interface IHistoryStore : IDisposable
     /// </summary>
     void Read(IHistorySearch search);
 
-    /// <summary>Overwrites the selected records on disk. A store without files does nothing.</summary>
+    /// <summary>Replaces records in place, and fills the rest of each with zeros.</summary>
+    /// <param name="replace">Returns bytes that are not longer than the record, or null to keep it.</param>
     /// <exception cref="IOException">The disk has failed.</exception>
-    void Overwrite(Func<ReadOnlySpan<byte>, bool> isSelected) { }
+    void Overwrite(Func<ReadOnlySpan<byte>, byte[]?> replace);
 }

@@ -1,6 +1,6 @@
 using System.Text;
 using Waverless.Apps;
-using Waverless.Binary;
+using Waverless.Invocations;
 using Waverless.Kv;
 
 namespace Waverless.History;
@@ -58,7 +58,44 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
     public async Task OverwriteDeletedAsync()
     {
         await queue.FlushAsync();
-        store.Overwrite(record => IsDeleted(record, Removals!));
+        store.Overwrite(record => IsDeleted(record, Removals!) ? [] : null);
+    }
+
+    /// <summary>Removes the details of the invocations that may have used a key of an app.</summary>
+    /// <param name="app">The key's app.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="users">The apps that can use the key.</param>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public async Task EraseAsync(string app, KvKey key, IEnumerable<string> users)
+    {
+        var name = Encoding.UTF8.GetBytes(app);
+        byte[][] names = [.. users.Select(Encoding.UTF8.GetBytes)];
+        var own = UsedKeys.Of(key.Span);
+        var qualified = UsedKeys.Of([(byte)'@', .. name, (byte)'/', .. key.Span]);
+        await queue.FlushAsync();
+        store.Overwrite(record => HasUsed(new(record)) ? HistoryCodec.Erase(record) : null);
+
+        bool HasUsed(HistoryRecordHeader head) =>
+            head is { IsSupported: true, IsRedacted: false }
+            && IsUser(head.App)
+            && (
+                head.Keys is not { } keys
+                || keys.MayContain(qualified)
+                || (keys.MayContain(own) && head.App.SequenceEqual(name))
+            );
+
+        bool IsUser(ReadOnlySpan<byte> candidate)
+        {
+            foreach (var user in names)
+            {
+                if (candidate.SequenceEqual(user))
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        }
     }
 
     private static bool IsDeleted(
@@ -67,9 +104,7 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
     )
     {
         var head = new HistoryRecordHeader(record);
-        var names = head.IsSupported ? record[HistoryRecordHeader.Bytes..] : default;
-        return Leb128.TryReadBytes(ref names, out var app)
-            && removals.TryGetValue(Encoding.UTF8.GetString(app), out var removal)
+        return removals.TryGetValue(Encoding.UTF8.GetString(head.App), out var removal)
             && head.StartedMicros < removal.DeletedMicros;
     }
 

@@ -103,6 +103,7 @@ internal sealed class NodeExecution
             )
             {
                 Shared = shared,
+                RecordsKeys = parts.Settings.Behaviors.EraseHistory,
             };
             history = new InvocationHistory(store, queue)
             {

@@ -102,6 +102,9 @@ internal sealed record NodeParts
     /// <summary>Keeps failures beyond the life of the node. Null without a database.</summary>
     public SharedHistorySettings? SharedHistory { get; init; }
 
+    /// <inheritdoc cref="KeyEraser.EraseHistories"/>
+    public Func<string, KvKey, CancellationToken, Task<string?>>? EraseHistories { get; init; }
+
     /// <summary>Stores the partition layout of each app's data.</summary>
     public IPartitionLayouts Layouts { get; init; } = new MemoryPartitionLayouts();
 

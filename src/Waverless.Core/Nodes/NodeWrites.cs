@@ -75,6 +75,7 @@ internal sealed class NodeWrites
         )
         {
             Failures = node.Parts.SharedHistory?.Store,
+            EraseHistories = parts.EraseHistories,
         };
         Expiry =
             isBuiltIn && settings.Behaviors.ChangeLogRetention is { } retention

@@ -39,6 +39,11 @@ internal static class BehaviorSettings
                 options.Compatibility.InheritPriority,
                 isLatest
             ),
+            EraseHistory = Choose(
+                nameof(Behaviors.EraseHistory),
+                options.Compatibility.EraseHistory,
+                isLatest
+            ),
             EraseWaitingEvents = Choose(
                 nameof(Behaviors.EraseWaitingEvents),
                 options.Compatibility.EraseWaitingEvents,
@@ -79,6 +84,11 @@ internal static class BehaviorSettings
             LabelSqlTransactions = Choose(
                 nameof(Behaviors.LabelSqlTransactions),
                 options.Compatibility.LabelSqlTransactions,
+                isLatest
+            ),
+            ConnectContextsLate = Choose(
+                nameof(Behaviors.ConnectContextsLate),
+                options.Compatibility.ConnectContextsLate,
                 isLatest
             ),
             ReserveSqlConnections = Choose(

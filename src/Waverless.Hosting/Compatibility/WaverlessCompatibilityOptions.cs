@@ -28,6 +28,10 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? EraseWaitingEvents { get; set; }
 
+    /// <summary>Whether an erasure removes the details of the invocations that used the key.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? EraseHistory { get; set; }
+
     /// <summary>Whether the unfiltered list of timers omits the waits of workflows.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? HideWorkflowTimers { get; set; }
@@ -80,6 +84,10 @@ public sealed class WaverlessCompatibilityOptions
     /// </summary>
     /// <value>Default: true with the defaults of 1.2.</value>
     public bool? ReserveSqlConnections { get; set; }
+
+    /// <summary>Whether a function's DbContext takes its connection at its first use.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? ConnectContextsLate { get; set; }
 
     /// <summary>
     /// Whether the transactions of functions add their node to an <c>Application Name</c> that the host has

@@ -67,6 +67,7 @@ internal static class AllViews
                 Shared = shared is null ? null : new HistoryRecordView(shared),
             },
             new TraceView(node.History) { Shared = shared is null ? null : new TraceView(shared) },
+            new HistoryErasure(node),
             new LogsView(node, Get<LogRing>()),
             new AuditView(Get<AuditLog>()),
         ];

@@ -98,6 +98,13 @@ internal sealed class DataSources : IAsyncDisposable
         return await source.OpenConnectionAsync(ct).ConfigureAwait(false);
     }
 
+    /// <inheritdoc cref="OpenAsync(NpgsqlDataSource, CancellationToken)"/>
+    public static async ValueTask OpenAsync(NpgsqlConnection connection, CancellationToken ct)
+    {
+        using var scope = SuppressAmbientTransaction();
+        await connection.OpenAsync(ct).ConfigureAwait(false);
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (var source in _owned)

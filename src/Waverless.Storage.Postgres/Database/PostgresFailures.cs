@@ -122,7 +122,7 @@ internal sealed class PostgresFailures(PostgresConnections connections) : IFailu
         for (var before = KeyAt(long.MaxValue); ; )
         {
             var rows = await connections.QueryAsync(
-                row => (Key: (byte[])row[0], Record: Redact((byte[])row[1])),
+                row => (Key: (byte[])row[0], Record: HistoryCodec.Erase((byte[])row[1])),
                 CancellationToken.None,
                 Statement
                     .Of(ReadUnredacted)
@@ -154,23 +154,6 @@ internal sealed class PostgresFailures(PostgresConnections connections) : IFailu
             Statement.Of(Delete).With(name).With(floor)
         );
     }
-
-    /// <summary>Of a record that cannot be decoded, only the header stays.</summary>
-    private static byte[] Redact(byte[] record) =>
-        HistoryCodec.Decode(record) is { } entry
-            ? HistoryCodec.Encode(
-                entry with
-                {
-                    Cause = entry.Cause with { Path = null },
-                    Error = "The details were removed, because a key of the app was erased.",
-                    StackTrace = null,
-                    Input = entry.Input.Redacted(),
-                    Output = entry.Output.Redacted(),
-                    Lines = [],
-                    IsRedacted = true,
-                }
-            )
-            : record[..HistoryRecordHeader.Bytes];
 
     private static byte[] KeyAt(long micros) => [.. "failure/"u8, .. Encode(micros)];
 

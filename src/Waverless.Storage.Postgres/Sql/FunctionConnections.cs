@@ -91,17 +91,23 @@ internal sealed class FunctionConnections : IDisposable
 
     /// <summary>Opens the connection of a slot. Waits while the host or the server has none left.</summary>
     /// <exception cref="NpgsqlException">The database cannot be reached.</exception>
-    public async ValueTask OpenAsync(ConnectionSlot slot, CancellationToken ct)
+    public async ValueTask OpenAsync(
+        ConnectionSlot slot,
+        NpgsqlConnection connection,
+        CancellationToken ct
+    )
     {
         Shares.Request(slot);
         Monitor.Start();
         try
         {
             await slot.Task.WaitAsync(ct).ConfigureAwait(false);
-            while ((slot.Connection = await TryOpenAsync(ct).ConfigureAwait(false)) is null)
+            while (!await TryOpenAsync(connection, ct).ConfigureAwait(false))
             {
                 await Task.Delay(RetryDelay, ct).ConfigureAwait(false);
             }
+
+            slot.Connection = connection;
 
             // With multiplexing, a connection has no process before its transaction begins.
             slot.ProcessId =
@@ -166,12 +172,13 @@ internal sealed class FunctionConnections : IDisposable
 
     public void Dispose() => Monitor.Dispose();
 
-    /// <summary>Returns null if the server has no free connection.</summary>
-    private async ValueTask<NpgsqlConnection?> TryOpenAsync(CancellationToken ct)
+    /// <summary>Returns false if the server has no free connection.</summary>
+    private async ValueTask<bool> TryOpenAsync(NpgsqlConnection connection, CancellationToken ct)
     {
         try
         {
-            return await DataSources.OpenAsync(Node.Sources.Functions, ct).ConfigureAwait(false);
+            await DataSources.OpenAsync(connection, ct).ConfigureAwait(false);
+            return true;
         }
         catch (NpgsqlException e)
             when (e.GetBaseException()
@@ -183,7 +190,7 @@ internal sealed class FunctionConnections : IDisposable
             Volatile.Write(ref _shortUntil, Environment.TickCount64 + ShortageMs);
             Shares.Resize(Math.Min(Shares.Size, Math.Max(ConnectionsMin, open - 2)));
             Node.Sources.Functions.Clear();
-            return null;
+            return false;
         }
     }
 

@@ -115,13 +115,13 @@ internal sealed class FileHistoryStore(
     }
 
     /// <inheritdoc />
-    public void Overwrite(Func<ReadOnlySpan<byte>, bool> isSelected)
+    public void Overwrite(Func<ReadOnlySpan<byte>, byte[]?> replace)
     {
         foreach (var segment in _segments)
         {
             lock (_gate)
             {
-                segment.Overwrite(isSelected);
+                segment.Overwrite(replace);
             }
         }
     }

@@ -208,35 +208,37 @@ internal sealed class HistorySegment(string folder, long number, long createdMs)
         }
     }
 
-    /// <summary>Replaces records with zeros, which readers skip as an unknown version.</summary>
-    public void Overwrite(Func<ReadOnlySpan<byte>, bool> isSelected)
+    /// <inheritdoc cref="IHistoryStore.Overwrite"/>
+    public void Overwrite(Func<ReadOnlySpan<byte>, byte[]?> replace)
     {
         if (!File.Exists(_path))
         {
             return;
         }
 
-        var bytes = new byte[Bytes];
-        var (ends, hasChanged) = (
-            EndsOf(bytes.AsSpan(0, Math.Max(HeadBytes, ReadFile(bytes)))),
-            false
-        );
+        using var rented = MemoryPool<byte>.Shared.Rent(Bytes);
+        using var file = File.OpenHandle(_path, FileMode.Open, FileAccess.Write, Shared);
+        var bytes = rented.Memory.Span[..Bytes];
+        var ends = EndsOf(bytes[..Math.Max(HeadBytes, ReadFile(bytes))]);
+        var hasChanged = false;
         for (var index = 1; index < ends.Count; index++)
         {
-            var frame = bytes.AsSpan(ends[index - 1]..ends[index]);
+            var frame = bytes[ends[index - 1]..ends[index]];
             var record = frame[HistoryFrame.HeadBytes..];
-            if (isSelected(record))
+            if (replace(record) is { } replacement)
             {
+                // Readers skip a record of zeros as an unknown version.
+                replacement = HistoryFrame.IsValid(frame) ? replacement : [];
                 record.Clear();
+                replacement.CopyTo(record);
                 HistoryFrame.Write(frame, record);
+                RandomAccess.Write(file, frame, ends[index - 1]);
                 hasChanged = true;
             }
         }
 
         if (hasChanged)
         {
-            using var file = File.OpenHandle(_path, FileMode.Open, FileAccess.Write, Shared);
-            RandomAccess.Write(file, bytes.AsSpan(0, ends[^1]), 0);
             RandomAccess.FlushToDisk(file);
         }
     }

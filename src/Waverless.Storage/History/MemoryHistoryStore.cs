@@ -55,6 +55,21 @@ internal sealed class MemoryHistoryStore(HistoryStoreOptions options, TimeProvid
     }
 
     /// <inheritdoc />
+    public void Overwrite(Func<ReadOnlySpan<byte>, byte[]?> replace)
+    {
+        lock (_gate)
+        {
+            for (var left = _records.Count; left > 0; left--)
+            {
+                var (timeMs, record) = _records.Dequeue();
+                var kept = replace(record) ?? record;
+                Array.Resize(ref kept, record.Length);
+                _records.Enqueue((timeMs, kept));
+            }
+        }
+    }
+
+    /// <inheritdoc />
     public void Dispose()
     {
         // There is nothing to release.

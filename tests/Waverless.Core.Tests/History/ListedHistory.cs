@@ -34,6 +34,8 @@ internal sealed class ListedHistory : IHistoryStore
         }
     }
 
+    public void Overwrite(Func<ReadOnlySpan<byte>, byte[]?> replace) { }
+
     public void Dispose()
     {
         // There are no resources to release.

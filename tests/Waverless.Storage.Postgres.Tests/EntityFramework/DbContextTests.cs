@@ -20,7 +20,7 @@ namespace Waverless.Storage.Postgres.EntityFramework;
     EfLogId.CommandFailed,
     EfLogId.TransactionFailed
 )]
-public sealed class DbContextTests : IAsyncDisposable
+public class DbContextTests : IAsyncDisposable
 {
     private static readonly Func<ShopDb, int> CountOrders = EF.CompileQuery(
         (ShopDb db) => db.Orders.Count()
@@ -30,8 +30,11 @@ public sealed class DbContextTests : IAsyncDisposable
     private IHost? _host;
     private Func<IServiceProvider, Task>? _code;
 
+    private protected virtual bool ConnectsLate => false;
+
     public async ValueTask DisposeAsync()
     {
+        GC.SuppressFinalize(this);
         if (_host is not null)
         {
             await _host.StopAsync();
@@ -407,18 +410,18 @@ public sealed class DbContextTests : IAsyncDisposable
     /// <summary>Other tests have a type with the same name in their schemas.</summary>
     private string Schema => new NpgsqlConnectionStringBuilder(_database).SearchPath!;
 
-    private static Task<int> AddAsync(ShopDb db, int id)
+    private protected static Task<int> AddAsync(ShopDb db, int id)
     {
         db.Orders.Add(new Order(id, "tea"));
         return db.SaveChangesAsync();
     }
 
-    private void AddShop(IServiceCollection services) =>
+    private protected void AddShop(IServiceCollection services) =>
         services.AddWaverlessDbContext<ShopDb>(options =>
             options.UseNpgsql(_database, npgsql => npgsql.EnableRetryOnFailure())
         );
 
-    private async Task StartAsync(
+    private protected async Task StartAsync(
         Action<IServiceCollection> register,
         Action<IWaverlessBuilder>? configure = null,
         bool usesPostgres = true
@@ -438,13 +441,14 @@ public sealed class DbContextTests : IAsyncDisposable
                 "shop/run",
                 (FunctionContext context) => _code!(context.Services)
             );
+            waverless.Configure(o => o.Compatibility.ConnectContextsLate = ConnectsLate);
             configure?.Invoke(waverless);
         });
         _host = builder.Build();
         await _host.StartAsync();
     }
 
-    private ValueTask<InvocationResult> RunAsync<T>(Func<T, Task> code)
+    private protected ValueTask<InvocationResult> RunAsync<T>(Func<T, Task> code)
         where T : notnull
     {
         _code = services => code(services.GetRequiredService<T>());
@@ -453,7 +457,7 @@ public sealed class DbContextTests : IAsyncDisposable
             .InvokeAsync(new InvocationRequest("shop/run", SqlDatabase.Json(0)));
     }
 
-    private async Task<string> IdsAsync() =>
+    private protected async Task<string> IdsAsync() =>
         (string)
             (
                 await SqlDatabase.RunAsync(

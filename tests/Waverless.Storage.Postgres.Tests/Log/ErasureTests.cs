@@ -86,7 +86,6 @@ public sealed class ErasureTests : IAsyncDisposable
             Action<FunctionContext> fail = c => throw new InvalidOperationException(ValueOf(c));
             waverless
                 .UseDefaults("1.2")
-                .Configure(options => options.HistoryBytesMax = 0)
                 .AddFunction("shop/dead", fail, f => f.OnSet("user_{}").ValueAtEvent().Retry(1))
                 .AddFunction(
                     "shop/later",
@@ -336,8 +335,8 @@ public sealed class ErasureTests : IAsyncDisposable
 
         await Eventually.HoldsAsync(async () => await host.CountDeadLettersAsync() == 1);
 
-        // An erasure does not change the host's own history.
-        Assert.Empty((await FindAsync(Secret)).Except(["history"]));
+        // A run that ends after the erasure gets a complete entry.
+        Assert.Empty((await FindAsync(Secret)).Except(failsLate ? ["history"] : []));
     }
 
     private static string ValueOf(FunctionContext context) =>

@@ -88,7 +88,11 @@ public sealed class SkippedCheckTests
         ).Functions!;
         connections.PolicyOf(new("shop", "sql")).Allow();
         var slot = new ConnectionSlot(new("shop", "other"));
-        await connections.OpenAsync(slot, Ct);
+        await connections.OpenAsync(
+            slot,
+            connections.Node.Sources.Functions.CreateConnection(),
+            Ct
+        );
         return slot.Connection!;
     }
 

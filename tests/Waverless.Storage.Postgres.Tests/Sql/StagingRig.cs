@@ -70,7 +70,11 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
     )
     {
         var slot = new ConnectionSlot(new("shop", "order"));
-        await _connections.OpenAsync(slot, Ct);
+        await _connections.OpenAsync(
+            slot,
+            _connections.Node.Sources.Functions.CreateConnection(),
+            Ct
+        );
         var sql = await slot.Connection!.BeginTransactionAsync(Ct);
         _connections.Marks.Apply(slot);
         var held = new HeldTransaction(new(slot, sql, _connections, new("shop", "order"), P));

@@ -9,6 +9,12 @@ namespace Waverless.Apps;
 /// </summary>
 internal static class SharingRules
 {
+    /// <summary>Returns the names of an app and of the apps with which the app shares keys.</summary>
+    public static IEnumerable<string> UsersOf(string app, CatalogSnapshot catalog) =>
+        catalog.Apps.GetValueOrDefault(app)?.Manifest is { Shares.IsEmpty: false } owner
+            ? catalog.Apps.Keys.Where(user => user == app || !Shares(owner, user).IsEmpty)
+            : [app];
+
     /// <summary>
     /// Returns the keys that the app <paramref name="owner"/> shares with the app
     /// <paramref name="user"/>. Empty if <paramref name="owner"/> is null (not deployed).

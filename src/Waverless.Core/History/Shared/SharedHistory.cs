@@ -22,7 +22,7 @@ internal sealed class SharedHistory(
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan TrimInterval = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
     private readonly List<FailureRecord> _waiting = [];
@@ -30,7 +30,8 @@ internal sealed class SharedHistory(
 
     // Bytes that the node may write before the next trim.
     private long _room;
-    private TaskCompletionSource? _writing;
+    private bool _isWriting;
+    private TaskCompletionSource? _flush;
     private ITimer? _timer;
 
     private long OldestMicros =>
@@ -80,14 +81,27 @@ internal sealed class SharedHistory(
         return search.Found;
     }
 
-    /// <summary>Waits a limited time for the records that are not stored yet.</summary>
+    /// <summary>Waits a limited time until the added records are stored. Returns whether they are.</summary>
+    public async Task<bool> FlushAsync()
+    {
+        Task flushed;
+        lock (_lock)
+        {
+            if (!_isWriting)
+            {
+                return true;
+            }
+
+            flushed = (_flush ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+
+        return await Task.WhenAny(flushed, tasks.DelayAsync(FlushTimeout)) == flushed;
+    }
+
     public async Task StopAsync()
     {
         await (_timer?.DisposeAsync() ?? default);
-        if (Volatile.Read(ref _writing) is { } writing)
-        {
-            await Task.WhenAny(writing.Task, tasks.DelayAsync(StopTimeout));
-        }
+        await FlushAsync();
     }
 
     private Task ReadAsync(IHistorySearch search, HistoryFilter filter, HistoryId? id) =>
@@ -102,9 +116,9 @@ internal sealed class SharedHistory(
 
     private void BeginWriting()
     {
-        if (_writing is null)
+        if (!_isWriting)
         {
-            _writing = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            _isWriting = true;
             tasks.Start(WriteAsync);
         }
     }
@@ -112,6 +126,7 @@ internal sealed class SharedHistory(
     private async Task WriteAsync()
     {
         var isAbandoned = false;
+        TaskCompletionSource? flush = null;
         while (true)
         {
             FailureRecord[] batch;
@@ -119,9 +134,15 @@ internal sealed class SharedHistory(
             {
                 if (isAbandoned || (_waiting.Count == 0 && _room >= 0))
                 {
-                    _writing!.SetResult();
-                    _writing = null;
+                    flush?.SetResult();
+                    _flush?.SetResult();
+                    (_isWriting, _flush) = (false, null);
                     return;
+                }
+
+                if (flush is null)
+                {
+                    (flush, _flush) = (_flush, null);
                 }
 
                 batch = [.. _waiting];
@@ -130,6 +151,8 @@ internal sealed class SharedHistory(
             try
             {
                 await StoreAsync(batch);
+                flush?.SetResult();
+                flush = null;
                 tasks.Health.Clear(WorkKind.History, Subject);
             }
             catch (StorageException failure)

@@ -47,6 +47,9 @@ internal readonly ref struct InvocationEnd
     /// <summary>Amount of data that the invocation exchanged with partitions.</summary>
     public HostTraffic Traffic { get; init; }
 
+    /// <summary>The keys that the run has read or written.</summary>
+    public UsedKeys Keys { get; init; }
+
     /// <summary>Trace id and span id of the invocation.</summary>
     public TraceRef Trace { get; init; }
 

@@ -36,6 +36,9 @@ internal sealed class KeyEraser(
     /// <summary>The failures in the cluster's database. Null if there is no database.</summary>
     public IFailureStore? Failures { get; init; }
 
+    /// <summary>Erases a key of an app from the histories of all nodes. Returns an error, or null.</summary>
+    public Func<string, KvKey, CancellationToken, Task<string?>>? EraseHistories { get; init; }
+
     /// <summary>Removes the values that a key had up to a revision.</summary>
     /// <returns>The result of the first step that failed. Null if there is none.</returns>
     public async ValueTask<CommitResult?> EraseAsync(
@@ -64,7 +67,7 @@ internal sealed class KeyEraser(
         return await EraseChangesAsync(partition, key, lastChange, ct)
             ?? await EraseBlobsAsync(partition, key, until)
             ?? (isBuiltIn ? await EraseCopiesAsync(partition, key, until, ct) : null)
-            ?? await RedactFailuresAsync(partition, key)
+            ?? await EraseInvocationsAsync(partition, key, ct)
             ?? (isStable ? null : Incomplete(key, $"App '{app}' is being repartitioned."));
     }
 
@@ -116,17 +119,23 @@ internal sealed class KeyEraser(
         }
     }
 
-    /// <summary>Any failure of an app that has received the values can quote them.</summary>
-    private async ValueTask<CommitResult?> RedactFailuresAsync(PartitionId home, KvKey key)
+    private async ValueTask<CommitResult?> EraseInvocationsAsync(
+        PartitionId home,
+        KvKey key,
+        CancellationToken ct
+    )
     {
         try
         {
-            foreach (var app in PlacesOf(home, key).Select(place => place.Item1.App).Distinct())
+            var error = EraseHistories is null ? null : await EraseHistories(home.App, key, ct);
+
+            // Dumps outlive every retention, and any failure of these apps can quote the values.
+            foreach (var app in SharingRules.UsersOf(home.App, commits.Catalog))
             {
                 await (Failures?.RedactAsync(app) ?? Task.CompletedTask);
             }
 
-            return null;
+            return error is null ? null : Incomplete(key, error);
         }
         catch (StorageException failure)
         {

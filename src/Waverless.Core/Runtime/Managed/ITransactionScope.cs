@@ -20,7 +20,7 @@ internal interface ITransactionScope
     /// </summary>
     ValueTask ConnectAsync(CancellationToken ct);
 
-    /// <summary>Returns whether the transaction was requested. Otherwise, frees the connection.</summary>
+    /// <summary>Frees an unused connection. Returns whether synchronous code has needed one.</summary>
     bool KeepConnectionIfUsed();
 
     /// <summary>

@@ -168,7 +168,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     // The connection comes first, because the runs that wait for the claims can hold all others.
     private static async ValueTask PrepareSqlAsync(INodeHost host, FunctionContext context)
     {
-        if (!host.ConnectsLate)
+        if (!host.ConnectsLate || context.Call.FirstClaims is not null)
         {
             await context.Resources.ConnectAsync(context);
         }

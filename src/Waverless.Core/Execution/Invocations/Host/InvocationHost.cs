@@ -364,6 +364,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
             HasWaited = _hasWaited,
             Activity = run.Activity,
             Traffic = run.Traffic,
+            Keys = run.UsedKeys,
             Trace = run.Trace,
             Lines = run.UsedLog?.Lines,
             Buffered = run.UsedLog?.Buffered,

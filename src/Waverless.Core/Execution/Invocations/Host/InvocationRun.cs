@@ -24,6 +24,7 @@ internal sealed class InvocationRun : IDisposable
     private InvocationLog? _log;
     private InvocationJob? _job;
     private HeldLocks? _locks;
+    private KeyPermissions? _permissions;
     private bool _areLocksReleased;
 
     public InvocationRun(
@@ -107,7 +108,9 @@ internal sealed class InvocationRun : IDisposable
     /// <summary>Null until the function requests a lock.</summary>
     public HeldLocks? Locks => _locks;
 
-    public KeyPermissions Permissions => field ??= new(_function, Call, Commits);
+    public KeyPermissions Permissions => _permissions ??= new(_function, Call, Commits);
+
+    public UsedKeys UsedKeys => _permissions?.Used ?? default;
 
     /// <summary>Null until an atomic function reads or writes.</summary>
     public Transaction? Transaction { get; private set; }

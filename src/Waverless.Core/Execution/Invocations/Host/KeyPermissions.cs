@@ -15,12 +15,15 @@ internal sealed class KeyPermissions(
 
     // Index of the event that _ownKey belongs to. Used if the function processes a batch of events.
     private int _currentEvent = EventBatch.AllEvents;
+    private UsedKeys _used;
 
     /// <summary>The key that triggered the function, which needs no permission.</summary>
     public ref TriggerKey OwnKey => ref _ownKey;
 
-    public bool MayRead(in KvEntry entry) =>
-        function.Capabilities.Check(entry.Key.Span, KeyOperations.Get, _ownKey.Key.Span).Allowed;
+    /// <summary>The keys that were checked, which are all keys that the run has used.</summary>
+    public UsedKeys Used => _used;
+
+    public bool MayRead(in KvEntry entry) => Check(entry.Key.Span, KeyOperations.Get).Allowed;
 
     /// <summary>
     /// Throws if the manifest does not allow an operation. Returns whether the commit contains keys
@@ -73,7 +76,7 @@ internal sealed class KeyPermissions(
             _ownKey = new TriggerKey(begun.Record, begun.Id, call.Function.AllKeys);
         }
 
-        Demand(function.Capabilities.Check(key, operation, _ownKey.Key.Span));
+        Demand(Check(key, operation));
     }
 
     public static void Demand(in CapabilityCheck check)
@@ -82,5 +85,11 @@ internal sealed class KeyPermissions(
         {
             throw new InvocationRefusedException(InvocationStatus.PermissionDenied, check.Denial);
         }
+    }
+
+    private CapabilityCheck Check(ReadOnlySpan<byte> key, KeyOperations operation)
+    {
+        _used.Add(IndexKeys.EntityOf(key) is { IsEmpty: false } entity ? entity : key);
+        return function.Capabilities.Check(key, operation, _ownKey.Key.Span);
     }
 }

@@ -1,0 +1,79 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Npgsql;
+using Waverless.Storage.Postgres.Sql;
+
+namespace Waverless.EntityFrameworkCore;
+
+/// <summary>Begins the function's transaction when a context first runs a query or saves.</summary>
+internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChangesInterceptor
+{
+    public static FirstUseInterceptor Instance { get; } = new();
+
+    public InterceptionResult ConnectionOpening(
+        DbConnection connection,
+        ConnectionEventData eventData,
+        InterceptionResult result
+    )
+    {
+        if (FindUnopened(eventData) is not { } database)
+        {
+            return result;
+        }
+
+        database.Begin();
+        return InterceptionResult.Suppress();
+    }
+
+    public async ValueTask<InterceptionResult> ConnectionOpeningAsync(
+        DbConnection connection,
+        ConnectionEventData eventData,
+        InterceptionResult result,
+        CancellationToken cancellationToken = default
+    )
+    {
+        if (FindUnopened(eventData) is not { } database)
+        {
+            return result;
+        }
+
+        await database.RequestAsync(cancellationToken);
+        return InterceptionResult.Suppress();
+    }
+
+    // Without a current transaction, saving would begin one of its own.
+    public InterceptionResult<int> SavingChanges(
+        DbContextEventData eventData,
+        InterceptionResult<int> result
+    )
+    {
+        ContextTransactions.Of(eventData.Context)?.Database?.Begin();
+        return result;
+    }
+
+    public async ValueTask<InterceptionResult<int>> SavingChangesAsync(
+        DbContextEventData eventData,
+        InterceptionResult<int> result,
+        CancellationToken cancellationToken = default
+    )
+    {
+        if (ContextTransactions.Of(eventData.Context)?.Database is { } database)
+        {
+            await database.RequestAsync(cancellationToken);
+        }
+
+        return result;
+    }
+
+    /// <summary>Returns null outside of functions.</summary>
+    private static FunctionDatabase? FindUnopened(ConnectionEventData opening) =>
+        ContextTransactions.Of(opening.Context) switch
+        {
+            // A new connection would commit each statement on its own.
+            { Database: not null, IsWaiting: false } => throw new NpgsqlException(
+                "The function's connection was lost, or the function has ended. Its transaction cannot "
+                    + "continue."
+            ),
+            var transactions => transactions?.Database,
+        };
+}

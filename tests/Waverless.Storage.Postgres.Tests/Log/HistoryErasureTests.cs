@@ -1,0 +1,103 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.Kv;
+using Waverless.Runtime;
+
+namespace Waverless.Storage.Postgres.Log;
+
+/// <summary>An erasure changes exactly the invocations that used its key.</summary>
+[ExpectsLog(Faults.Peers)]
+public sealed class HistoryErasureTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [FullRunTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Writers_and_readers_lose_their_details_on_every_node(bool isCluster)
+    {
+        var database = isCluster ? SharedServer.NewSchema() : null;
+        await using var first = await StartAsync(database, "1.2");
+        await first.TextOfAsync("shop/put", "secret");
+        await first.TextOfAsync("shop/other", "kept");
+        await first.TextOfAsync("mail/put", "kept");
+        foreach (var reader in new[] { "shop/get", "shop/scan", "mail/get" })
+        {
+            Assert.Contains("secret", await first.TextOfAsync(reader));
+        }
+
+        await using var second = isCluster ? await StartAsync(database, "1.2") : null;
+        var erased = await (second ?? first).Store("shop").EraseAsync("user_1", Ct);
+
+        Assert.True(erased.IsCommitted, erased.Reason);
+        Assert.Empty(await FindAsync(first, "secret"));
+        Assert.Equal(["mail/put", "shop/other"], await FindAsync(first, "kept"));
+        Assert.Equal(6, (await FindAsync(first, null)).Length);
+    }
+
+    [FullRunFact]
+    [ExpectsLog(LogId.TrapMet)]
+    public async Task Without_defaults_the_history_stays_and_a_later_erasure_covers_it()
+    {
+        await using var host = await StartAsync(null, null);
+        await host.TextOfAsync("shop/put", "secret");
+        await host.TextOfAsync("mail/put", "secret");
+
+        await host.Store("shop").EraseAsync("user_1", Ct);
+
+        Assert.Equal(["mail/put", "shop/put"], await FindAsync(host, "secret"));
+        Assert.Contains(host.Log, line => line.Contains("EraseHistory"));
+        await host.Node.History!.EraseAsync("shop", "user_1", ["shop"]);
+        Assert.Equal(["mail/put"], await FindAsync(host, "secret"));
+    }
+
+    private static async Task<string[]> FindAsync(PostgresHost host, string? text)
+    {
+        var page = await host.Node.History!.ListAsync(new() { Text = text });
+        return [.. page.Entries.Select(entry => entry.Function.ToString()).Order()];
+    }
+
+    private static Task<PostgresHost> StartAsync(string? database, string? defaults) =>
+        PostgresHost.StartAsync(waverless =>
+        {
+            _ = database is null ? waverless.UseMemory() : waverless.UsePostgres(database);
+            foreach (
+                var (name, key) in new[]
+                {
+                    ("shop/put", "user_1"),
+                    ("shop/other", "user_2"),
+                    ("mail/put", "user_1"),
+                }
+            )
+            {
+                waverless.AddFunction(
+                    name,
+                    async (byte[] value, FunctionContext c) =>
+                    {
+                        await c.SetAsync(key, value);
+                    },
+                    f => f.Post().Writes("user_{}")
+                );
+            }
+
+            waverless
+                .Configure(options => options.Defaults = defaults)
+                .AddFunction(
+                    "shop/get",
+                    (FunctionContext c) => c.GetTextAsync("user_1"),
+                    f => f.Post().Reads("user_{}")
+                )
+                .AddFunction(
+                    "shop/scan",
+                    async (FunctionContext c) =>
+                        (await c.ScanAsync(KvRange.Prefix("user_"))).Entries[0].Value.ToArray(),
+                    f => f.Post().Reads("user_{}")
+                )
+                .AddFunction(
+                    "mail/get",
+                    (FunctionContext c) => c.GetTextAsync("@shop/user_1"),
+                    f => f.Post().Reads("@shop/user_{}")
+                )
+                .Share("shop", "user_{}", "mail", KeyOperations.Get);
+        });
+}
