@@ -22,6 +22,8 @@ internal sealed class HistoryRecorder(
     /// <inheritdoc cref="InvocationHistory.Shared"/>
     public SharedHistory? Shared { get; init; }
 
+    public RecentErasures Erasures { get; } = new(time);
+
     /// <summary>Whether entries contain the keys by which an erasure finds them.</summary>
     public bool RecordsKeys { get; init; }
 
@@ -70,10 +72,14 @@ internal sealed class HistoryRecorder(
 
         var entry = EntryOf(end, failure);
         var record = HistoryCodec.Encode(entry);
-        queue.Add(record);
-        if (entry.Outcome is not (InvocationStatus.Completed or InvocationStatus.Throttled))
+        lock (Erasures.Lock)
         {
-            Shared?.Add(new(function.Address.App, function.App.CurrentGeneration, record));
+            record = Erasures.Apply(record, end.Call.StartTimestamp);
+            queue.Add(record);
+            if (entry.Outcome is not (InvocationStatus.Completed or InvocationStatus.Throttled))
+            {
+                Shared?.Add(new(function.Address.App, function.App.CurrentGeneration, record));
+            }
         }
     }
 
@@ -154,7 +160,7 @@ internal sealed class HistoryRecorder(
         };
     }
 
-    private static UsedKeys? KeysOf(in InvocationEnd end)
+    private static UsedKeys KeysOf(in InvocationEnd end)
     {
         var keys = end.Keys;
         var batch = end.Call.Batch?.Pending.Select(EventRecord? (pending) => pending.Record);
@@ -166,8 +172,10 @@ internal sealed class HistoryRecorder(
             }
         }
 
-        // A function without keys can have passed a value on, or have used an injected store.
-        return keys.Low == 0 ? null : keys;
+        // A function without keys can have received a value, or have passed one on.
+        keys = keys.Low == 0 ? UsedKeys.OfWholeApp(end.Call.Address.App) : keys;
+        keys.Add(end.Stores);
+        return keys;
     }
 
     private static HistoryCause CauseOf(

@@ -24,6 +24,9 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
     /// <summary>The failures of all nodes. Null unless the cluster has a database.</summary>
     public SharedHistory? Shared { get; init; }
 
+    /// <summary>Null if no invocations are recorded.</summary>
+    public RecentErasures? Erasures { get; init; }
+
     /// <summary>Hides the invocations of apps whose data was deleted. Null to hide none.</summary>
     public IReadOnlyDictionary<string, AppRemoval>? Removals { get; init; }
 
@@ -72,6 +75,8 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
         byte[][] names = [.. users.Select(Encoding.UTF8.GetBytes)];
         var own = UsedKeys.Of(key.Span);
         var qualified = UsedKeys.Of([(byte)'@', .. name, (byte)'/', .. key.Span]);
+        var unknown = UsedKeys.OfWholeApp(app);
+        Erasures?.Add(HasUsed);
         await queue.FlushAsync();
         store.Overwrite(record => HasUsed(new(record)) ? HistoryCodec.Erase(record) : null);
 
@@ -81,6 +86,7 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
             && (
                 head.Keys is not { } keys
                 || keys.MayContain(qualified)
+                || keys.MayContain(unknown)
                 || (keys.MayContain(own) && head.App.SequenceEqual(name))
             );
 

@@ -108,6 +108,7 @@ internal sealed class NodeExecution
             history = new InvocationHistory(store, queue)
             {
                 Removals = node.Catalog.Removals,
+                Erasures = recorder.Erasures,
                 Shared = shared,
             };
         }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using Waverless.History;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Storage.Postgres.Connections;
 
@@ -117,12 +118,12 @@ internal sealed class PostgresFailures(PostgresConnections connections) : IFailu
     public Task TrimAsync(long oldestMicros, long bytesMax) =>
         ExecuteAsync(Statement.Of(Trim).With(KeyAt(oldestMicros)).With(bytesMax));
 
-    public async Task RedactAsync(string app)
+    public async Task RedactAsync(string app, UsedKeys? used)
     {
         for (var before = KeyAt(long.MaxValue); ; )
         {
             var rows = await connections.QueryAsync(
-                row => (Key: (byte[])row[0], Record: HistoryCodec.Erase((byte[])row[1])),
+                row => (Key: (byte[])row[0], Record: (byte[])row[1]),
                 CancellationToken.None,
                 Statement
                     .Of(ReadUnredacted)
@@ -136,13 +137,17 @@ internal sealed class PostgresFailures(PostgresConnections connections) : IFailu
                 return;
             }
 
+            before = rows[^1].Key;
+            rows.RemoveAll(row =>
+                used is { } keys
+                && new HistoryRecordHeader(row.Record).Keys?.MayContain(keys) != true
+            );
             await ExecuteAsync(
                 Statement
                     .Of(Replace)
                     .With(rows.Select(row => row.Key).ToArray())
-                    .With(rows.Select(row => row.Record).ToArray())
+                    .With(rows.Select(row => HistoryCodec.Erase(row.Record)).ToArray())
             );
-            before = rows[^1].Key;
         }
     }
 

@@ -335,8 +335,7 @@ public sealed class ErasureTests : IAsyncDisposable
 
         await Eventually.HoldsAsync(async () => await host.CountDeadLettersAsync() == 1);
 
-        // A run that ends after the erasure gets a complete entry.
-        Assert.Empty((await FindAsync(Secret)).Except(failsLate ? ["history"] : []));
+        Assert.Empty(await FindAsync(Secret));
     }
 
     private static string ValueOf(FunctionContext context) =>

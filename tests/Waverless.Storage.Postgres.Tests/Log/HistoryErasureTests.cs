@@ -21,7 +21,7 @@ public sealed class HistoryErasureTests
         await first.TextOfAsync("shop/put", "secret");
         await first.TextOfAsync("shop/other", "kept");
         await first.TextOfAsync("mail/put", "kept");
-        foreach (var reader in new[] { "shop/get", "shop/scan", "mail/get" })
+        foreach (var reader in new[] { "shop/get", "shop/scan", "mail/get", "audit/get" })
         {
             Assert.Contains("secret", await first.TextOfAsync(reader));
         }
@@ -32,7 +32,7 @@ public sealed class HistoryErasureTests
         Assert.True(erased.IsCommitted, erased.Reason);
         Assert.Empty(await FindAsync(first, "secret"));
         Assert.Equal(["mail/put", "shop/other"], await FindAsync(first, "kept"));
-        Assert.Equal(6, (await FindAsync(first, null)).Length);
+        Assert.Equal(7, (await FindAsync(first, null)).Length);
     }
 
     [FullRunFact]
@@ -97,6 +97,12 @@ public sealed class HistoryErasureTests
                     "mail/get",
                     (FunctionContext c) => c.GetTextAsync("@shop/user_1"),
                     f => f.Post().Reads("@shop/user_{}")
+                )
+                .AddFunction(
+                    "audit/get",
+                    async (FunctionContext c, [FromKeyedServices("shop")] IKvStore shop) =>
+                        await c.GetTextAsync("own") + await shop.GetTextAsync("user_1"),
+                    f => f.Post().Reads("own")
                 )
                 .Share("shop", "user_{}", "mail", KeyOperations.Get);
         });

@@ -9,11 +9,20 @@ namespace Waverless.Apps;
 /// </summary>
 internal static class SharingRules
 {
-    /// <summary>Returns the names of an app and of the apps with which the app shares keys.</summary>
-    public static IEnumerable<string> UsersOf(string app, CatalogSnapshot catalog) =>
-        catalog.Apps.GetValueOrDefault(app)?.Manifest is { Shares.IsEmpty: false } owner
-            ? catalog.Apps.Keys.Where(user => user == app || !Shares(owner, user).IsEmpty)
-            : [app];
+    /// <summary>Returns the apps that can use an app's keys. .NET functions can inject any store.</summary>
+    public static IEnumerable<string> UsersOf(
+        string app,
+        CatalogSnapshot catalog,
+        bool includesHost = false
+    ) =>
+        (catalog.Apps.GetValueOrDefault(app)?.Manifest.Shares ?? [])
+            .Select(share => share.App)
+            .Append(app)
+            .Union(
+                includesHost
+                    ? catalog.Apps.Where(one => one.Value.Manifest.IsManaged).Select(one => one.Key)
+                    : []
+            );
 
     /// <summary>
     /// Returns the keys that the app <paramref name="owner"/> shares with the app

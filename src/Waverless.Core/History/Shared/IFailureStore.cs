@@ -1,3 +1,4 @@
+using Waverless.Invocations;
 using Waverless.Kv;
 
 namespace Waverless.History;
@@ -19,7 +20,9 @@ internal interface IFailureStore
     Task TrimAsync(long oldestMicros, long bytesMax);
 
     /// <summary>Removes the inputs, outputs, errors and log lines from the records of an app.</summary>
-    Task RedactAsync(string app);
+    /// <param name="app">The app.</param>
+    /// <param name="used">Selects the records that have used these keys. Null for all.</param>
+    Task RedactAsync(string app, UsedKeys? used);
 
     /// <summary>Deletes the records of an app's earlier generations, and rejects further ones.</summary>
     Task DeleteAsync(string app, long generation);

@@ -15,21 +15,24 @@ internal struct UsedKeys(long low, long high)
 
     public readonly long High => _high;
 
-    public static UsedKeys Of(ReadOnlySpan<byte> key)
-    {
-        // A shift uses the lowest 6 bits of its count.
-        var hash = (int)FrozenHash.Of(key);
-        return new((1L << hash) | (1L << (hash >> 6)), (1L << (hash >> 12)) | (1L << (hash >> 18)));
-    }
+    public static UsedKeys Of(ReadOnlySpan<byte> key) => Of((int)FrozenHash.Of(key));
+
+    /// <summary>Returns the entry that stands for unknown keys of an app.</summary>
+    public static UsedKeys OfWholeApp(string app) => Of((int)FrozenHash.Of("@", app));
 
     /// <summary>Adds a key. Thread-safe.</summary>
-    public void Add(ReadOnlySpan<byte> key)
+    public void Add(ReadOnlySpan<byte> key) => Add(Of(key));
+
+    public void Add(UsedKeys other)
     {
-        var bits = Of(key);
-        Interlocked.Or(ref _low, bits._low);
-        Interlocked.Or(ref _high, bits._high);
+        Interlocked.Or(ref _low, other._low);
+        Interlocked.Or(ref _high, other._high);
     }
 
     public readonly bool MayContain(UsedKeys other) =>
         (_low & other._low) == other._low && (_high & other._high) == other._high;
+
+    // A shift uses the lowest 6 bits of its count.
+    private static UsedKeys Of(int hash) =>
+        new((1L << hash) | (1L << (hash >> 6)), (1L << (hash >> 12)) | (1L << (hash >> 18)));
 }

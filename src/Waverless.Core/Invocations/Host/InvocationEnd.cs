@@ -50,6 +50,9 @@ internal readonly ref struct InvocationEnd
     /// <summary>The keys that the run has read or written.</summary>
     public UsedKeys Keys { get; init; }
 
+    /// <summary>The apps whose injected stores the run has used.</summary>
+    public UsedKeys Stores { get; init; }
+
     /// <summary>Trace id and span id of the invocation.</summary>
     public TraceRef Trace { get; init; }
 

@@ -5,6 +5,7 @@ using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Flow;
+using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Locks;
@@ -37,6 +38,7 @@ internal sealed class AppKvStore(
         get
         {
             ready.MarkUse(app);
+            StoreUse.Add(app);
             return ready.IsReady
                 && EarlyRead.Pending is null
                 && !commits.IsRemoved(app)
@@ -48,7 +50,7 @@ internal sealed class AppKvStore(
     {
         if (!IsOpen)
         {
-            await commits.OpenAsync(ready, app, ct);
+            await OpenAsync(ct);
         }
 
         return Layouts;
@@ -80,7 +82,7 @@ internal sealed class AppKvStore(
     {
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(keys);
-        await commits.OpenAsync(ready, app, ct);
+        await OpenAsync(ct);
         var began = commits.Metrics.Begin();
         var places = keys.Select(key => (key, commits.PartitionOf(app, key.Span), key)).ToList();
         var entries = await SnapshotReads.ReadAsync(commits.Engine, places, ct);
@@ -95,7 +97,7 @@ internal sealed class AppKvStore(
     )
     {
         CallerContext.Leave();
-        await commits.OpenAsync(ready, app, ct);
+        await OpenAsync(ct);
         var layouts = Layouts;
         return await StorePartition.ScanAsync(
             commits,
@@ -112,7 +114,7 @@ internal sealed class AppKvStore(
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(scan);
         ArgumentOutOfRangeException.ThrowIfLessThan(scan.Range.Limit, 1);
-        await commits.OpenAsync(ready, app, ct);
+        await OpenAsync(ct);
         var layouts = Layouts;
 
         // The token of a merged scan names no partition, so it stays valid in every layout.
@@ -201,7 +203,7 @@ internal sealed class AppKvStore(
     )
     {
         CallerContext.Leave();
-        await commits.OpenAsync(ready, app, ct);
+        await OpenAsync(ct);
         var engine = commits.Engine;
         using var snapshot = await engine.SnapshotAsync(IdOf(Layouts, partition), default, ct);
         var incarnation = (snapshot as ISnapshotIncarnation)?.Incarnation ?? engine.Incarnation;
@@ -218,7 +220,7 @@ internal sealed class AppKvStore(
     )
     {
         CallerContext.Leave();
-        await commits.OpenAsync(ready, app, ct);
+        await OpenAsync(ct);
         return blobs.OpenWrite(commits.PartitionOf(app, key.Span), key);
     }
 
@@ -228,7 +230,7 @@ internal sealed class AppKvStore(
     )
     {
         CallerContext.Leave();
-        await commits.OpenAsync(ready, app, ct);
+        await OpenAsync(ct);
         return await blobs.OpenReadAsync(commits.PartitionOf(app, key.Span), key, ct);
     }
 
@@ -256,7 +258,7 @@ internal sealed class AppKvStore(
     )
     {
         CallerContext.Leave();
-        await commits.OpenAsync(ready, app, ct);
+        await OpenAsync(ct);
         var id = IdOf(Layouts, partition);
         await foreach (var change in commits.Engine.WatchAsync(id, after, ct).WithCancellation(ct))
         {
@@ -288,6 +290,12 @@ internal sealed class AppKvStore(
         }
     }
 
+    private ValueTask OpenAsync(CancellationToken ct)
+    {
+        StoreUse.Add(app);
+        return commits.OpenAsync(ready, app, ct);
+    }
+
     private PartitionId IdOf(AppLayouts layouts, int number) =>
         layouts.Stored.IdOf(number) with
         {
@@ -313,7 +321,7 @@ internal sealed class AppKvStore(
         CancellationToken ct
     )
     {
-        await commits.OpenAsync(ready, app, ct);
+        await OpenAsync(ct);
         var name = new LockName(commits.PartitionOf(app, key.Span), new KvKey(key.Span.ToArray()));
         while (true)
         {
@@ -393,7 +401,7 @@ internal sealed class AppKvStore(
         CancellationToken ct
     )
     {
-        await commits.OpenAsync(ready, app, ct);
+        await OpenAsync(ct);
         return await GetAsync(key, into, ct);
     }
 

@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.History;
+using Waverless.Invocations;
 
 namespace Waverless.Kv;
 
@@ -129,10 +130,14 @@ internal sealed class KeyEraser(
         {
             var error = EraseHistories is null ? null : await EraseHistories(home.App, key, ct);
 
-            // Dumps outlive every retention, and any failure of these apps can quote the values.
-            foreach (var app in SharingRules.UsersOf(home.App, commits.Catalog))
+            // Dumps outlive every retention, and any failure of the sharing apps can quote the values.
+            var sharing = SharingRules.UsersOf(home.App, commits.Catalog).ToHashSet();
+            foreach (
+                var app in SharingRules.UsersOf(home.App, commits.Catalog, behaviors.EraseHistory)
+            )
             {
-                await (Failures?.RedactAsync(app) ?? Task.CompletedTask);
+                UsedKeys? used = sharing.Contains(app) ? null : UsedKeys.OfWholeApp(home.App);
+                await (Failures?.RedactAsync(app, used) ?? Task.CompletedTask);
             }
 
             return error is null ? null : Incomplete(key, error);

@@ -86,6 +86,9 @@ internal interface INodeHost : IInvocationHost
     /// <summary>Collects the lines of loggers in all later invocations of the function.</summary>
     void ExpectLogs();
 
+    /// <summary>Records the injected stores that the calling code uses, if erasures need them.</summary>
+    void ObserveStores();
+
     /// <summary>Reads several keys, and reports each value's length to a callback that can throw.</summary>
     ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
         IReadOnlyCollection<KvKey> keys,

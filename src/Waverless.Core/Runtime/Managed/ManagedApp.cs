@@ -68,6 +68,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         };
         using var held = HeldLimits.Enter(call.Function.LimitedBy);
         LoggerCapture.Begin(host);
+        (host as INodeHost)?.ObserveStores();
         FairnessScope.Enter(call.Inherited);
         Task<InvocationResult>? leftBehind = null;
         WatchedRun? watched = null;

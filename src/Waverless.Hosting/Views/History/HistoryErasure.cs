@@ -70,7 +70,7 @@ internal sealed class HistoryErasure(Node node) : IMergedView
         try
         {
             var (app, key) = (query[App]!, new KvKey(Convert.FromHexString(query[Key]!)));
-            var users = SharingRules.UsersOf(app, node.Catalog.Current);
+            var users = SharingRules.UsersOf(app, node.Catalog.Current, includesHost: true);
             await Task
                 .Factory.StartNew(
                     () => history.EraseAsync(app, key, users),

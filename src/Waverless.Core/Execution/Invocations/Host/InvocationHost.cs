@@ -20,6 +20,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
 {
     private InvocationBlobs? _blobs;
     private DatabaseCommit? _database;
+    private StoreUse? _stores;
     private bool _hasWaited;
     private bool _isForwarded;
 
@@ -113,6 +114,11 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
 
     public bool ShouldObserveLogs() =>
         run.StoresLines && run.Function.Sampler.ShouldObserveLogs(run.Call.StartTimestamp);
+
+    public void ObserveStores() =>
+        _stores = run is { Runner.History.RecordsKeys: true, StoresLines: true }
+            ? StoreUse.Begin()
+            : null;
 
     public void ExpectLogs() => run.ExpectLogs();
 
@@ -365,6 +371,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
             Activity = run.Activity,
             Traffic = run.Traffic,
             Keys = run.UsedKeys,
+            Stores = _stores?.Apps ?? default,
             Trace = run.Trace,
             Lines = run.UsedLog?.Lines,
             Buffered = run.UsedLog?.Buffered,
