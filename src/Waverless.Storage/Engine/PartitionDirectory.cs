@@ -50,7 +50,9 @@ internal sealed class PartitionDirectory(EngineContext context)
     }
 
     /// <summary>Returns the partitions in a keyspace, with their numbers.</summary>
-    public static List<(PartitionId Id, uint Number, uint Offset)> ReadEntries(IKeyspace keyspace)
+    public static List<(PartitionId Id, uint Number, uint Offset)> ReadEntries(
+        IKeyspaceView keyspace
+    )
     {
         var names = new List<(PartitionId, uint, uint)>();
         var keys = new PartitionKeys(NodeNumber);

@@ -3,6 +3,7 @@ using Waverless.Maintenance;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
+using Waverless.Storage.Moves;
 
 namespace Waverless.Storage.Integrity;
 
@@ -30,7 +31,7 @@ internal sealed class IntegrityCheck(IKeyspace keyspace, Action verifyFiles)
             Walk(id, number, ct);
         }
 
-        Report(partitions);
+        CheckNumbers();
         return new IntegrityReport(
             partitions.Count,
             _records,
@@ -82,10 +83,16 @@ internal sealed class IntegrityCheck(IKeyspace keyspace, Action verifyFiles)
     /// <summary>
     /// Reports duplicate partition numbers, and records that belong to no partition.
     /// </summary>
-    private void Report(List<(PartitionId Id, uint Number, uint Offset)> partitions)
+    private void CheckNumbers()
     {
-        var numbers = new HashSet<uint> { PartitionDirectory.NodeNumber };
-        foreach (var (id, number, _) in partitions)
+        // Partitions are created, imported and deleted while the check runs.
+        using var snapshot = keyspace.OpenSnapshot();
+        HashSet<uint> numbers =
+        [
+            PartitionDirectory.NodeNumber,
+            .. UnfinishedImports.Read(snapshot),
+        ];
+        foreach (var (id, number, _) in PartitionDirectory.ReadEntries(snapshot))
         {
             if (!numbers.Add(number))
             {
@@ -98,18 +105,18 @@ internal sealed class IntegrityCheck(IKeyspace keyspace, Action verifyFiles)
         {
             if (number > next)
             {
-                FindStray(next, number);
+                FindStray(snapshot, next, number);
             }
 
             next = number + 1;
         }
 
-        FindStray(next, uint.MaxValue);
+        FindStray(snapshot, next, uint.MaxValue);
     }
 
-    private void FindStray(uint from, uint to)
+    private void FindStray(IKeyspaceView snapshot, uint from, uint to)
     {
-        using var cursor = keyspace.OpenCursor(First(from), First(to));
+        using var cursor = snapshot.OpenCursor(First(from), First(to));
         if (cursor.MoveNext())
         {
             var number = System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(cursor.Key);

@@ -38,20 +38,11 @@ internal static class UnfinishedImports
     {
         var highest = 0u;
         var batch = new RecordBatch();
-        var keys = new PartitionKeys(PartitionDirectory.NodeNumber);
-        using (var cursor = KeyspaceScan.Open(context.Keyspace, keys, KeySpace.Meta))
+        foreach (var number in Read(context.Keyspace))
         {
-            while (cursor.MoveNext())
-            {
-                var rest = cursor.Key[PartitionKeys.PrefixBytes..];
-                if (cursor.Key.Length == KeyBytes && rest[0] == NodeRecord.Import)
-                {
-                    var number = BinaryPrimitives.ReadUInt32BigEndian(rest[1..]);
-                    MovedKeys.DeleteAll(batch, number);
-                    Finish(batch, number);
-                    highest = Math.Max(highest, number);
-                }
-            }
+            MovedKeys.DeleteAll(batch, number);
+            Finish(batch, number);
+            highest = Math.Max(highest, number);
         }
 
         if (batch.Count > 0)
@@ -62,6 +53,24 @@ internal static class UnfinishedImports
         }
 
         return highest;
+    }
+
+    /// <summary>Returns the partition numbers of the unfinished imports.</summary>
+    public static List<uint> Read(IKeyspaceView keyspace)
+    {
+        var numbers = new List<uint>();
+        var keys = new PartitionKeys(PartitionDirectory.NodeNumber);
+        using var cursor = KeyspaceScan.Open(keyspace, keys, KeySpace.Meta);
+        while (cursor.MoveNext())
+        {
+            var rest = cursor.Key[PartitionKeys.PrefixBytes..];
+            if (cursor.Key.Length == KeyBytes && rest[0] == NodeRecord.Import)
+            {
+                numbers.Add(BinaryPrimitives.ReadUInt32BigEndian(rest[1..]));
+            }
+        }
+
+        return numbers;
     }
 
     private static void WriteKey(Span<byte> key, uint number)

@@ -5,6 +5,7 @@ using Waverless.Maintenance;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
+using Waverless.Storage.Moves;
 using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage.Integrity;
@@ -19,6 +20,23 @@ public sealed class IntegrityTests
     private readonly MemoryKeyspace _keyspace = new(new MemoryVolume());
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Records_without_a_partition_are_a_defect_unless_their_import_is_running()
+    {
+        await FillAsync();
+        var batch = new RecordBatch();
+        new PartitionKeys(7).Prefix(
+            batch.Put(PartitionKeys.PrefixBytes, 0, out _),
+            KeySpace.Values
+        );
+        Context().WriteOrThrow(batch, sync: false);
+        Finds("partition number 7 has records");
+
+        UnfinishedImports.Begin(Context(), 7);
+
+        Assert.Equal([], Check().Defects);
+    }
 
     [Fact]
     public async Task A_value_without_a_header_is_found()
@@ -168,19 +186,20 @@ public sealed class IntegrityTests
         return encoded;
     }
 
+    private EngineContext Context() =>
+        new()
+        {
+            Keyspace = _keyspace,
+            Limits = new StorageLimits(),
+            Listener = new RecordingListener(),
+            Time = TimeProvider.System,
+            Identity = new StoreIdentity(1, Guid.Empty, IsNew: true),
+            Sync = false,
+        };
+
     private async Task FillAsync()
     {
-        var engine = new EngineCore(
-            new EngineContext
-            {
-                Keyspace = _keyspace,
-                Limits = new StorageLimits(),
-                Listener = new RecordingListener(),
-                Time = TimeProvider.System,
-                Identity = new StoreIdentity(1, Guid.Empty, IsNew: true),
-                Sync = false,
-            }
-        );
+        var engine = new EngineCore(Context());
         for (var i = 0; i < 3; i++)
         {
             var commit = new Commit();
