@@ -14,6 +14,7 @@ using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
 using Waverless.Cluster.Routing;
 using Waverless.Cluster.Updates;
+using Waverless.Cluster.Views;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
@@ -60,6 +61,13 @@ internal sealed class ClusterMember : IClusterMember
         Serve();
         _rules = new ClusterRules(connection, services);
         _rules.Serve(_requests);
+        Erasures = new(
+            Metadata,
+            services.Runner.Listeners.History,
+            Self,
+            services.Tasks,
+            connection.Stopping
+        );
         Leases = CreateLeases();
         Leases?.Serve(_requests);
         Moves = CreateMoves();
@@ -76,7 +84,11 @@ internal sealed class ClusterMember : IClusterMember
             )
             {
                 Restore = connection.Parts.Database?.Restore ?? 0,
-                MetadataChanged = _rules.OnChanged,
+                MetadataChanged = key =>
+                {
+                    _rules.OnChanged(key);
+                    Erasures.OnChanged(key);
+                },
             };
             Catalog = CreateCatalog(depot);
             connection.Apps?.IsUploaded = Catalog.HasActive;
@@ -103,6 +115,8 @@ internal sealed class ClusterMember : IClusterMember
 
     /// <summary>Store for the cluster's metadata.</summary>
     public IKvStore Metadata { get; }
+
+    public MissedErasures Erasures { get; }
 
     /// <summary>The dead letters of all nodes.</summary>
     public ClusterDeadLetters DeadLetters { get; }
@@ -197,6 +211,7 @@ internal sealed class ClusterMember : IClusterMember
         await Triggers!.CaughtUp;
         await Catalog.CaughtUp;
         await _rules.CaughtUp;
+        await Erasures.CaughtUp;
     }
 
     /// <inheritdoc/>
@@ -266,6 +281,7 @@ internal sealed class ClusterMember : IClusterMember
     {
         Triggers!.SkipCatchUp();
         Catalog!.SkipCatchUp();
+        Erasures.SkipCatchUp();
         _rules.SkipCatchUp();
     }
 
@@ -459,6 +475,6 @@ internal sealed class ClusterMember : IClusterMember
     /// <summary>
     /// Returns the nodes that a deployment waits for: all members that are alive, leaving or suspected.
     /// </summary>
-    private List<NodeId> PresentNodes() =>
+    public List<NodeId> PresentNodes() =>
         [.. Members.Current.Members.Where(member => member.IsPresent).Select(member => member.Id)];
 }

@@ -296,7 +296,7 @@ internal sealed class CatalogStore(IKvStore store)
     private static byte[] Text(long number) =>
         Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture));
 
-    private async IAsyncEnumerable<KvEntry> ScanAsync(
+    public async IAsyncEnumerable<KvEntry> ScanAsync(
         string prefix,
         [EnumeratorCancellation] CancellationToken ct
     )

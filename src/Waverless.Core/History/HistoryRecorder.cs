@@ -22,7 +22,7 @@ internal sealed class HistoryRecorder(
     /// <inheritdoc cref="InvocationHistory.Shared"/>
     public SharedHistory? Shared { get; init; }
 
-    public RecentErasures Erasures { get; } = new(time);
+    public required RecentErasures Erasures { get; init; }
 
     /// <summary>Whether entries contain the keys by which an erasure finds them.</summary>
     public bool RecordsKeys { get; init; }
@@ -74,7 +74,7 @@ internal sealed class HistoryRecorder(
         var record = HistoryCodec.Encode(entry);
         lock (Erasures.Lock)
         {
-            record = Erasures.Apply(record, end.Call.StartTimestamp);
+            record = Erasures.Apply(record, end.Call.Id);
             queue.Add(record);
             if (entry.Outcome is not (InvocationStatus.Completed or InvocationStatus.Throttled))
             {

@@ -69,13 +69,30 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
     /// <param name="key">The key.</param>
     /// <param name="users">The apps that can use the key.</param>
     /// <exception cref="IOException">The disk has failed.</exception>
-    public async Task EraseAsync(string app, KvKey key, IEnumerable<string> users)
+    public Task EraseAsync(string app, KvKey key, IEnumerable<string> users)
     {
         var name = Encoding.UTF8.GetBytes(app);
-        byte[][] names = [.. users.Select(Encoding.UTF8.GetBytes)];
         var own = UsedKeys.Of(key.Span);
-        var qualified = UsedKeys.Of([(byte)'@', .. name, (byte)'/', .. key.Span]);
+        var qualified = UsedKeys.Of(QualifiedKey.Of(app, key.Span));
         var unknown = UsedKeys.OfWholeApp(app);
+        return EraseAsync(
+            users,
+            head =>
+                head.Keys is not { } keys
+                || keys.MayContain(qualified)
+                || keys.MayContain(unknown)
+                || (keys.MayContain(own) && head.App.SequenceEqual(name))
+        );
+    }
+
+    /// <summary>Removes the details of selected invocations of some apps.</summary>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public async Task EraseAsync(
+        IEnumerable<string> apps,
+        Predicate<HistoryRecordHeader> isSelected
+    )
+    {
+        byte[][] names = [.. apps.Select(Encoding.UTF8.GetBytes)];
         Erasures?.Add(HasUsed);
         await queue.FlushAsync();
         store.Overwrite(record => HasUsed(new(record)) ? HistoryCodec.Erase(record) : null);
@@ -83,12 +100,7 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
         bool HasUsed(HistoryRecordHeader head) =>
             head is { IsSupported: true, IsRedacted: false }
             && IsUser(head.App)
-            && (
-                head.Keys is not { } keys
-                || keys.MayContain(qualified)
-                || keys.MayContain(unknown)
-                || (keys.MayContain(own) && head.App.SequenceEqual(name))
-            );
+            && isSelected(head);
 
         bool IsUser(ReadOnlySpan<byte> candidate)
         {

@@ -80,7 +80,7 @@ internal sealed class NodeExecution
 
     public LaneDispatcher Dispatcher { get; }
 
-    private static InvocationListeners CreateListeners(NodeFoundation node)
+    private InvocationListeners CreateListeners(NodeFoundation node)
     {
         var parts = node.Parts;
         var metrics = new InvocationMetrics(parts.Meters, parts.Time, parts.Labels);
@@ -103,6 +103,7 @@ internal sealed class NodeExecution
             )
             {
                 Shared = shared,
+                Erasures = new(() => Runner.NextId()),
                 RecordsKeys = parts.Settings.Behaviors.EraseHistory,
             };
             history = new InvocationHistory(store, queue)

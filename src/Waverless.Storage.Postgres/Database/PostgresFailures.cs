@@ -142,6 +142,11 @@ internal sealed class PostgresFailures(PostgresConnections connections) : IFailu
                 used is { } keys
                 && new HistoryRecordHeader(row.Record).Keys?.MayContain(keys) != true
             );
+            if (rows.Count == 0)
+            {
+                continue;
+            }
+
             await ExecuteAsync(
                 Statement
                     .Of(Replace)

@@ -1,5 +1,10 @@
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Cluster;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Nodes;
 
 namespace Waverless.AspNetCore.Management;
 
@@ -44,6 +49,37 @@ public sealed class ClusterHistoryTests
             var output = (await again.JsonAsync()).GetProperty("output");
             Assert.Equal("hello", output.GetProperty("text").GetString());
         }
+    }
+
+    [FullRunFact]
+    public async Task A_node_that_was_stopped_during_an_erasure_erases_its_history_when_it_returns()
+    {
+        await using var cluster = await WebCluster.StartAsync(
+            3,
+            w => w.UseDefaults("1.2").AddFunction("shop/echo", (string text) => text, f => f.Rpc()),
+            (WebCluster.KeepsData, "true")
+        );
+        Node NodeOf(int id) => cluster.ServicesOf(id).GetRequiredService<Node>();
+        var away = NodeOf(2).Cluster!.Owners.IsLocal(new("shop", 0)) ? 3 : 2;
+        async Task<int> CountAsync() =>
+            (await NodeOf(away).History!.ListAsync(new() { Text = "secret" })).Entries.Count;
+        await Eventually.HoldsAsync(async () =>
+        {
+            await NodeOf(away)
+                .Invoker.InvokeAsync(
+                    new InvocationRequest("shop/echo", Payload.FromText("secret"))
+                );
+            return await CountAsync() > 0;
+        });
+        await cluster.RestartAsync(away);
+        Assert.NotEqual(0, await CountAsync());
+        await cluster.StopAsync(away);
+
+        var store = cluster.ServicesOf(1).GetRequiredKeyedService<IKvStore>("shop");
+        await Eventually.HoldsAsync(async () => (await store.EraseAsync("user")).IsCommitted);
+        await cluster.RestartAsync(away);
+
+        await Eventually.HoldsAsync(async () => await CountAsync() == 0);
     }
 
     private static string PathAndId(JsonElement entry)

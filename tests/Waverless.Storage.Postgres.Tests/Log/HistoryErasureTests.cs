@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
+using Waverless.Cluster;
 using Waverless.Kv;
 using Waverless.Runtime;
 
@@ -33,6 +34,21 @@ public sealed class HistoryErasureTests
         Assert.Empty(await FindAsync(first, "secret"));
         Assert.Equal(["mail/put", "shop/other"], await FindAsync(first, "kept"));
         Assert.Equal(7, (await FindAsync(first, null)).Length);
+    }
+
+    [FullRunFact]
+    public async Task A_node_that_missed_an_erasure_erases_its_earlier_invocations()
+    {
+        await using var host = await StartAsync(SharedServer.NewSchema(), "1.2");
+        var (erasures, self) = (host.Node.Cluster!.Erasures, host.Node.Cluster!.Self);
+        await host.TextOfAsync("shop/put", "secret");
+        await host.TextOfAsync("mail/put", "secret");
+
+        await erasures.RecordAsync("mail", ["mail"], [self], Ct);
+        await erasures.RecordAsync("shop", ["shop"], [], Ct);
+        await erasures.RecordAsync("shop", ["shop"], [self], Ct);
+
+        await Eventually.HoldsAsync(async () => await FindAsync(host, "secret") is ["mail/put"]);
     }
 
     [FullRunFact]

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Waverless.Apps;
 
 /// <summary>
@@ -6,6 +8,10 @@ namespace Waverless.Apps;
 /// </summary>
 internal static class QualifiedKey
 {
+    /// <summary>Returns the name by which other apps use a key of an app.</summary>
+    public static byte[] Of(string app, ReadOnlySpan<byte> key) =>
+        [.. Encoding.UTF8.GetBytes($"@{app}/"), .. key];
+
     /// <summary>Splits a key into the app and the key within that app.</summary>
     /// <param name="key">Key as written by the function.</param>
     /// <param name="app">Name of the other app in ASCII. Empty for the function's own app.</param>

@@ -1,13 +1,15 @@
 namespace Waverless.History;
 
 /// <summary>Applies erasures to the invocations that were still running at the time.</summary>
-internal sealed class RecentErasures(TimeProvider time)
+/// <param name="nextId">Returns a number above the ids of all invocations so far.</param>
+internal sealed class RecentErasures(Func<ulong> nextId)
 {
-    private const int CountMax = 1_000;
+    /// <summary>An invocation that outlasts more erasures loses its details, whatever its keys.</summary>
+    public const int CountMax = 1_000;
 
-    private readonly Queue<(long At, Predicate<HistoryRecordHeader> HasUsed)> _recent = new();
-    private long _newestAt = long.MinValue;
-    private long _forgottenAt = long.MinValue;
+    private readonly Queue<(ulong At, Predicate<HistoryRecordHeader> HasUsed)> _recent = new();
+    private ulong _newestAt;
+    private ulong _forgottenAt;
 
     /// <summary>Held from <see cref="Apply"/> until the record is queued, so no erasure misses it.</summary>
     public Lock Lock { get; } = new();
@@ -16,7 +18,7 @@ internal sealed class RecentErasures(TimeProvider time)
     {
         lock (Lock)
         {
-            _recent.Enqueue((_newestAt = time.GetTimestamp(), hasUsed));
+            _recent.Enqueue((_newestAt = nextId(), hasUsed));
             if (_recent.Count > CountMax)
             {
                 _forgottenAt = _recent.Dequeue().At;
@@ -24,10 +26,9 @@ internal sealed class RecentErasures(TimeProvider time)
         }
     }
 
-    public byte[] Apply(byte[] record, long startedAt) =>
-        startedAt < _newestAt && IsErased(record, startedAt) ? HistoryCodec.Erase(record) : record;
+    public byte[] Apply(byte[] record, ulong id) =>
+        id < _newestAt && IsErased(record, id) ? HistoryCodec.Erase(record) : record;
 
-    private bool IsErased(byte[] record, long startedAt) =>
-        startedAt < _forgottenAt
-        || _recent.Any(one => startedAt < one.At && one.HasUsed(new(record)));
+    private bool IsErased(byte[] record, ulong id) =>
+        id < _forgottenAt || _recent.Any(one => id < one.At && one.HasUsed(new(record)));
 }

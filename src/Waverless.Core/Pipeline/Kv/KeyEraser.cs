@@ -1,4 +1,3 @@
-using System.Text;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
@@ -194,9 +193,7 @@ internal sealed class KeyEraser(
     /// <summary>Returns the partitions and keys of the events with the values, senders first.</summary>
     private IEnumerable<(PartitionId, KvKey)> PlacesOf(PartitionId home, KvKey key)
     {
-        var qualified = new KvKey(
-            (byte[])[.. Encoding.UTF8.GetBytes($"@{home.App}/"), .. key.Span]
-        );
+        var qualified = new KvKey(QualifiedKey.Of(home.App, key.Span));
         List<(PartitionId, KvKey)> places = [(home, key)];
         foreach (var target in commits.Catalog.TriggersOn(home.App).Find(key.Span))
         {

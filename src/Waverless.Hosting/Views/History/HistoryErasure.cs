@@ -9,7 +9,7 @@ using Waverless.Nodes;
 namespace Waverless.Hosting.Views;
 
 /// <summary>Erases a key from the history of each node. Only other nodes can request this view.</summary>
-internal sealed class HistoryErasure(Node node) : IMergedView
+internal sealed class HistoryErasure(Node node) : INodeView
 {
     private const string ViewName = "history/erase";
     private const string App = "app";
@@ -23,9 +23,6 @@ internal sealed class HistoryErasure(Node node) : IMergedView
 
     public bool IsPublic => false;
 
-    // With a database, lost hosts are replaced, so they must not fail all further erasures.
-    public bool ReportsDownNodes => node.History?.Shared is not null;
-
     /// <inheritdoc cref="KeyEraser.EraseHistories"/>
     public static async Task<string?> RequestAsync(
         IServiceProvider services,
@@ -37,15 +34,13 @@ internal sealed class HistoryErasure(Node node) : IMergedView
         var behaviors = services.GetRequiredService<Behaviors>();
         if (behaviors.EraseHistory)
         {
-            var query = ViewQuery.Empty.With(App, app).With(Key, Convert.ToHexString(key.Span));
-            return (
-                await services.GetRequiredService<NodeViews>().ReadAsync(ViewName, query, ct)
-            ).Message;
+            return await EraseEverywhereAsync(services, app, key, ct);
         }
 
         if (
             behaviors.Traps.IsWatched(nameof(Behaviors.EraseHistory))
-            && services.GetRequiredService<Node>().History is { } history
+            && services.GetRequiredService<Node>() is { History: { } history } self
+            && self.Catalog.Current.Apps.ContainsKey(app)
             && (await history.ListAsync(new() { App = app })).Entries.Any(entry =>
                 !entry.IsRedacted
             )
@@ -91,14 +86,46 @@ internal sealed class HistoryErasure(Node node) : IMergedView
             : Failed("A node cannot store its failures in the database.");
     }
 
-    public ViewResponse Merge(
-        IReadOnlyList<(NodeId Node, ViewResponse Report)> reports,
-        ViewQuery query,
-        uint[]? silent
-    ) =>
-        silent is null
-            ? default
-            : Failed($"These nodes did not erase their history: {string.Join(", ", silent)}.");
+    private static async Task<string?> EraseEverywhereAsync(
+        IServiceProvider services,
+        string app,
+        KvKey key,
+        CancellationToken ct
+    )
+    {
+        var (self, views) = (
+            services.GetRequiredService<Node>(),
+            services.GetRequiredService<NodeViews>()
+        );
+        var query = ViewQuery.Empty.With(App, app).With(Key, Convert.ToHexString(key.Span));
+        if (self.Cluster is not { } cluster)
+        {
+            return (await views.ReadAsync(ViewName, query, ct)).Message;
+        }
+
+        NodeId[] nodes = [.. cluster.PresentNodes().Union([cluster.Self])];
+        var errors = await Task.WhenAll(nodes.Select(EraseAsync));
+        if (errors.FirstOrDefault(error => error is not null) is { } first)
+        {
+            return first;
+        }
+
+        var users = SharingRules.UsersOf(app, self.Catalog.Current, includesHost: true);
+        await cluster.Erasures.RecordAsync(app, [.. users], nodes, ct);
+        return null;
+
+        async Task<string?> EraseAsync(NodeId id)
+        {
+            var response = await views.ReadAsync(
+                ViewName,
+                query.With(NodeViews.NodeArgument, $"{id.Value}"),
+                ct
+            );
+            return response.Code == ViewResponse.NotFound
+                ? $"Node {id} runs a version before 1.2.0, which cannot erase its history. Update the node."
+                : response.Message;
+        }
+    }
 
     private static ViewResponse Failed(string reason) => ViewResponse.Error("unavailable", reason);
 }

@@ -108,7 +108,8 @@ internal sealed class InvocationRun : IDisposable
     /// <summary>Null until the function requests a lock.</summary>
     public HeldLocks? Locks => _locks;
 
-    public KeyPermissions Permissions => _permissions ??= new(_function, Call, Commits);
+    public KeyPermissions Permissions =>
+        _permissions ??= new(_function, Call, Commits, Runner.Behaviors.EraseHistory);
 
     public UsedKeys UsedKeys => _permissions?.Used ?? default;
 

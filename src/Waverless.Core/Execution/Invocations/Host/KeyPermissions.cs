@@ -8,7 +8,8 @@ namespace Waverless.Invocations;
 internal sealed class KeyPermissions(
     DeployedFunction function,
     Invocation call,
-    CommitPipeline commits
+    CommitPipeline commits,
+    bool recordsKeys
 )
 {
     private TriggerKey _ownKey = new(call.Event, call.EventId, call.Function.AllKeys);
@@ -89,7 +90,11 @@ internal sealed class KeyPermissions(
 
     private CapabilityCheck Check(ReadOnlySpan<byte> key, KeyOperations operation)
     {
-        _used.Add(IndexKeys.EntityOf(key) is { IsEmpty: false } entity ? entity : key);
+        if (recordsKeys)
+        {
+            _used.Add(IndexKeys.EntityOf(key) is { IsEmpty: false } entity ? entity : key);
+        }
+
         return function.Capabilities.Check(key, operation, _ownKey.Key.Span);
     }
 }

@@ -81,7 +81,7 @@ function Kept(props: { title: string; content?: Payload; redacted?: boolean }) {
           {content.truncated && <p class="muted">The rest was not recorded.</p>}
         </>
       ) : (
-        <Empty title={props.redacted ? 'Not recorded, as set in the manifest' : 'None'} />
+        <Empty title={props.redacted ? 'Not recorded, or erased' : 'None'} />
       )}
     </Panel>
   );
