@@ -250,6 +250,12 @@ internal static class Rules
         "'{0}' can resume the code outside of the workflow; {1}"
     );
 
+    public static readonly DiagnosticDescriptor IneffectiveAttribute = Warning(
+        "WVL037",
+        "The attribute has no effect here",
+        "[{0}] {1}"
+    );
+
     public static readonly DiagnosticDescriptor BadWorkflow = Error(
         "WVL050",
         "The method cannot be a workflow",

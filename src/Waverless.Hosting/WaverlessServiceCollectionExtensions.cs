@@ -289,6 +289,7 @@ public static class WaverlessServiceCollectionExtensions
         });
         services.AddSingleton(provider => new AppStartup(
             provider.GetRequiredService<AppSources>(),
+            provider.GetRequiredService<Behaviors>(),
             provider.GetRequiredService<NodeFolders>(),
             ContentRoot(provider),
             provider.GetRequiredService<IOptions<WaverlessOptions>>().Value.Packages,
@@ -305,7 +306,9 @@ public static class WaverlessServiceCollectionExtensions
     private static void AddRuntimes(IServiceCollection services)
     {
         services.AddSingleton<IFunctionRuntime>(provider => new ManagedRuntime(
-            provider.GetRequiredService<AppSources>().Functions,
+            provider
+                .GetRequiredService<AppSources>()
+                .FunctionsFor(provider.GetRequiredService<Behaviors>()),
             provider,
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<ILogger<ManagedRuntime>>()

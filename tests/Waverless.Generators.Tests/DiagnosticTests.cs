@@ -261,6 +261,7 @@ public sealed class DiagnosticTests
             .Concat(EntityTests.Declarations)
             .Select(row => row.Data.Item1)
             .Concat(WorkflowMistakes.All.Select(row => row.Data.Item1))
+            .Append(AttributeAnalyzerTests.Rule)
             .ToHashSet();
         var rules = typeof(Rules)
             .GetFields()

@@ -57,7 +57,7 @@ public sealed class SensitiveTests
             "[Function(ContentType = \"text/html\")] public static string Run() => \"\";"
         );
 
-        Assert.Contains(".ContentType(\"text/html\")", code, StringComparison.Ordinal);
+        Assert.Contains("ContentType = \"text/html\"", code, StringComparison.Ordinal);
     }
 
     private static string Generate(string method)

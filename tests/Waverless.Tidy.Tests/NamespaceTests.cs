@@ -64,7 +64,9 @@ public sealed partial class NamespaceTests
             var project => project,
         };
         var isLayer =
-            parts is ["Waverless.Core", "Vocabulary" or "Store" or "Pipeline" or "Execution", ..];
+            parts
+            is ["Waverless.Core", "Vocabulary" or "Store" or "Pipeline" or "Execution", ..]
+                or ["Waverless.Core", "Runtime", "Functions"];
         return string.Join('.', parts[(isLayer ? 2 : 1)..].Prepend(root));
     }
 

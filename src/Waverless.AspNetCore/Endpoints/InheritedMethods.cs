@@ -20,7 +20,7 @@ internal static class InheritedMethods
         declared is { Method: { IsVirtual: true } method, Class: { } type }
             ? type.GetInterfaces()
                 .SelectMany(MethodsOf)
-                .Where(one => Implements(method, one))
+                .Where(one => MethodAncestry.HasSignatureOf(method, one))
                 .SelectMany(one => new MemberInfo[] { one.DeclaringType!, one })
             : [];
 
@@ -52,15 +52,4 @@ internal static class InheritedMethods
         Justification = "Generated code keeps the methods."
     )]
     private static MethodInfo[] MethodsOf(Type type) => type.GetMethods();
-
-    /// <summary>
-    /// Compares signatures, because native hosts have no complete interface maps. The name of an explicit
-    /// implementation begins with the name of its interface.
-    /// </summary>
-    private static bool Implements(MethodInfo method, MethodInfo declared) =>
-        method.Name.AsSpan(method.Name.LastIndexOf('.') + 1).SequenceEqual(declared.Name)
-        && method
-            .GetParameters()
-            .Select(one => one.ParameterType)
-            .SequenceEqual(declared.GetParameters().Select(one => one.ParameterType));
 }

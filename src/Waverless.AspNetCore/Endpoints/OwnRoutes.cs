@@ -26,7 +26,7 @@ internal static class OwnRoutes
         var sources = services.GetRequiredService<AppSources>();
         List<OwnRoute> own =
         [
-            .. from function in sources.Functions
+            .. from function in sources.FunctionsFor(services.GetRequiredService<Behaviors>())
             from trigger in function.Manifest.Http
             select new OwnRoute(
                 function.Address,

@@ -83,6 +83,9 @@ internal sealed record Behaviors
     /// <summary>Whether doubtful endpoints and database settings stop the host.</summary>
     public bool StrictStartup { get; init; }
 
+    /// <summary>Whether all attributes of delegates, overridden methods and interfaces apply.</summary>
+    public bool ApplyAllAttributes { get; init; }
+
     /// <summary>Whether a host that cannot reach the only other host is ready to replace it.</summary>
     public bool StandByWhenIsolated { get; init; }
 

@@ -39,16 +39,6 @@ internal static class AppSettingsReader
         }
     }
 
-    /// <summary>Returns the builder call for the affinity of a method, or else of its class.</summary>
-    public static IEnumerable<string> AffinityOf(IMethodSymbol method) =>
-        (
-            PartitionReader.FindInherited(method, Names.Affinity)
-            ?? PartitionReader.FindInherited(method.ContainingType, Names.Affinity)
-        )
-            is { ConstructorArguments: [var tags] } found
-            ? [$".Affinity({CodeOf(tags)}, {Named(found, "NodesMax")}, {Named(found, "NodeIds")})"]
-            : [];
-
     /// <summary>Returns an argument of an attribute as C# code.</summary>
     public static string CodeOf(TypedConstant value) =>
         value switch

@@ -20,7 +20,12 @@ internal sealed class MethodReader(
     {
         if (!Names.TriggerAttributes.Any(name => method.Find(name) is not null))
         {
-            if (Names.SettingAttributes.Any(name => method.Find(name) is not null))
+            // A method with only these attributes can be a step or a delegate.
+            if (
+                SettingsReader
+                    .SettingsOf(method)
+                    .Any(one => !one.Is(Names.Limit) && !one.Is(Names.PartitionBy))
+            )
             {
                 Report(Rules.MissingTrigger, method.Name);
             }

@@ -19,18 +19,13 @@ internal static class Names
     public const string Reads = "Waverless.Functions.ReadsAttribute";
     public const string Writes = "Waverless.Functions.WritesAttribute";
     public const string Deletes = "Waverless.Functions.DeletesAttribute";
-    public const string ReadsEntity = "Waverless.Functions.ReadsAttribute<T>";
     public const string WritesEntity = "Waverless.Functions.WritesAttribute<T>";
     public const string Entity = "Waverless.Entities.EntityAttribute";
     public const string Index = "Waverless.Entities.IndexAttribute";
     public const string PartitionBy = "Waverless.Functions.PartitionByAttribute";
-    public const string Affinity = "Waverless.Functions.AffinityAttribute";
     public const string Shares = "Waverless.Functions.SharesAttribute";
-    public const string Sends = "Waverless.Functions.SendsAttribute";
     public const string Limit = "Waverless.Functions.LimitAttribute";
-    public const string Retry = "Waverless.Functions.RetryAttribute";
     public const string Batch = "Waverless.Functions.BatchAttribute";
-    public const string Debounce = "Waverless.Functions.DebounceAttribute";
     public const string Inject = "Waverless.Runtime.Managed.InjectAttribute";
     public const string Keyed =
         "Microsoft.Extensions.DependencyInjection.FromKeyedServicesAttribute";
@@ -77,21 +72,6 @@ internal static class Names
         OnDeadLetter,
         Timer,
         Workflow,
-    ];
-
-    /// <summary>Attributes that are valid only on functions.</summary>
-    public static readonly string[] SettingAttributes =
-    [
-        Reads,
-        ReadsEntity,
-        Writes,
-        WritesEntity,
-        Deletes,
-        Sends,
-        Retry,
-        Batch,
-        Debounce,
-        Affinity,
     ];
 
     /// <summary>Returns the full name of a type for generated code.</summary>

@@ -57,8 +57,11 @@ internal sealed class SensitiveMembers
 
     private static bool IsMarkedOrInherits(IParameterSymbol parameter) =>
         IsMarked(parameter)
-        || parameter.ContainingSymbol is IMethodSymbol { OverriddenMethod: { } overridden }
-            && IsMarkedOrInherits(overridden.Parameters[parameter.Ordinal]);
+        || parameter.ContainingSymbol is IMethodSymbol method
+            && SettingsReader
+                .SourcesOf(method)
+                .OfType<IMethodSymbol>()
+                .Any(one => IsMarked(one.Parameters[parameter.Ordinal]));
 
     /// <summary>Returns the name of a member or parameter, and its names in JSON and in requests.</summary>
     private static IEnumerable<string> NamesOf(ISymbol symbol) =>

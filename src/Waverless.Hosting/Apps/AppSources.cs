@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.Hosting;
@@ -37,6 +38,10 @@ internal sealed class AppSources
 
     /// <summary>Partition rules of the entity types that the host has registered.</summary>
     public List<(string App, PartitionRule Rule)> Rules { get; } = [];
+
+    /// <summary>Returns the functions with the attributes that apply in a host.</summary>
+    public List<FunctionRegistration> FunctionsFor(Behaviors behaviors) =>
+        Functions.ConvertAll(function => function.For(behaviors));
 
     public void Add(string path) => _paths.Add(path);
 

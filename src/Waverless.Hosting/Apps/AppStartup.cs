@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Hosting.Packages;
 using Waverless.Runtime.Managed;
 
@@ -12,6 +13,7 @@ namespace Waverless.Hosting;
 /// </summary>
 internal sealed class AppStartup(
     AppSources sources,
+    Behaviors behaviors,
     NodeFolders folders,
     string contentRoot,
     PackageLimits limits,
@@ -159,7 +161,12 @@ internal sealed class AppStartup(
     {
         var paths = sources.Paths.Select(path => Path.GetFullPath(path, contentRoot)).Distinct();
         var packages = ManagedApps
-            .ToPackages(sources.Functions, sources.Shares, sources.Settings, sources.Rules)
+            .ToPackages(
+                sources.FunctionsFor(behaviors),
+                sources.Shares,
+                sources.Settings,
+                sources.Rules
+            )
             .Select(package =>
                 package.WithCode(CodeVersion is { Length: > 0 } set ? set : ProgramVersion.Current)
             )

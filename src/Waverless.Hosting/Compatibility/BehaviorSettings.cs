@@ -69,6 +69,11 @@ internal static class BehaviorSettings
             RefuseLossyValues = options.Compatibility.RefuseLossyValues ?? (isLatest ? true : null),
             KeepKeyPartsEscaped = options.Compatibility.KeepKeyPartsEscaped ?? false,
             StrictBinding = Choose(nameof(Behaviors.StrictBinding), null, isLatest),
+            ApplyAllAttributes = Choose(
+                nameof(Behaviors.ApplyAllAttributes),
+                options.Compatibility.ApplyAllAttributes,
+                isLatest
+            ),
             StrictStartup = Choose(
                 nameof(Behaviors.StrictStartup),
                 options.Compatibility.StrictStartup,

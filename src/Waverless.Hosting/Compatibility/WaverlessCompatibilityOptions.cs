@@ -53,6 +53,10 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? StrictStartup { get; set; }
 
+    /// <summary>Whether all attributes of delegates, overridden methods and interfaces apply.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? ApplyAllAttributes { get; set; }
+
     /// <summary>
     /// Whether a host that cannot reach the only other host of its database reports that it is ready, so that
     /// a platform without a private network can finish a deployment.

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Waverless.Compatibility;
 using Waverless.Entities.Maintenance;
 
 namespace Waverless.Hosting.Entities;
@@ -34,7 +35,8 @@ internal sealed class IndexBuilds(
         var catalog = new EntityCatalog();
         var declared = services
             .GetRequiredService<AppSources>()
-            .Functions.SelectMany(function =>
+            .FunctionsFor(services.GetRequiredService<Behaviors>())
+            .SelectMany(function =>
                 function.Entities.Select(kind => new RegisteredEntity(function.Address.App, kind))
             );
         foreach (var (app, kind) in declared.Concat(services.GetServices<RegisteredEntity>()))

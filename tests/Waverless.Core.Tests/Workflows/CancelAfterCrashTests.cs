@@ -1,4 +1,5 @@
 using Waverless.Invocations;
+using Waverless.Runtime.Managed;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 

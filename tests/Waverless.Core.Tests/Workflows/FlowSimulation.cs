@@ -2,6 +2,7 @@ using System.Text;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Runtime.Managed;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 

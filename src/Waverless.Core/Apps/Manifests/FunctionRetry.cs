@@ -29,4 +29,21 @@ public sealed record FunctionRetry
         || (isTooLargeFinal && error == ErrorClass.TooLarge)
             ? RetryRule.Never
         : Always;
+
+    /// <summary>Takes each value that these rules omit from wider rules.</summary>
+    internal FunctionRetry WithDefaults(FunctionRetry wider) =>
+        new()
+        {
+            Always = Always.WithDefaults(wider.Always),
+            On = wider.On.SetItems(
+                On.Select(own =>
+                    KeyValuePair.Create(
+                        own.Key,
+                        own.Value.WithDefaults(
+                            wider.On.GetValueOrDefault(own.Key, RetryRule.Inherited)
+                        )
+                    )
+                )
+            ),
+        };
 }

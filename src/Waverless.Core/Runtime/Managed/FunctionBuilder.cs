@@ -19,10 +19,10 @@ namespace Waverless.Runtime.Managed;
 /// </summary>
 public sealed class FunctionBuilder
 {
-    private FunctionDeclaration _declared;
-
     internal FunctionBuilder(FunctionAddress address) =>
-        _declared = new(address, new() { Name = address.Function }, KeyPlaceholders.None, []);
+        Declared = new(address, new() { Name = address.Function }, KeyPlaceholders.None, []);
+
+    internal FunctionDeclaration Declared { get; set; }
 
     /// <summary>The user's delegate, which can differ from the handler that calls the delegate.</summary>
     internal Delegate? Code { get; set; }
@@ -33,11 +33,11 @@ public sealed class FunctionBuilder
     /// <summary>Names of the methods that were called. Their settings replace the app's defaults.</summary>
     internal List<string> Settings { get; } = [];
 
-    private FunctionManifest Manifest => _declared.Manifest;
+    private FunctionManifest Manifest => Declared.Manifest;
 
-    private EndpointDeclaration Endpoint => _declared.Endpoint;
+    private EndpointDeclaration Endpoint => Declared.Endpoint;
 
-    private ManifestEditor Editor => new(_declared.Address, Manifest);
+    private ManifestEditor Editor => new(Declared.Address, Manifest);
 
     /// <summary>Adds a trigger for HTTP GET. The payload is the raw query string.</summary>
     public FunctionBuilder Get() => Http(HttpVerb.Get);
@@ -117,15 +117,15 @@ public sealed class FunctionBuilder
     public FunctionBuilder OnDelete(string pattern) => On(KeyTriggerKind.Delete, pattern);
 
     /// <inheritdoc cref="AllKeysTriggerAttribute" path="/summary"/>
-    public FunctionBuilder OnAllKeys(params string[] patterns) => With(_declared.WaitFor(patterns));
+    public FunctionBuilder OnAllKeys(params string[] patterns) => With(Declared.WaitFor(patterns));
 
     /// <summary>Like <see cref="OnAllKeys"/>, for parts that differ in the last placeholder.</summary>
     public FunctionBuilder OnAllParts(string pattern, int count) =>
-        With(_declared.WaitFor([pattern], count));
+        With(Declared.WaitFor([pattern], count));
 
     /// <summary>Like <see cref="OnAllKeys"/>, for as many parts as a key states in decimal text.</summary>
     public FunctionBuilder OnAllParts(string pattern, string countKey) =>
-        With(_declared.WaitFor([pattern], countKey: countKey ?? ""));
+        With(Declared.WaitFor([pattern], countKey: countKey ?? ""));
 
     /// <summary>Triggers the function when an event of another function fails permanently.</summary>
     /// <remarks>
@@ -177,7 +177,7 @@ public sealed class FunctionBuilder
     /// <param name="key">Key of a keyed service. Default: null, for a service without a key.</param>
     public FunctionBuilder Needs<T>(object? key = null)
         where T : notnull =>
-        With(_declared with { Needs = _declared.Needs.Add(new(typeof(T), key)) });
+        With(Declared with { Needs = Declared.Needs.Add(new(typeof(T), key)) });
 
     /// <inheritdoc cref="PartitionByAttribute" path="/summary|/remarks"/>
     public FunctionBuilder PartitionBy(
@@ -348,7 +348,7 @@ public sealed class FunctionBuilder
     /// body. With this declaration, the query string is never used as the payload. Functions whose
     /// parameters are bound by name declare this implicitly.
     /// </summary>
-    public FunctionBuilder ReadsQuery() => With(_declared with { ReadsQuery = true });
+    public FunctionBuilder ReadsQuery() => With(Declared with { ReadsQuery = true });
 
     /// <summary>
     /// Declares that the function reads a header of HTTP requests through its context. Functions
@@ -358,7 +358,7 @@ public sealed class FunctionBuilder
     public FunctionBuilder ReadsHeader(string name)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        return With(_declared with { Reads = _declared.Reads.With(new([name], false)) });
+        return With(Declared with { Reads = Declared.Reads.With(new([name], false)) });
     }
 
     /// <summary>
@@ -366,7 +366,7 @@ public sealed class FunctionBuilder
     /// <c>ClaimsPrincipal</c> parameter declare this implicitly.
     /// </summary>
     public FunctionBuilder ReadsUser() =>
-        With(_declared with { Reads = _declared.Reads with { User = true } });
+        With(Declared with { Reads = Declared.Reads with { User = true } });
 
     /// <summary>
     /// Requires authorization for HTTP requests to the function, using the host's ASP.NET Core
@@ -403,7 +403,7 @@ public sealed class FunctionBuilder
     /// a request into a job.
     /// </summary>
     public FunctionBuilder DisableRespondAsync() =>
-        With(_declared with { IgnoresRespondAsync = true });
+        With(Declared with { IgnoresRespondAsync = true });
 
     /// <summary>
     /// Sets the method whose attributes become metadata of the function's endpoints. For generated code.
@@ -434,7 +434,7 @@ public sealed class FunctionBuilder
     /// Declares that the function does not read the body of HTTP requests. For generated code.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public FunctionBuilder IgnoresPayload() => With(_declared with { IgnoresPayload = true });
+    public FunctionBuilder IgnoresPayload() => With(Declared with { IgnoresPayload = true });
 
     /// <summary>Declares the function's JSON context, for the test host. For generated code.</summary>
     /// <param name="options">Returns the options of the context.</param>
@@ -454,46 +454,46 @@ public sealed class FunctionBuilder
     [EditorBrowsable(EditorBrowsableState.Never)]
     public FunctionBuilder TakesEntity<T>(bool isOptional)
         where T : class, IEntity<T> =>
-        _declared.TriggerEntity is null
-            ? With(_declared with { TriggerEntity = TriggerEntity.Of<T>(isOptional) })
+        Declared.TriggerEntity is null
+            ? With(Declared with { TriggerEntity = TriggerEntity.Of<T>(isOptional) })
             : throw Editor.Invalid(TriggerEntity.Several);
 
     /// <summary>Declares the key and the name of the payload's parameter. For generated code.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public FunctionBuilder DeclaresKey(PartitionByAttribute key, bool isOfClass, string? payload) =>
-        With(_declared with { Partition = new(key, isOfClass, payload) });
+        With(Declared with { Partition = new(key, isOfClass, payload) });
 
-    internal FunctionBuilder Workflow() => With(Editor.SetWorkflow());
-
-    internal FunctionManifest Build() => Declare().Manifest;
-
-    internal FunctionDeclaration Declare() =>
-        KeyTriggerAttributes.AddTo(_declared, Code).Complete(Code);
+    /// <summary>Adds the attributes of one member, nearest member first. For generated code.</summary>
+    /// <param name="source">Whether the member is a method, a method of an interface, or a class.</param>
+    /// <param name="all">The attributes that configure a function.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public FunctionBuilder DeclaresAttributes(AttributeTargets source, params Attribute[] all) =>
+        With(Declared.Add(new(source, [.. all.Cast<IFunctionSetting>()])));
 
     private FunctionBuilder On(KeyTriggerKind kind, string pattern) =>
-        With(_declared.On(kind, Editor.Parse(pattern)));
+        With(Declared.On(kind, Editor.Parse(pattern)));
 
     private FunctionBuilder Grant(string pattern, KeyOperations operation) =>
-        With(_declared.Grant(Editor.Parse(pattern), operation));
+        With(Declared.Grant(Editor.Parse(pattern), operation));
 
     private FunctionBuilder Grant<T>(KeyOperations operations)
         where T : class, IEntity<T>
     {
         With(Editor.Grant(T.Entity.Pattern, operations, T.Entity.Partition?.Rule.Placeholder));
         With(Editor.Grant(T.Entity.IndexPattern, operations));
-        return With(_declared with { Entities = _declared.Entities.Add(EntityKind<T>.Instance) });
+        return With(Declared with { Entities = Declared.Entities.Add(EntityKind<T>.Instance) });
     }
 
     private FunctionBuilder With(FunctionManifest value, [CallerMemberName] string setting = "") =>
-        With(_declared with { Manifest = value }, setting);
+        With(Declared with { Manifest = value }, setting);
 
     private FunctionBuilder With(EndpointDeclaration value) =>
-        With(_declared with { Endpoint = value });
+        With(Declared with { Endpoint = value });
 
     private FunctionBuilder With(FunctionDeclaration value, string setting = "")
     {
         Settings.Add(setting);
-        _declared = value;
+        Declared = value;
         return this;
     }
 }

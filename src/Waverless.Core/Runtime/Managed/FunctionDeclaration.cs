@@ -67,6 +67,15 @@ internal sealed record FunctionDeclaration(
     /// <summary>Key patterns of the entities that the function uses.</summary>
     public IEnumerable<KeyPattern> EntityPatterns => Entities.Select(kind => kind.Pattern);
 
+    /// <summary>The attributes that generated code has declared. Null for a delegate.</summary>
+    public List<AttributeSource>? GeneratedSources { get; private init; }
+
+    public FunctionDeclaration Add(AttributeSource source) =>
+        this with
+        {
+            GeneratedSources = [.. GeneratedSources ?? [], source],
+        };
+
     /// <summary>Allows an operation on the keys of a pattern.</summary>
     public FunctionDeclaration Grant(KeyTemplate keys, KeyOperations operation) =>
         this with
@@ -144,14 +153,14 @@ internal sealed record FunctionDeclaration(
             Keyed = Partition is null ? null : this,
         };
 
-    /// <summary>Creates the configuration of a function.</summary>
+    /// <summary>Returns the builder of a function, before any attribute applies.</summary>
     /// <param name="address">Address of the function.</param>
     /// <param name="configure">Sets triggers, keys and limits.</param>
     /// <param name="code">The user's delegate, whose attributes apply to HTTP requests.</param>
     /// <exception cref="ArgumentException">
     /// The address or the configuration is not valid.
     /// </exception>
-    public static FunctionDeclaration Of(
+    public static FunctionBuilder Begin(
         string address,
         Action<FunctionBuilder>? configure,
         Delegate? code = null
@@ -169,8 +178,6 @@ internal sealed record FunctionDeclaration(
 
         var builder = new FunctionBuilder(parsed) { Code = code };
         configure?.Invoke(builder);
-        LimitAttributes.AddTo(builder);
-        var declared = builder.Declare() with { Json = builder.Json, Settings = builder.Settings };
-        return PartitionDeclaration.AddTo(declared, builder.Code);
+        return builder;
     }
 }

@@ -54,12 +54,12 @@ internal sealed class FunctionDefaults(string app)
         [nameof(FunctionBuilder.Retry)] = (to, of) =>
             to with
             {
-                Retry = to.Retry with { Always = of.Retry.Always },
+                Retry = to.Retry.WithDefaults(of.Retry),
             },
         [nameof(FunctionBuilder.RetryOn)] = (to, of) =>
             to with
             {
-                Retry = to.Retry with { On = of.Retry.On.SetItems(to.Retry.On) },
+                Retry = to.Retry.WithDefaults(of.Retry),
             },
         [nameof(FunctionBuilder.Sensitive)] = (to, of) =>
             to with
@@ -91,13 +91,14 @@ internal sealed class FunctionDefaults(string app)
     {
         var defaults = _builder.Build();
         return _builder
-            .Settings.Where(name => IsList(name) || !function.Settings.Contains(name))
+            .Settings.Where(name => IsMerged(name) || !function.Settings.Contains(name))
             .Aggregate(function.Manifest, (manifest, name) => Copies[name](manifest, defaults));
     }
 
-    private static bool IsList(string setting) =>
+    private static bool IsMerged(string setting) =>
         setting
             is nameof(FunctionBuilder.Sensitive)
+                or nameof(FunctionBuilder.Retry)
                 or nameof(FunctionBuilder.RetryOn)
                 or nameof(FunctionBuilder.Limit);
 }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Entities.Maintenance;
 using Waverless.Invocations;
 
@@ -14,6 +15,9 @@ internal sealed class FunctionRegistration
     private readonly FunctionDeclaration _declaration;
     private readonly Func<IServiceProviderIsService?, ManagedFunction> _bind;
     private ManagedFunction? _bound;
+
+    // Null if ApplyAllAttributes makes no difference.
+    private OptIn? _optIn;
 
     private FunctionRegistration(
         FunctionDeclaration declaration,
@@ -61,25 +65,28 @@ internal sealed class FunctionRegistration
     )
     {
         ArgumentNullException.ThrowIfNull(handler);
-        var declaration = SensitiveMembers.AddTo(
-            FunctionDeclaration.Of(address, configure, handler),
-            handler.Method
-        );
-        try
-        {
-            var binding = new DelegateBinding(declaration, handler);
-            return new FunctionRegistration(
-                declaration with
+        return Create(
+            FunctionDeclaration.Begin(address, configure, handler),
+            declared =>
+            {
+                var declaration = SensitiveMembers.AddTo(declared, handler);
+                try
                 {
-                    TriggerEntity = binding.Entity,
-                },
-                binding.Bind
-            );
-        }
-        catch (SignatureException e)
-        {
-            throw Invalid(declaration, e.Message, e);
-        }
+                    var binding = new DelegateBinding(declaration, handler);
+                    return new FunctionRegistration(
+                        declaration with
+                        {
+                            TriggerEntity = binding.Entity,
+                        },
+                        binding.Bind
+                    );
+                }
+                catch (SignatureException e)
+                {
+                    throw Invalid(declaration, e.Message, e);
+                }
+            }
+        );
     }
 
     /// <summary>
@@ -168,8 +175,35 @@ internal sealed class FunctionRegistration
     )
     {
         ArgumentNullException.ThrowIfNull(handler);
-        var declaration = FunctionDeclaration.Of(address, configure, handler);
-        return new FunctionRegistration(declaration, _ => declaration.Bind(handler.Invoke));
+        return Create(
+            FunctionDeclaration.Begin(address, configure, handler),
+            declaration => new(declaration, _ => declaration.Bind(handler.Invoke))
+        );
+    }
+
+    /// <summary>Returns the function with the attributes that apply in a host.</summary>
+    /// <exception cref="ArgumentException">One of these attributes is not valid.</exception>
+    public FunctionRegistration For(Behaviors behaviors)
+    {
+        if (_optIn is not var (attribute, all, without, refusal))
+        {
+            return this;
+        }
+
+        if (behaviors.ApplyAllAttributes)
+        {
+            return all ?? throw refusal!;
+        }
+
+        if (all?.ManifestHash() != without?.ManifestHash())
+        {
+            behaviors.Traps.Report(
+                nameof(Behaviors.ApplyAllAttributes),
+                $"The function '{Address}' ignores attributes such as [{attribute}]."
+            );
+        }
+
+        return without ?? throw refusal!;
     }
 
     /// <summary>Checks the required services and returns the function.</summary>
@@ -211,24 +245,77 @@ internal sealed class FunctionRegistration
         JsonTypeInfo<TIn> input,
         Func<TIn, FunctionContext, ValueTask<InvocationResult>> handler,
         Action<FunctionBuilder>? configure
+    ) =>
+        Create(
+            FunctionDeclaration.Begin(
+                address,
+                configure + (builder => builder.Binds(null, "", typeof(TIn), isOptional: false))
+            ),
+            declaration =>
+                declaration.Manifest.IsStartedByKeysOnly
+                    ? throw Invalid(declaration, KeyPayload.Explain(typeof(TIn)))
+                    : new(
+                        declaration,
+                        _ =>
+                            declaration.Bind(async context =>
+                                await handler(await context.ReadNeededJsonAsync(input), context)
+                            )
+                    )
+        );
+
+    /// <summary>Applies the attributes. The host's options are unknown yet, so both forms are kept.</summary>
+    private static FunctionRegistration Create(
+        FunctionBuilder builder,
+        Func<FunctionDeclaration, FunctionRegistration> create
     )
     {
-        var declaration = FunctionDeclaration.Of(
-            address,
-            configure + (builder => builder.Binds(null, "", typeof(TIn), isOptional: false))
+        var all = AttributeSource.OfOneFunction(
+            builder.Declared.GeneratedSources ?? AttributeSource.Of(builder.Code)
         );
-        if (declaration.Manifest.IsStartedByKeysOnly)
-        {
-            throw Invalid(declaration, KeyPayload.Explain(typeof(TIn)));
-        }
-
-        return new FunctionRegistration(
-            declaration,
-            _ =>
-                declaration.Bind(async context =>
-                    await handler(await context.ReadNeededJsonAsync(input), context)
+        var some = all.Select(
+                (source, index) =>
+                    source.WithoutOptIn(index == 0, builder.Declared.GeneratedSources is not null)
+            )
+            .ToList();
+        var added = all.SelectMany(
+            (source, index) =>
+                source.Settings.Except<object>(
+                    some[index].Settings,
+                    ReferenceEqualityComparer.Instance
                 )
         );
+        if (added.FirstOrDefault() is not { } attribute)
+        {
+            return create(builder.Declare(all));
+        }
+
+        var complete = TryCreate(all, out var refusal);
+        var without = TryCreate(some, out var shortage);
+        var created = complete ?? without ?? throw refusal!;
+        created._optIn = new(
+            attribute.GetType().Name.Split("Attribute")[0],
+            complete,
+            without,
+            refusal ?? shortage
+        );
+        return created;
+
+        FunctionRegistration? TryCreate(
+            List<AttributeSource> sources,
+            out ArgumentException? failure
+        )
+        {
+            try
+            {
+                failure = null;
+                return create(builder.Declare(sources));
+            }
+            catch (ArgumentException invalid)
+            {
+                failure = invalid;
+                return null;
+            }
+        }
     }
 
     private static ArgumentException Invalid(
@@ -236,4 +323,24 @@ internal sealed class FunctionRegistration
         string reason,
         Exception? cause = null
     ) => new($"The function '{declaration.Address}' cannot be added. {reason}", cause);
+
+    private string ManifestHash() =>
+        AppPackage
+            .Create(
+                new()
+                {
+                    Name = Address.App,
+                    IsManaged = true,
+                    Functions = [Manifest],
+                }
+            )
+            .ContentHash;
+
+    /// <summary>A function with and without some attributes. A refused form is null.</summary>
+    private sealed record OptIn(
+        string Attribute,
+        FunctionRegistration? All,
+        FunctionRegistration? Without,
+        ArgumentException? Refusal
+    );
 }

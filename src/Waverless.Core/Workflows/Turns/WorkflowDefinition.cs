@@ -37,7 +37,7 @@ internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
         step.Method is { DeclaringType: not null } method
             ? _limits.GetOrAdd(
                 (method, step.Target?.GetType()),
-                static (_, one) => LimitAttributes.Of(one),
+                static (_, one) => AttributeSource.LimitsOf(one),
                 step
             )
             : [];

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -96,14 +95,7 @@ internal static class WorkflowFunction
                 WorkflowInput.Of(context.Call.Event) is { } input
                     ? WorkflowTurn.RunAsync(new TurnContext(context, input), definition)
                     : StartAsync(context, readRequest),
-            builder =>
-            {
-                // Store no payloads in the invocation history, because the workflow's own history
-                // already contains them.
-                builder.History(HistoryMode.Metadata);
-                configure?.Invoke(builder);
-                builder.Workflow();
-            }
+            configure + (builder => builder.Workflow())
         );
     }
 

@@ -52,7 +52,9 @@ public sealed class KeySetTests
         );
 
         static void Rejects(Action<FunctionBuilder> declare) =>
-            Assert.Throws<ArgumentException>(() => FunctionDeclaration.Of("app/f", declare));
+            Assert.Throws<ArgumentException>(() =>
+                FunctionDeclaration.Begin("app/f", declare).Declare([])
+            );
     }
 
     [FullRunTheory]

@@ -4,6 +4,7 @@ using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
+using Waverless.Runtime.Managed;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 

@@ -14,18 +14,9 @@ internal sealed record PartitionDeclaration(
     string? PayloadName
 )
 {
-    /// <summary>Adds the key from the builder, or else from an attribute, to a function.</summary>
+    /// <summary>Adds the key to a function.</summary>
     /// <exception cref="ArgumentException">The declaration is not valid.</exception>
-    public static FunctionDeclaration AddTo(FunctionDeclaration function, Delegate? code) =>
-        (function.Partition ?? Find(code?.Method))?.Apply(function, code?.Method) ?? function;
-
-    private static PartitionDeclaration? Find(MethodInfo? method) =>
-        method?.DeclaringType is not { } type ? null
-        : method.GetCustomAttribute<PartitionByAttribute>() is { } own ? new(own, false, null)
-        : type.GetCustomAttribute<PartitionByAttribute>() is { } shared ? new(shared, true, null)
-        : null;
-
-    private FunctionDeclaration Apply(FunctionDeclaration function, MethodInfo? method)
+    public FunctionDeclaration Apply(FunctionDeclaration function, MethodInfo? method)
     {
         string?[] places = [Key.Header, Key.Claim, Key.Query, Key.Member];
         var given = places.OfType<string>().Append(Key.Name).ToList();

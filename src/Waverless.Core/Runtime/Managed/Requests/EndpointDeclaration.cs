@@ -32,22 +32,15 @@ internal sealed record EndpointDeclaration
     public bool HasOnlyGet { get; init; }
 
     /// <summary>Sets the method of a delegate, unless a method is already set.</summary>
-    public EndpointDeclaration For(Delegate handler)
-    {
-        if (Method is not null)
-        {
-            return this;
-        }
-
-        var method = handler.Method;
-        var isOfTarget = method.DeclaringType?.IsInstanceOfType(handler.Target) == true;
-        return this with
-        {
-            Method = method,
-            IsDelegate = true,
-            Class = isOfTarget ? handler.Target!.GetType() : method.DeclaringType,
-        };
-    }
+    public EndpointDeclaration For(Delegate handler) =>
+        Method is not null
+            ? this
+            : this with
+            {
+                Method = handler.Method,
+                IsDelegate = true,
+                Class = MethodAncestry.ClassOf(handler),
+            };
 }
 
 /// <summary>A parameter that receives a part of an HTTP request.</summary>

@@ -25,7 +25,7 @@ internal static class SensitiveMembers
             configure?.Invoke(builder);
             builder.SensitiveJson(input, output);
             builder.Json ??= (input ?? output) is { } type ? () => type.Options : null;
-            if (handler.Method.GetParameters().Any(SensitiveMarks.IsMarked))
+            if (handler.Method.GetParameters().Any(one => IsMarked(handler, one)))
             {
                 builder.Sensitive(FunctionManifest.WholePayload);
             }
@@ -37,14 +37,15 @@ internal static class SensitiveMembers
     /// </summary>
     [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
     [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
-    public static FunctionDeclaration AddTo(FunctionDeclaration declaration, MethodInfo method)
+    public static FunctionDeclaration AddTo(FunctionDeclaration declaration, Delegate handler)
     {
+        var method = handler.Method;
         var names = new List<string>();
         foreach (var parameter in method.GetParameters())
         {
             var type = parameter.ParameterType;
             var isGroup = Has(parameter, "AsParametersAttribute");
-            var isMarked = SensitiveMarks.IsMarked(parameter);
+            var isMarked = IsMarked(handler, parameter);
             if (isMarked)
             {
                 names.AddRange(SensitiveMarks.NamesOf(parameter));
@@ -66,6 +67,15 @@ internal static class SensitiveMembers
         names.AddRange(FieldsOf(method.ReturnType, static contract => contract.AsResponse));
         return Add(declaration, names);
     }
+
+    private static bool IsMarked(Delegate handler, ParameterInfo parameter) =>
+        SensitiveMarks.IsMarked(parameter)
+        || MethodAncestry.Implemented(
+            handler.Method,
+            MethodAncestry.ClassOf(handler),
+            one => one.GetParameters().Skip(parameter.Position).Take(1).Any(SensitiveMarks.IsMarked)
+        )
+            is not [];
 
     /// <summary>Returns whether a parameter is read by name and never receives the payload.</summary>
     private static bool IsNamedValue(ParameterInfo parameter, FunctionManifest manifest) =>

@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Functions;
 
 /// <summary>Starts the function for HTTP requests.</summary>
 [AttributeUsage(AttributeTargets.Method, Inherited = false)]
-public sealed class HttpTriggerAttribute : Attribute
+public sealed class HttpTriggerAttribute : Attribute, IFunctionMark
 {
     /// <summary>Starts the function for HTTP requests to <c>/{app}/{function}</c>.</summary>
     /// <param name="verbs">HTTP methods. Default: GET and POST.</param>
@@ -35,4 +36,17 @@ public sealed class HttpTriggerAttribute : Attribute
     /// </summary>
     /// <value>Default: true.</value>
     public bool RespondAsync { get; set; } = true;
+
+    void IFunctionSetting.ApplyTo(SettingTarget target)
+    {
+        foreach (var verb in Verbs)
+        {
+            _ = Route is null ? target.Function.Http(verb) : target.Function.Http(verb, Route);
+        }
+
+        if (!RespondAsync)
+        {
+            target.Function.DisableRespondAsync();
+        }
+    }
 }

@@ -1,3 +1,5 @@
+using Waverless.Runtime.Managed;
+
 namespace Waverless.Functions;
 
 /// <summary>
@@ -11,11 +13,16 @@ namespace Waverless.Functions;
 /// <paramref name="quietMs"/> to 30 days.
 /// </param>
 [AttributeUsage(AttributeTargets.Method, Inherited = false)]
-public sealed class DebounceAttribute(long quietMs, long delayMaxMs) : Attribute
+public sealed class DebounceAttribute(long quietMs, long delayMaxMs) : Attribute, IFunctionSetting
 {
     /// <summary>Milliseconds without a further change after which the run is due.</summary>
     public long QuietMs { get; } = quietMs;
 
     /// <summary>Milliseconds after the first change at which the run is due in any case.</summary>
     public long DelayMaxMs { get; } = delayMaxMs;
+
+    void IFunctionSetting.ApplyTo(SettingTarget target) =>
+        target
+            .IfUnset(nameof(FunctionBuilder.Debounce))
+            ?.Debounce(TimeSpan.FromMilliseconds(QuietMs), TimeSpan.FromMilliseconds(DelayMaxMs));
 }

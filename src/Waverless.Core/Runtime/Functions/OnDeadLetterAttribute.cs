@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Functions;
 
@@ -13,8 +14,11 @@ namespace Waverless.Functions;
 /// app. Empty for all functions of the app.
 /// </param>
 [AttributeUsage(AttributeTargets.Method, Inherited = false)]
-public sealed class OnDeadLetterAttribute(params string[] functions) : Attribute
+public sealed class OnDeadLetterAttribute(params string[] functions) : Attribute, IFunctionMark
 {
     /// <summary>Addresses or names of the functions.</summary>
     public ImmutableArray<string> Functions { get; } = [.. functions];
+
+    void IFunctionSetting.ApplyTo(SettingTarget target) =>
+        target.IfUnset(nameof(FunctionBuilder.OnDeadLetter))?.OnDeadLetter([.. Functions]);
 }

@@ -1,3 +1,5 @@
+using Waverless.Runtime.Managed;
+
 namespace Waverless.Functions;
 
 /// <summary>
@@ -9,4 +11,15 @@ namespace Waverless.Functions;
 /// timer that another attribute declares starts a workflow.
 /// </remarks>
 [AttributeUsage(AttributeTargets.Method, Inherited = false)]
-public sealed class WorkflowAttribute : Attribute;
+public sealed class WorkflowAttribute : Attribute, IFunctionMark
+{
+    void IFunctionSetting.ApplyTo(SettingTarget target)
+    {
+        if (!target.Nearer.Manifest.IsWorkflow)
+        {
+            throw target.Invalid(
+                "It has [Workflow]; expected AddWorkflow in place of AddFunction."
+            );
+        }
+    }
+}

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Functions;
 
@@ -8,8 +9,16 @@ namespace Waverless.Functions;
 /// another app shares.
 /// </param>
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true, Inherited = false)]
-public sealed class DeletesAttribute(params string[] patterns) : Attribute
+public sealed class DeletesAttribute(params string[] patterns) : Attribute, IFunctionSetting
 {
     /// <summary>Patterns of the keys.</summary>
     public ImmutableArray<string> Patterns { get; } = [.. patterns];
+
+    void IFunctionSetting.ApplyTo(SettingTarget target)
+    {
+        foreach (var pattern in Patterns)
+        {
+            target.Function.Deletes(pattern);
+        }
+    }
 }

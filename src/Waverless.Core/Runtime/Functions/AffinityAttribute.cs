@@ -1,3 +1,5 @@
+using Waverless.Runtime.Managed;
+
 namespace Waverless.Functions;
 
 /// <summary>
@@ -6,16 +8,27 @@ namespace Waverless.Functions;
 /// </summary>
 /// <param name="tags">Tags that a node must have, at most 16.</param>
 [AttributeUsage(AttributeTargets.Method | AttributeTargets.Class)]
-public sealed class AffinityAttribute(params string[] tags) : Attribute
+public sealed class AffinityAttribute(params string[] tags) : Attribute, IInheritedSetting
 {
+    private int? _nodesMax;
+
     /// <summary>Tags that a node must have.</summary>
     public IReadOnlyList<string> Tags { get; } = tags;
 
     /// <summary>Maximum number of nodes.</summary>
     /// <value>1 to 1,024. Default: unlimited.</value>
-    public int NodesMax { get; set; }
+    public int NodesMax
+    {
+        get => _nodesMax ?? default;
+        set => _nodesMax = value;
+    }
 
     /// <summary>Ids of the allowed nodes. Cannot be combined with <see cref="NodesMax"/>.</summary>
     /// <value>Default: all nodes.</value>
     public int[] NodeIds { get; set; } = [];
+
+    void IFunctionSetting.ApplyTo(SettingTarget target) =>
+        target
+            .IfUnset(nameof(FunctionBuilder.Affinity))
+            ?.Affinity([.. Tags ?? []], _nodesMax, NodeIds);
 }

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Functions;
 
@@ -8,7 +9,7 @@ namespace Waverless.Functions;
 /// five or six fields, such as <c>0 3 * * *</c>.
 /// </param>
 [AttributeUsage(AttributeTargets.Method, Inherited = false)]
-public sealed class TimerAttribute(string schedule) : Attribute
+public sealed class TimerAttribute(string schedule) : Attribute, IFunctionMark
 {
     /// <summary>Interval or cron expression.</summary>
     public string Schedule { get; } = schedule;
@@ -24,4 +25,7 @@ public sealed class TimerAttribute(string schedule) : Attribute
     /// <summary>Whether a run may start while the previous run is still in progress.</summary>
     /// <value>Default: false. The next run waits until the previous one has ended.</value>
     public bool MayOverlap { get; set; }
+
+    void IFunctionSetting.ApplyTo(SettingTarget target) =>
+        target.IfUnset(nameof(FunctionBuilder.Timer))?.Timer(Schedule, Zone, Misfire, MayOverlap);
 }

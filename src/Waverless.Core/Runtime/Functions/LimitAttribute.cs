@@ -1,3 +1,5 @@
+using Waverless.Runtime.Managed;
+
 namespace Waverless.Functions;
 
 /// <summary>Counts each run of a function or step against a limit that the host has declared.</summary>
@@ -8,7 +10,7 @@ namespace Waverless.Functions;
 /// </remarks>
 /// <param name="name">Name of the limit, as passed to <c>AddLimit</c>.</param>
 [AttributeUsage(AttributeTargets.Method | AttributeTargets.Class, AllowMultiple = true)]
-public sealed class LimitAttribute(string name) : Attribute
+public sealed class LimitAttribute(string name) : Attribute, IInheritedSetting
 {
     /// <summary>Name of the limit.</summary>
     public string Name { get; } = name;
@@ -16,4 +18,12 @@ public sealed class LimitAttribute(string name) : Attribute
     /// <summary>Units of the limit's rates and slots that one run takes.</summary>
     /// <value>1 to the limit's lowest rate or concurrency. Default: 1.</value>
     public int Cost { get; set; } = 1;
+
+    void IFunctionSetting.ApplyTo(SettingTarget target)
+    {
+        if (!target.Nearer.Manifest.LimitedBy.Any(use => use.Name == Name))
+        {
+            target.Function.Limit(Name, Cost);
+        }
+    }
 }

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Functions;
 
@@ -13,7 +14,7 @@ namespace Waverless.Functions;
 /// <c>@app/pattern</c> for keys that another app shares.
 /// </param>
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true, Inherited = false)]
-public sealed class KvTriggerAttribute(string pattern) : Attribute
+public sealed class KvTriggerAttribute(string pattern) : Attribute, IFunctionMark
 {
     /// <summary>Pattern of the keys.</summary>
     public string Pattern { get; } = pattern;
@@ -21,4 +22,12 @@ public sealed class KvTriggerAttribute(string pattern) : Attribute
     /// <summary>Kind of change that starts the function.</summary>
     /// <value>Default: every write.</value>
     public KeyTriggerKind On { get; set; }
+
+    void IFunctionSetting.ApplyTo(SettingTarget target) =>
+        _ = On switch
+        {
+            KeyTriggerKind.New => target.Function.OnNew(Pattern),
+            KeyTriggerKind.Delete => target.Function.OnDelete(Pattern),
+            _ => target.Function.OnSet(Pattern),
+        };
 }

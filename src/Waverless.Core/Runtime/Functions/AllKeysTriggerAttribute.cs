@@ -1,3 +1,5 @@
+using Waverless.Runtime.Managed;
+
 namespace Waverless.Functions;
 
 /// <summary>
@@ -10,7 +12,7 @@ namespace Waverless.Functions;
 /// <see cref="Count"/> or <see cref="CountKey"/>, one pattern whose last placeholder names the part.
 /// </param>
 [AttributeUsage(AttributeTargets.Method, Inherited = false)]
-public sealed class AllKeysTriggerAttribute(params string[] patterns) : Attribute
+public sealed class AllKeysTriggerAttribute(params string[] patterns) : Attribute, IFunctionMark
 {
     /// <summary>Patterns of the keys.</summary>
     public IReadOnlyList<string> Patterns { get; } = patterns;
@@ -27,4 +29,14 @@ public sealed class AllKeysTriggerAttribute(params string[] patterns) : Attribut
 
     /// <summary>Null if <see cref="Count"/> is not set.</summary>
     internal int? NamedCount { get; private set; }
+
+    void IFunctionSetting.ApplyTo(SettingTarget target)
+    {
+        if (target.Nearer.Manifest.AllKeys is null)
+        {
+            target.Function.Change(declared =>
+                declared.WaitFor([.. Patterns], NamedCount, CountKey)
+            );
+        }
+    }
 }

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Functions;
 
@@ -8,7 +9,8 @@ namespace Waverless.Functions;
 /// <param name="operations">Operations that the other app may perform.</param>
 [AttributeUsage(AttributeTargets.Class, AllowMultiple = true, Inherited = false)]
 public sealed class SharesAttribute(string pattern, string with, KeyOperations operations)
-    : Attribute
+    : Attribute,
+        IFunctionSetting
 {
     /// <summary>Pattern of the shared keys.</summary>
     public string Pattern { get; } = pattern;
@@ -18,4 +20,9 @@ public sealed class SharesAttribute(string pattern, string with, KeyOperations o
 
     /// <summary>Operations that the other app may perform.</summary>
     public KeyOperations Operations { get; } = operations;
+
+    void IFunctionSetting.ApplyTo(SettingTarget target) =>
+        throw target.Invalid(
+            "Its class has or inherits [Shares], which applies only beside [Functions]. Call Share instead."
+        );
 }

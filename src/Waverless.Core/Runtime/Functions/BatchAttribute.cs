@@ -1,3 +1,5 @@
+using Waverless.Runtime.Managed;
+
 namespace Waverless.Functions;
 
 /// <summary>
@@ -9,7 +11,7 @@ namespace Waverless.Functions;
 /// Maximum time in milliseconds that the first event waits for more events, from 0 to 60,000.
 /// </param>
 [AttributeUsage(AttributeTargets.Method, Inherited = false)]
-public sealed class BatchAttribute(int events, long withinMs) : Attribute
+public sealed class BatchAttribute(int events, long withinMs) : Attribute, IFunctionSetting
 {
     /// <summary>Maximum number of events per invocation.</summary>
     public int Events { get; } = events;
@@ -18,4 +20,9 @@ public sealed class BatchAttribute(int events, long withinMs) : Attribute
     /// Maximum time in milliseconds that the first event waits for more events.
     /// </summary>
     public long WithinMs { get; } = withinMs;
+
+    void IFunctionSetting.ApplyTo(SettingTarget target) =>
+        target
+            .IfUnset(nameof(FunctionBuilder.Batch))
+            ?.Batch(Events, TimeSpan.FromMilliseconds(WithinMs));
 }

@@ -1,3 +1,5 @@
+using Waverless.Runtime.Managed;
+
 namespace Waverless.Functions;
 
 /// <summary>
@@ -12,7 +14,7 @@ namespace Waverless.Functions;
 /// </remarks>
 /// <param name="name">Name of the key, or the path of a payload member. Case-insensitive.</param>
 [AttributeUsage(AttributeTargets.Method | AttributeTargets.Class)]
-public sealed class PartitionByAttribute(string name) : Attribute
+public sealed class PartitionByAttribute(string name) : Attribute, IInheritedSetting
 {
     internal PartitionByAttribute(
         string name,
@@ -46,4 +48,14 @@ public sealed class PartitionByAttribute(string name) : Attribute
     /// <summary>Type of the key, which makes all spellings of a number or Guid the same key.</summary>
     /// <value>Default: the type of the parameter or member that receives the key, or string.</value>
     public Type? KeyType { get; set; }
+
+    void IFunctionSetting.ApplyTo(SettingTarget target)
+    {
+        // Generated code declares the key of the class first, with the names of its parameters.
+        var nearer = target.Nearer.Partition;
+        if (nearer is null || (nearer.IsOfClass && !target.IsOfClass))
+        {
+            target.Function.DeclaresKey(this, target.IsOfClass, nearer?.PayloadName);
+        }
+    }
 }

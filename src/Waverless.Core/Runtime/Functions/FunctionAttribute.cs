@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Functions;
 
@@ -12,8 +13,19 @@ namespace Waverless.Functions;
 /// <c>place_order</c>.
 /// </param>
 [AttributeUsage(AttributeTargets.Method, Inherited = false)]
-public sealed class FunctionAttribute(string? name = null) : Attribute
+public sealed class FunctionAttribute(string? name = null) : Attribute, IFunctionMark
 {
+    private long? _timeoutMs;
+    private int? _concurrency;
+    private int? _queue;
+    private int? _backlogPerKey;
+    private long? _body;
+    private PoisonPolicy? _onPoison;
+    private CommitMode? _commit;
+    private HistoryMode? _history;
+    private IsolationMode? _isolation;
+    private bool? _idempotent;
+
     /// <summary>Name of the function. Null to derive it from the name of the method.</summary>
     public string? Name { get; } = name;
 
@@ -26,26 +38,46 @@ public sealed class FunctionAttribute(string? name = null) : Attribute
 
     /// <summary>Maximum duration of an invocation in milliseconds.</summary>
     /// <value>1 to 86,400,000. Default: 30,000.</value>
-    public long TimeoutMs { get; set; }
+    public long TimeoutMs
+    {
+        get => _timeoutMs ?? default;
+        set => _timeoutMs = value;
+    }
 
     /// <summary>Maximum number of concurrent invocations.</summary>
     /// <value>1 to 65,536. Default: 256.</value>
-    public int Concurrency { get; set; }
+    public int Concurrency
+    {
+        get => _concurrency ?? default;
+        set => _concurrency = value;
+    }
 
     /// <summary>
     /// Maximum number of waiting invocations. 0 means that invocations above the concurrency limit
     /// are rejected.
     /// </summary>
     /// <value>0 to 1,048,576. Default: 1,024.</value>
-    public int Queue { get; set; }
+    public int Queue
+    {
+        get => _queue ?? default;
+        set => _queue = value;
+    }
 
     /// <summary>Number of events of one fairness key at which new work with that key is rejected.</summary>
     /// <value>1 to 5,000,000. Default: the host's setting <c>BacklogPerKeyMax</c>.</value>
-    public int BacklogPerKey { get; set; }
+    public int BacklogPerKey
+    {
+        get => _backlogPerKey ?? default;
+        set => _backlogPerKey = value;
+    }
 
     /// <summary>Maximum size of the payload in bytes.</summary>
     /// <value>0 to 1 GiB. Default: 16 MiB.</value>
-    public long Body { get; set; }
+    public long Body
+    {
+        get => _body ?? default;
+        set => _body = value;
+    }
 
     /// <summary>Media type of the text, bytes or JSON that the function returns.</summary>
     /// <value>Default: null, which derives the media type from the return type.</value>
@@ -53,7 +85,11 @@ public sealed class FunctionAttribute(string? name = null) : Attribute
 
     /// <summary>Determines what happens to an event after its last failed attempt.</summary>
     /// <value>Default: the event becomes a dead letter.</value>
-    public PoisonPolicy OnPoison { get; set; }
+    public PoisonPolicy OnPoison
+    {
+        get => _onPoison ?? default;
+        set => _onPoison = value;
+    }
 
     /// <summary>
     /// Whether key events contain the value that the key had at the time of the event, up to 16
@@ -64,7 +100,11 @@ public sealed class FunctionAttribute(string? name = null) : Attribute
 
     /// <summary>Determines when the function's writes are committed.</summary>
     /// <value>Default: atomic. All writes are committed when the function returns.</value>
-    public CommitMode Commit { get; set; }
+    public CommitMode Commit
+    {
+        get => _commit ?? default;
+        set => _commit = value;
+    }
 
     /// <summary>
     /// Determines which details of the function's invocations are stored in the history.
@@ -73,13 +113,57 @@ public sealed class FunctionAttribute(string? name = null) : Attribute
     /// Default: all details, up to the limits of the history. Use <see cref="HistoryMode.Off"/> or
     /// <see cref="HistoryMode.Metadata"/> for functions that receive secrets.
     /// </value>
-    public HistoryMode History { get; set; } = HistoryMode.Full;
+    public HistoryMode History
+    {
+        get => _history ?? HistoryMode.Full;
+        set => _history = value;
+    }
 
     /// <summary>Isolation of the function's reads from concurrent writes.</summary>
     /// <value>Default: serializable.</value>
-    public IsolationMode Isolation { get; set; } = IsolationMode.Serializable;
+    public IsolationMode Isolation
+    {
+        get => _isolation ?? IsolationMode.Serializable;
+        set => _isolation = value;
+    }
 
     /// <summary>Whether a call may run again on another node if its node fails during the call.</summary>
     /// <value>Default: false.</value>
-    public bool Idempotent { get; set; }
+    public bool Idempotent
+    {
+        get => _idempotent ?? default;
+        set => _idempotent = value;
+    }
+
+    void IFunctionSetting.ApplyTo(SettingTarget target)
+    {
+        if (Name is not null && Name != target.Nearer.Address.Function)
+        {
+            throw target.Invalid(
+                $"[Function] names it '{Name}'; expected the name in its address."
+            );
+        }
+
+        var f = target.Function;
+        target.Set(nameof(f.Timeout), _timeoutMs, ms => f.Timeout(TimeSpan.FromMilliseconds(ms)));
+        target.Set(nameof(f.Concurrency), _concurrency, f.Concurrency);
+        target.Set(nameof(f.Queue), _queue, f.Queue);
+        target.Set(nameof(f.BacklogPerKey), _backlogPerKey, f.BacklogPerKey);
+        target.Set(nameof(f.Body), _body, f.Body);
+        target.Set(nameof(f.OnPoison), _onPoison, f.OnPoison);
+        target.Set(nameof(f.Commit), _commit, f.Commit);
+        target.Set(nameof(f.History), _history, f.History);
+        target.Set(nameof(f.Isolation), _isolation, f.Isolation);
+        target.Set(nameof(f.Idempotent), _idempotent, f.Idempotent);
+        f.FormerNames(FormerNames ?? []);
+        if (ContentType is not null)
+        {
+            target.IfUnset(nameof(f.ContentType))?.ContentType(ContentType);
+        }
+
+        if (ValueAtEvent)
+        {
+            f.ValueAtEvent();
+        }
+    }
 }

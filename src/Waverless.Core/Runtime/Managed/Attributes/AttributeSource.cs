@@ -1,0 +1,114 @@
+using System.Reflection;
+using Waverless.Flow;
+using Waverless.Functions;
+
+namespace Waverless.Runtime.Managed;
+
+/// <summary>The attributes of a function's method, or of a member from which that method inherits.</summary>
+/// <param name="Kind">A method, a method of an interface, or a class.</param>
+/// <param name="Settings">The attributes.</param>
+internal sealed record AttributeSource(AttributeTargets Kind, IFunctionSetting[] Settings)
+{
+    /// <summary>Whether this class is derived from the class that declares the method.</summary>
+    private bool IsSubclass { get; init; }
+
+    /// <summary>Returns the sources of a delegate, nearest first, as generated code lists them.</summary>
+    public static List<AttributeSource> Of(Delegate? code)
+    {
+        // A compiled expression has neither a class nor attributes.
+        if (code?.Method is not { DeclaringType: { } declaring } method)
+        {
+            return [];
+        }
+
+        var sources = MethodAncestry
+            .WithOverridden(method)
+            .ConvertAll(one => new AttributeSource(AttributeTargets.Method, Read(one)));
+        var isLambda = method.Name.StartsWith('<');
+        var type = isLambda ? declaring : MethodAncestry.ClassOf(code);
+        foreach (
+            var member in isLambda
+                ? []
+                : MethodAncestry.Implemented(method, type, one => Read(one) is not [])
+        )
+        {
+            sources.Add(new(AttributeTargets.Interface, Read(member)));
+        }
+
+        for (; type is not null && type != typeof(object); type = type.BaseType)
+        {
+            // The compiler decides which class contains a lambda, so only the placement of data applies.
+            var source = new AttributeSource(AttributeTargets.Class, Read(type))
+            {
+                IsSubclass = declaring.IsInterface || type.IsSubclassOf(declaring),
+            };
+            sources.Add(
+                isLambda ? source.Where(one => one is PartitionByAttribute)
+                : type.IsDefined(typeof(FunctionsAttribute), inherit: false)
+                    ? source.Where(one => one is IInheritedSetting)
+                : source
+            );
+        }
+
+        return sources;
+    }
+
+    /// <summary>Returns the limits of a step. Duplicates on one member stay, to be rejected.</summary>
+    public static List<LimitUse> LimitsOf(Delegate code)
+    {
+        List<LimitUse> found = [];
+        foreach (var source in Of(code))
+        {
+            var added = source
+                .Settings.OfType<LimitAttribute>()
+                .Where(one => !found.Exists(use => use.Name == one.Name));
+            found.AddRange([.. added.Select(one => new LimitUse(one.Name, one.Cost))]);
+        }
+
+        return found;
+    }
+
+    /// <summary>Removes the attributes with which an overridden method declares its own function.</summary>
+    public static List<AttributeSource> OfOneFunction(List<AttributeSource> sources)
+    {
+        var first = sources.FindIndex(IsFunction);
+        return
+        [
+            .. sources.Select(
+                (source, index) =>
+                    index > first && IsFunction(source)
+                        ? source.Where(one => one is IInheritedSetting)
+                        : source
+            ),
+        ];
+
+        static bool IsFunction(AttributeSource source) =>
+            Array.Exists(source.Settings, one => one is IFunctionMark);
+    }
+
+    /// <summary>Returns the attributes that apply without <c>ApplyAllAttributes</c>.</summary>
+    public AttributeSource WithoutOptIn(bool isOwn, bool isGenerated) =>
+        Where(setting =>
+            setting switch
+            {
+                LimitAttribute => true,
+                PartitionByAttribute => Kind != AttributeTargets.Interface && !IsSubclass,
+                AffinityAttribute => isGenerated && Kind != AttributeTargets.Interface,
+                AllKeysTriggerAttribute or DebounceAttribute => isOwn,
+                _ => isOwn && isGenerated,
+            }
+        );
+
+    private static IFunctionSetting[] Read(MemberInfo member) =>
+        [
+            .. member
+                .GetCustomAttributes(typeof(IFunctionSetting), inherit: false)
+                .OfType<IFunctionSetting>(),
+        ];
+
+    private AttributeSource Where(Predicate<IFunctionSetting> isKept) =>
+        this with
+        {
+            Settings = Array.FindAll(Settings, isKept),
+        };
+}

@@ -1,0 +1,74 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Diagnostics;
+
+namespace Waverless.Generators;
+
+/// <summary>Attributes that the host cannot see or apply.</summary>
+public sealed class AttributeAnalyzerTests
+{
+    public const string Rule = "WVL037";
+
+    [Theory]
+    [InlineData("flow.Step(\"api\", () => mail.Send())", "add [Limit(\"api\")]")]
+    [InlineData("w.AddFunction(\"a/f\", (IMail m) => m.Send())", "direct call of 'Send'")]
+    [InlineData(
+        "flow.Step(\"s\", [Retry] () => Task.Delay(1))",
+        "[Retry] does not apply to a step"
+    )]
+    [InlineData("flow.Step(\"s\", mail.Send)", "trimming can remove it", true)]
+    [InlineData("flow.Step(\"s\", mail.Send)", null)]
+    [InlineData("flow.Step(\"s\", [Limit(\"api\")] () => mail.Send())", null, true)]
+    [InlineData("w.AddFunction(\"a/f\", () => mail.Send(), f => f.Limit(\"api\"))", null)]
+    [InlineData("mail.Send()", null)]
+    [InlineData("0; [QueueTrigger] Task F(Mail m) => m.Send()", "direct call of 'Send'")]
+    public async Task An_attribute_without_an_effect_is_reported(
+        string code,
+        string? message,
+        bool isTrimmed = false
+    )
+    {
+        var compilation = Compiled.Compile(
+            $$"""
+            using Waverless.Hosting;
+            using Waverless.Workflows;
+            interface IMail { [Limit("api")] Task Send(); }
+            class Mail : IMail { public Task Send() => Task.CompletedTask; }
+            class C { object Add(IWaverlessBuilder w, WorkflowContext flow, Mail mail) => {{code}}; }
+            """
+        );
+
+        var found = await compilation
+            .WithAnalyzers(
+                [new AttributeAnalyzer()],
+                new AnalyzerOptions([], new Project(isTrimmed))
+            )
+            .GetAllDiagnosticsAsync(TestContext.Current.CancellationToken);
+
+        var warnings = found.Where(one =>
+            one.Severity >= DiagnosticSeverity.Warning && one.Id != "CS1701"
+        );
+        Assert.Equal(message is null ? [] : [Rule], warnings.Select(one => one.Id));
+        Assert.All(
+            warnings,
+            one => Assert.Contains(message!, one.GetMessage(CultureInfo.InvariantCulture))
+        );
+    }
+
+    private sealed class Project(bool isTrimmed) : AnalyzerConfigOptionsProvider
+    {
+        public override AnalyzerConfigOptions GlobalOptions { get; } = new Properties(isTrimmed);
+
+        public override AnalyzerConfigOptions GetOptions(SyntaxTree tree) => GlobalOptions;
+
+        public override AnalyzerConfigOptions GetOptions(AdditionalText textFile) => GlobalOptions;
+    }
+
+    private sealed class Properties(bool isTrimmed) : AnalyzerConfigOptions
+    {
+        public override bool TryGetValue(string key, [NotNullWhen(true)] out string? value) =>
+            (value = key == "build_property.EnableTrimAnalyzer" ? $"{isTrimmed}" : null)
+                is not null;
+    }
+}
