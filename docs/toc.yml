@@ -81,6 +81,7 @@
         - { name: "Prometheus and Grafana", href: ../deploy/monitoring/README.md }
     - name: Extend
       items:
+        - { name: "Middleware", href: guides/middleware.md }
         - { name: "Runtimes and schedulers", href: guides/extending.md }
         - { name: "Storage engines", href: guides/storage-engines.md }
         - { name: "Contract tests", href: guides/contracts.md }

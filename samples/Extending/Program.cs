@@ -29,7 +29,7 @@ await Task.WhenAll(small.StopAsync(), large.StopAsync());
 await master.StopAsync();
 return passed ? 0 : 1;
 
-// Every node gets the same runtime and scheduler. Only the settings make a node a master or a worker.
+// Every node gets the same extensions. Only the settings make a node a master or a worker.
 T Configure<T>(T builder, int node)
     where T : IHostApplicationBuilder
 {
@@ -40,6 +40,7 @@ T Configure<T>(T builder, int node)
             .UseMemory()
             .AddRuntime<CalcRuntime>()
             .AddScheduler<SizeScheduler>()
+            .UseFunctionMiddleware<AuditMiddleware>()
     );
     log.Watch(builder.Logging.SetMinimumLevel(LogLevel.Error));
     return builder;

@@ -36,6 +36,11 @@ internal sealed class Tour(HttpClient master, IHost[] hosts)
         Expect("total of concurrent calls", "100", total.Error ?? total.Text);
 
         var store = worker.GetRequiredKeyedService<IKvStore>("numbers");
+        Expect(
+            "additions counted by the middleware",
+            "11",
+            await store.GetTextAsync("additions") ?? ""
+        );
         await WaitForAsync(
             "doubled by a trigger",
             "200",

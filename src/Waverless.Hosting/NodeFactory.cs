@@ -21,6 +21,7 @@ using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
 using Waverless.Nodes;
+using Waverless.Runtime.Middleware;
 using Waverless.Scheduling;
 using Waverless.Storage;
 using Waverless.Storage.History;
@@ -65,6 +66,7 @@ internal static class NodeFactory
                 Engine = engine,
                 Entities = services.GetRequiredService<EntityCatalog>(),
                 Runtimes = HostExtensions.RuntimesOf(services, options.GuestThreadsMax),
+                Middleware = services.GetService<MiddlewarePipeline>(),
                 Threads = services.GetRequiredService<GuestThreads>(),
                 WatchThreads = services.GetRequiredService<EventThreads>().CreateFunction,
                 Time = time,

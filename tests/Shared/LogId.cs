@@ -33,6 +33,7 @@ internal static class LogId
     public const int ServicesNotDisposed = 1403;
     public const int CancellationCallbackFailed = 1404;
     public const int FunctionOverdue = 1405;
+    public const int OutcomeCallbackFailed = 1406;
     public const int StopAbandoned = 1500;
     public const int TriggersPaused = 1501;
     public const int TimersWithoutKey = 1514;

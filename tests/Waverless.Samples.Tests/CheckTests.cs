@@ -104,6 +104,7 @@ public sealed class CheckTests
         Assert.Contains("small payload: 6 on node 2", output);
         Assert.Contains("large payload: 50000 on node 3", output);
         Assert.Contains("doubled by a trigger: 200", output);
+        Assert.Contains("additions counted by the middleware: 11", output);
         Assert.Contains("All steps passed.", output);
     }
 

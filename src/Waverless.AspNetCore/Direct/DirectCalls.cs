@@ -33,6 +33,7 @@ internal sealed class DirectCalls(NodeAccess node, CallerIdentity callers, TimeS
         // The function's timeout determines how long the app may take to begin its response.
         var timeout = function.Manifest.Limits.Timeout;
         var config = timeout <= silenceMax ? _defaultConfig : CreateConfig(timeout);
+        var exchange = new ForwardedExchange(context, _forwarder.Value, config);
         var call = new InvocationRequest(function.Address)
         {
             Target = function,
@@ -43,7 +44,7 @@ internal sealed class DirectCalls(NodeAccess node, CallerIdentity callers, TimeS
             HttpMethod = context.Request.Method,
             HttpPath = context.Request.Path.Value,
             StreamBytes = RequestBody.HasBody(context) ? context.Request.ContentLength : 0,
-            Exchange = new ForwardedExchange(context, _forwarder.Value, config),
+            Exchange = exchange,
         };
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(
             context.RequestAborted,
@@ -53,6 +54,11 @@ internal sealed class DirectCalls(NodeAccess node, CallerIdentity callers, TimeS
         if (!result.IsCompleted && !context.Response.HasStarted)
         {
             context.Response.Clear();
+            await FunctionResponder.WriteAsync(context, result);
+        }
+        else if (result.IsCompleted && !exchange.IsForwarded)
+        {
+            // A middleware has answered in place of the app.
             await FunctionResponder.WriteAsync(context, result);
         }
     }

@@ -19,6 +19,8 @@ internal sealed class ForwardedExchange(
     private string _call = "";
     private Action? _onResponse;
 
+    public bool IsForwarded => _onResponse is not null;
+
     public async ValueTask<InvocationResult> ForwardAsync(
         AppServer server,
         ulong call,

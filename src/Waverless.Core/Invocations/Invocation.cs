@@ -165,6 +165,9 @@ public sealed class Invocation
     /// <summary>Whether the call came from another process. Used for tracing.</summary>
     internal bool IsFromOutside { get; init; }
 
+    /// <summary>Whether the node that runs the invocation has middleware.</summary>
+    internal bool HasMiddleware { get; set; }
+
     /// <summary>Whether the current run counts as load of its partition.</summary>
     internal bool IsMetered { get; set; }
 

@@ -31,6 +31,7 @@ internal sealed class NodeExecution
         )
         {
             Blobs = writes.Blobs,
+            Middleware = parts.Middleware,
             WatchThreads = parts.WatchThreads,
             Jobs = writes.Jobs,
             Limiter = node.Limiter,

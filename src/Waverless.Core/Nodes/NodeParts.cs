@@ -9,6 +9,7 @@ using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Runtime.Middleware;
 using Waverless.Scheduling;
 using Waverless.Scheduling.Loads;
 
@@ -22,6 +23,9 @@ internal sealed record NodeParts
     public required IStorageEngine Engine { get; init; }
 
     public required IReadOnlyList<IFunctionRuntime> Runtimes { get; init; }
+
+    /// <summary>Null if the host has no middleware.</summary>
+    public MiddlewarePipeline? Middleware { get; init; }
 
     public required IGuestThreads Threads { get; init; }
 

@@ -8,6 +8,7 @@ using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
+using Waverless.Runtime.Middleware;
 using Waverless.Timers;
 using EventId = Waverless.Events.EventId;
 
@@ -160,6 +161,10 @@ public sealed class FunctionContext : IInputErrors
     internal Invocation Call => _resources.Call;
 
     internal IInvocationHost Host { get; }
+
+    /// <inheritdoc cref="INodeHost.Middleware"/>
+    internal InvocationMiddleware? Middleware =>
+        Call.HasMiddleware ? (Host as INodeHost)?.Middleware : null;
 
     internal ref CallGate Gate => ref _gate;
 

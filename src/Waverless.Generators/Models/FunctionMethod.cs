@@ -16,6 +16,9 @@ internal sealed record FunctionMethod(
     EquatableArray<string> Settings
 )
 {
+    /// <summary>Expression that finds the method by reflection.</summary>
+    public string Lookup { get; init; } = "null";
+
     /// <summary>Input and result of a workflow. Null if the function is not a workflow.</summary>
     public WorkflowModel? Workflow { get; init; }
 

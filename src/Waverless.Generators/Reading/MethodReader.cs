@@ -86,7 +86,10 @@ internal sealed class MethodReader(
             new EquatableArray<Argument>([.. parameters.Arguments]),
             response!,
             new EquatableArray<string>([.. settings])
-        );
+        )
+        {
+            Lookup = LookupOf(method),
+        };
     }
 
     private FunctionMethod ReadWorkflow(
@@ -115,6 +118,7 @@ internal sealed class MethodReader(
         )
         {
             Workflow = workflow,
+            Lookup = LookupOf(method),
         };
     }
 
@@ -125,9 +129,6 @@ internal sealed class MethodReader(
     /// </summary>
     private static string DeclaredBy(IMethodSymbol method)
     {
-        const string Flags = "global::System.Reflection.BindingFlags";
-        var types = method.Parameters.Select(one => $"typeof({Names.Of(one.Type)})");
-        var kind = method.IsStatic ? "Static" : "Instance";
         var implemented = method
             .ContainingType.AllInterfaces.SelectMany(one => one.GetMembers(method.Name))
             .OfType<IMethodSymbol>()
@@ -142,11 +143,20 @@ internal sealed class MethodReader(
                     .Append(method.OverriddenMethod)
                     .OfType<IMethodSymbol>()
                     .Select(DeclaredBy)
-            )
-            + $".DeclaredBy(typeof({Names.Of(method.ContainingType)})"
+            ) + $".DeclaredBy({LookupOf(method)})";
+    }
+
+    private static string LookupOf(IMethodSymbol method)
+    {
+        const string Flags = "global::System.Reflection.BindingFlags";
+        var types = method.Parameters.Select(one =>
+            one.Type is IDynamicTypeSymbol ? "typeof(object)" : $"typeof({Names.Of(one.Type)})"
+        );
+        var kind = method.IsStatic ? "Static" : "Instance";
+        return $"typeof({Names.Of(method.ContainingType)})"
             + $".GetMethod({Names.Literal(method.Name)}, 0, "
             + $"{Flags}.{kind} | {Flags}.Public | {Flags}.NonPublic | {Flags}.DeclaredOnly, "
-            + $"null, new global::System.Type[] {{ {string.Join(", ", types)} }}, null))";
+            + $"null, new global::System.Type[] {{ {string.Join(", ", types)} }}, null)";
     }
 
     private string? ValidateMethod()

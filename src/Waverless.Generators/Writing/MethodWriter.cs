@@ -6,7 +6,10 @@ namespace Waverless.Generators.Writing;
 /// <summary>Writes the handler of a function.</summary>
 internal static class MethodWriter
 {
+    public const string Middleware = "global::Waverless.Runtime.Middleware.MiddlewareBinding";
+
     private const string Result = "global::Waverless.Invocations.InvocationResult";
+    private const string Context = "global::Waverless.Runtime.FunctionContext context";
     private const string Task = $"global::System.Threading.Tasks.ValueTask<{Result}>";
 
     /// <summary>
@@ -23,9 +26,9 @@ internal static class MethodWriter
             return;
         }
 
-        var kind = function.IsAsync ? "private static async" : "private static";
+        var kind = function.IsAsync ? "static async" : "static";
         var name = NameOf(function, number);
-        code.Open($"{kind} {Task} {name}(global::Waverless.Runtime.FunctionContext context)");
+        code.Open($"private {kind} {Task} {name}({Context})");
         var arguments = function
             .Arguments.Select((argument, i) => (argument, Local: $"argument{i}"))
             .ToList();
@@ -42,6 +45,35 @@ internal static class MethodWriter
             code.Line(ParameterRules.Throw);
         }
 
+        if (CanDefer(function))
+        {
+            var values = $"new object?[] {{ {string.Join(", ", names)} }}";
+            code.Open($"if ({Middleware}.IsUsed(context))")
+                .Line($"if ({Middleware}.TryDefer(context, {values}, Call)) return default;")
+                .Open($"{kind} {Task} Call({Context}, object?[] all)");
+            WriteCall(
+                code,
+                set,
+                function,
+                function.Arguments.Select((argument, i) => $"({argument.Type})all[{i}]!")
+            );
+            code.Close();
+        }
+
+        WriteCall(code, set, function, names);
+    }
+
+    /// <summary>Returns whether the handler passes its arguments to middleware.</summary>
+    public static bool CanDefer(FunctionMethod function) =>
+        function.Workflow is null && function.Arguments.Any();
+
+    private static void WriteCall(
+        CodeText code,
+        FunctionSet set,
+        FunctionMethod function,
+        IEnumerable<string> names
+    )
+    {
         var call =
             $"{Target(code, set, function, "context")}.@{function.Method}({string.Join(", ", names)})";
         call = function.Response.IsAwaited ? $"await {call}" : call;

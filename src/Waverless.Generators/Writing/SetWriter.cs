@@ -92,7 +92,10 @@ internal static class SetWriter
             settings += set.JsonContext is null
                 ? ""
                 : $".UsesJson(static () => {set.JsonContext}.Default.Options)";
-            var configure = settings.Length == 0 ? "null" : $"static f => f{settings}";
+            var canDefer = MethodWriter.CanDefer(function) ? "true" : "false";
+            var configure =
+                $"static f => {MethodWriter.Middleware}.Declare(f{settings}, "
+                + $"static () => {function.Lookup}, {canDefer})";
             var (add, handler) = RegistrationOf(function, MethodWriter.NameOf(function, number++));
             code.Line($"global::Microsoft.Extensions.DependencyInjection.{add}(")
                 .Indent(1)

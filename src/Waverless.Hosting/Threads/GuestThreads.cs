@@ -327,7 +327,11 @@ internal sealed class GuestThreads(
 
         try
         {
-            new Thread(Run, StackBytes) { IsBackground = true, Name = "waverless-guest" }.Start();
+            new Thread(Run, StackBytes)
+            {
+                IsBackground = true,
+                Name = "waverless-guest",
+            }.UnsafeStart();
         }
         catch (OutOfMemoryException)
         {

@@ -198,6 +198,9 @@ internal sealed class SharedInstance(
     {
         // Read the token now, because its source may already be disposed when the task starts.
         var closing = _closing.Token;
+
+        // The process serves later calls, which must not see the AsyncLocal values of this one.
+        using var detached = ExecutionContext.SuppressFlow();
         return _start = Task.Run(() => StartAsync(pause, start, tells, closing));
     }
 

@@ -67,9 +67,7 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
             activity: null
         );
         var host = new InvocationHost(run, isCold: false);
-        var outcome = await host.FinishAsync(
-            await loaded.InvokeAsync(call, host, cancellation.Token)
-        );
+        var outcome = await host.FinishAsync(await host.InvokeAsync());
         host.Close();
         ct.ThrowIfCancellationRequested();
         return Describe(run, outcome.Result);

@@ -4,6 +4,7 @@ using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Runtime.Middleware;
 using Waverless.Scripts.Languages;
 using Waverless.Scripts.Operations;
 using Waverless.Wasm.Platform;
@@ -25,6 +26,9 @@ internal sealed class GrantCalls(OperationContext context)
     private Invocation Call => context.Call;
 
     private ManagedEnvironment Environment => context.App.Catalog.Functions;
+
+    /// <summary>Middleware that owns the services. Null in a batch, whose events have their own.</summary>
+    private InvocationMiddleware? ScopeOwner => Call.IsBatch ? null : _function?.Middleware;
 
     private ScriptCaller Caller =>
         field ??= new(Call.Address.App, Call.Address.Function)
@@ -53,6 +57,7 @@ internal sealed class GrantCalls(OperationContext context)
 
         await context.ConfirmAsync();
         var function = _function ??= new(Environment, Call, context.Host, context.Ending);
+        ScopeOwner?.ShareScope(function);
         var threads = (context.Host as INodeHost)?.Threads;
         var starting = Task.Factory.StartNew(
             () => RunAsync(grant, operation, function, threads),
@@ -86,9 +91,11 @@ internal sealed class GrantCalls(OperationContext context)
         {
             var abandoned = AbandonAsync();
             Call.Permit?.Abandoned = abandoned;
+            ScopeOwner?.Abandoned = abandoned;
         }
         else if (
             !Call.IsBatch
+            && ScopeOwner is null
             && function.Resources.Transaction is { } transaction
             && context.Host is INodeHost node
         )
@@ -142,6 +149,7 @@ internal sealed class GrantCalls(OperationContext context)
             grant.IsScoped
             && !Interlocked.Exchange(ref _hasScope, true)
             && Environment.HasTransactions
+            && !(Call.IsBatch && Call.HasMiddleware)
             && context.Host is INodeHost { UsesTransaction: true }
             && function.Resources.Transaction is null
         )

@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Runtime;
+using Waverless.Runtime.Middleware;
 using Waverless.Scripts.Languages;
 using Waverless.Scripts.Operations;
 using Waverless.Wasm.Settings;
@@ -10,7 +11,7 @@ namespace Waverless.Scripts.Running;
 
 /// <summary>A version of a script, which is prepared whenever a call needs it. Thread-safe.</summary>
 internal sealed class LoadedScript(ScriptRuntime runtime, LanguageEngine engine, AppPackage package)
-    : ILoadedApp
+    : IMiddlewareApp
 {
     /// <summary>Storage quota of an app for which neither the manifest nor the host sets one.</summary>
     public const long StoredBytesDefault = 256 << 20;
@@ -130,7 +131,13 @@ internal sealed class LoadedScript(ScriptRuntime runtime, LanguageEngine engine,
                 host,
                 ct
             );
-            return await (call.Batch is { } batch ? run.RunBatchAsync(batch) : run.RunAsync(null));
+
+            // Middleware starts only now, because the preparation moves the deadline.
+            return await (
+                host is InvocationHost { Middleware: { } middleware }
+                    ? middleware.SurroundAsync(run.RunAsync)
+                    : run.RunAsync()
+            );
         }
         catch (Exception failure) when (ScriptOutcome.Of(failure, call, ct) is { } result)
         {

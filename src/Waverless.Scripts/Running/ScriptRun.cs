@@ -30,8 +30,11 @@ internal sealed class ScriptRun(
 
     private ScriptRuntime Runtime => app.Runtime;
 
+    public ValueTask<InvocationResult> RunAsync() =>
+        call.Batch is { } batch ? RunBatchAsync(batch) : RunAsync(null);
+
     /// <summary>Calls the function for each event, in a fresh sandbox. The events share a commit.</summary>
-    public async ValueTask<InvocationResult> RunBatchAsync(EventBatch batch)
+    private async ValueTask<InvocationResult> RunBatchAsync(EventBatch batch)
     {
         InvocationResult last = default;
         foreach (var item in call.BeginEvents())
@@ -62,7 +65,7 @@ internal sealed class ScriptRun(
     }
 
     /// <param name="item">The current event of a batch. Otherwise null.</param>
-    public async ValueTask<InvocationResult> RunAsync(FunctionEvent? item)
+    private async ValueTask<InvocationResult> RunAsync(FunctionEvent? item)
     {
         var operations = new ScriptOperations(app.Environment, call, host, ct, item)
         {

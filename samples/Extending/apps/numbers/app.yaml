@@ -6,6 +6,7 @@ fns:
     http.post: {call: indirect}
     kvs:
       total: [get, set]
+      additions: [get, set]
   double:
     condition: {kv_set: 0}
     kvs:

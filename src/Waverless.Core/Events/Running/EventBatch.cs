@@ -77,6 +77,9 @@ internal sealed class EventBatch
         Current = index;
     }
 
+    /// <summary>Ends the last event. Further writes belong to all events again.</summary>
+    public void EndEvents() => Current = AllEvents;
+
     public void MarkWritten()
     {
         if (Current != AllEvents)

@@ -230,7 +230,11 @@ internal sealed class EventRunner(
             lane.Inbox.StartFlush();
         }
 
-        if (!function.App.Loaded.Traits.IsContained || pending.Job is not null)
+        if (
+            !function.App.Loaded.Traits.IsContained
+            || pending.Job is not null
+            || functions.Middleware is not null
+        )
         {
             await waiter.On(WaitDurableAsync(lane, pending, batch));
         }

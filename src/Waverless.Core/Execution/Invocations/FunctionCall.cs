@@ -31,7 +31,9 @@ internal readonly record struct FunctionCall(
     /// Whether the function may read commits that are not durable yet. Effects outside the function's
     /// partition must wait until these commits are durable.
     /// </summary>
-    public bool RunsEarly => Lane is not null && Invocation.App?.Loaded.Traits.IsContained == true;
+    public bool RunsEarly =>
+        Lane is not null
+        && Invocation is { App.Loaded.Traits.IsContained: true, HasMiddleware: false };
 
     /// <summary>Ends a wait at the deadline of the attempt, or when the attempt is cancelled.</summary>
     public WaitCancellation BoundWait(TimeProvider time) =>
@@ -58,4 +60,7 @@ internal readonly record struct FunctionOutcome(
 {
     /// <inheritdoc cref="Kv.Logs.TransactionFailure.IsStatementError"/>
     public bool IsStatementError { get; init; }
+
+    /// <summary>Whether nothing was committed, because another run had completed the event.</summary>
+    public bool IsDuplicate { get; init; }
 }

@@ -12,6 +12,7 @@ using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Locks;
+using Waverless.Runtime.Middleware;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;
@@ -101,6 +102,9 @@ internal sealed class FunctionRunner
     public required PayloadBudget Budget { get; init; }
 
     public required ILoggerFactory Loggers { get; init; }
+
+    /// <summary>Null if the host has no middleware.</summary>
+    public MiddlewarePipeline? Middleware { get; init; }
 
     public ulong NextId() => Interlocked.Increment(ref _lastId);
 
@@ -271,8 +275,8 @@ internal sealed class FunctionRunner
         {
             running =
                 fault == InvocationFault.None
-                    ? function.App.Loaded.InvokeAsync(call.Invocation, host, call.Cancellation)
-                    : RunWithFault(fault, function, call, host);
+                    ? host.InvokeAsync()
+                    : RunWithFault(fault, call, host);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -316,7 +320,6 @@ internal sealed class FunctionRunner
     // A separate method, so that invocations without an injected fault do not allocate a closure.
     private static ValueTask<InvocationResult> RunWithFault(
         InvocationFault fault,
-        DeployedFunction function,
         FunctionCall call,
         InvocationHost host
     ) =>
@@ -325,11 +328,7 @@ internal sealed class FunctionRunner
             call.Invocation,
             async () =>
             {
-                var result = await function.App.Loaded.InvokeAsync(
-                    call.Invocation,
-                    host,
-                    call.Cancellation
-                );
+                var result = await host.InvokeAsync();
 
                 // A crash loses what the function has kept in memory for its retry.
                 call.Pending?.Progress = null;

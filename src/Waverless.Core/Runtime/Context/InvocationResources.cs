@@ -18,6 +18,7 @@ internal struct InvocationResources(
     private DeadlineSource? _deadline;
     private IServiceScope? _scope;
     private bool _isReleased;
+    private bool _isBorrowed;
 
     public readonly ManagedEnvironment Environment => environment;
 
@@ -115,6 +116,9 @@ internal struct InvocationResources(
         return first;
     }
 
+    /// <summary>Uses the scope of another context of the run, which also disposes the scope.</summary>
+    public void Borrow(IServiceScope scope) => (_scope, _isBorrowed) = (scope, true);
+
     /// <summary>Connects to the database before the function requests its transaction.</summary>
     public ValueTask ConnectAsync(FunctionContext context) =>
         TransactionsOf(GetScope(context)).ConnectAsync(Deadline.Token);
@@ -139,7 +143,7 @@ internal struct InvocationResources(
             environment.Deadlines.Return(rented);
         }
 
-        if (_scope is null)
+        if (_scope is null || _isBorrowed)
         {
             return ValueTask.CompletedTask;
         }

@@ -5,6 +5,7 @@ using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
+using Waverless.Runtime.Middleware;
 
 namespace Waverless.Runtime;
 
@@ -26,6 +27,9 @@ internal interface INodeHost : IInvocationHost
     InvocationLog Logs { get; }
 
     IWorkflowHost Workflows { get; }
+
+    /// <summary>Null if the host has no middleware, and for the turn of a workflow.</summary>
+    InvocationMiddleware? Middleware { get; set; }
 
     /// <summary>Tracks the threads of the function. Null if the node does not use the thread pool.</summary>
     IFunctionThreads? Threads { get; }

@@ -9,6 +9,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Messages;
+using Waverless.Runtime.Middleware;
 
 namespace Waverless.Runtime;
 
@@ -19,6 +20,9 @@ internal interface IWorkflowHost
     CatalogSnapshot Catalog { get; }
 
     Behaviors Behaviors { get; }
+
+    /// <summary>Null if the host has no middleware.</summary>
+    MiddlewarePipeline? Middleware { get; }
 
     /// <summary>Clock of the node.</summary>
     TimeProvider Time { get; }

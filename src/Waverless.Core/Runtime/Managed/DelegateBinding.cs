@@ -142,6 +142,7 @@ internal sealed class DelegateBinding
         {
             Endpoint = endpoint,
             TriggerEntity = entity,
+            CanDeferCall = true,
             Json = static () => WebJson.Options,
             Partition = _declaration.Partition is { } key
                 ? key with

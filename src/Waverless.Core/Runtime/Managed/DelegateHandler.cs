@@ -68,9 +68,16 @@ internal sealed class DelegateHandler
         }
 
         InputValidation.ThrowIfInvalid(context);
+        if (context.Middleware?.Deferred?.TryDefer(arguments.ToArray(), CallAsync) == true)
+        {
+            return default;
+        }
 
         return _response(context, _invoker.Invoke(_function, arguments));
     }
+
+    private ValueTask<InvocationResult> CallAsync(FunctionContext context, object?[] arguments) =>
+        _response(context, _invoker.Invoke(_function, arguments.AsSpan()));
 
     [InlineArray(Count)]
     private struct FewArguments

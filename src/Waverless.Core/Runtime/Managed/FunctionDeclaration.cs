@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Reflection;
 using System.Text.Json;
 using Waverless.Apps;
 using Waverless.Entities.Maintenance;
@@ -27,6 +28,12 @@ internal sealed record FunctionDeclaration(
 
     /// <inheritdoc cref="ManagedFunction.IgnoresPayload"/>
     public bool IgnoresPayload { get; init; }
+
+    /// <inheritdoc cref="ManagedFunction.CanDeferCall"/>
+    public bool CanDeferCall { get; init; }
+
+    /// <inheritdoc cref="ManagedFunction.FindMethod"/>
+    public Func<MethodInfo?>? FindMethod { get; init; }
 
     /// <summary>Description of the function's HTTP endpoints.</summary>
     public EndpointDeclaration Endpoint { get; init; } = new();
@@ -124,6 +131,7 @@ internal sealed record FunctionDeclaration(
             {
                 Manifest = manifest,
                 Endpoint = endpoint,
+                FindMethod = FindMethod ?? (() => endpoint.Method ?? code?.Method),
             };
     }
 
@@ -149,6 +157,8 @@ internal sealed record FunctionDeclaration(
         )
         {
             Endpoint = Endpoint,
+            CanDeferCall = CanDeferCall,
+            FindMethod = FindMethod,
             IgnoresPayload = IgnoresPayload,
             Keyed = Partition is null ? null : this,
         };

@@ -6,6 +6,7 @@ using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Entities.Maintenance;
 using Waverless.Invocations;
+using Waverless.Runtime.Middleware;
 
 namespace Waverless.Runtime.Managed;
 
@@ -254,13 +255,7 @@ internal sealed class FunctionRegistration
             declaration =>
                 declaration.Manifest.IsStartedByKeysOnly
                     ? throw Invalid(declaration, KeyPayload.Explain(typeof(TIn)))
-                    : new(
-                        declaration,
-                        _ =>
-                            declaration.Bind(async context =>
-                                await handler(await context.ReadNeededJsonAsync(input), context)
-                            )
-                    )
+                    : new(declaration, _ => MiddlewareBinding.Bind(declaration, input, handler))
         );
 
     /// <summary>Applies the attributes. The host's options are unknown yet, so both forms are kept.</summary>

@@ -78,4 +78,17 @@ internal static partial class Log
         ulong invocation,
         TimeSpan limit
     );
+
+    [LoggerMessage(
+        1406,
+        LogLevel.Error,
+        "An OnCompleted callback of a middleware failed or timed out after invocation {Invocation} of "
+            + "function {Function}. The outcome of the invocation is unchanged."
+    )]
+    public static partial void OutcomeCallbackFailed(
+        this ILogger log,
+        Exception exception,
+        FunctionAddress function,
+        ulong invocation
+    );
 }

@@ -3,10 +3,11 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;
+using Waverless.Runtime.Middleware;
 
 namespace Waverless.Runtime.Managed;
 
-/// <summary>Runs the delegates of an app. Thread-safe.</summary>
+/// <summary>Runs the delegates of an app, or the middleware of any app. Thread-safe.</summary>
 /// <remarks>
 /// <para>
 /// A delegate runs on the caller's thread until its first asynchronous wait. When the deadline passes
@@ -21,7 +22,7 @@ namespace Waverless.Runtime.Managed;
 /// </para>
 /// </remarks>
 internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction[] functions)
-    : ILoadedApp
+    : IMiddlewareApp
 {
     /// <summary>
     /// Maximum number of delegates per app that are still running after their invocation has ended.
@@ -61,16 +62,19 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         }
 
         _active.Enter();
-        var function = functions[call.FunctionIndex];
+        var function =
+            call.HasMiddleware && host is INodeHost { Middleware.IsForeign: true }
+                ? null
+                : functions[call.FunctionIndex];
         var context = new FunctionContext(environment, call, host, ct)
         {
-            Placeholders = function.Placeholders,
+            Placeholders = function?.Placeholders ?? KeyPlaceholders.None,
         };
         using var held = HeldLimits.Enter(call.Function.LimitedBy);
         LoggerCapture.Begin(host);
         (host as INodeHost)?.ObserveStores();
         FairnessScope.Enter(call.Inherited);
-        Task<InvocationResult>? leftBehind = null;
+        Task? leftBehind = null;
         WatchedRun? watched = null;
         InvocationResult result;
         try
@@ -80,9 +84,9 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
                 await PrepareSqlAsync((INodeHost)host, context);
             }
 
-            if (IsForwarded(call, host))
+            if (context.Middleware?.LeavesGuestThread ?? IsForwarded(call, host))
             {
-                // The current thread reads all requests of the other node.
+                // The current thread belongs to a guest, or reads all requests of the other node.
                 await Task.Yield();
             }
 
@@ -93,18 +97,29 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
                     call.IsEventTriggered
                     || call.RemoteCaller is not null
                     || (call.CallDepth == 0 && UsesSql(host))
-                ) && host is INodeHost { Threads: { } threads }
+                )
+                && context.Middleware?.LeavesGuestThread != false
+                && host is INodeHost { Threads: { } threads }
             )
             {
                 watched = threads.CreateRun(ct);
                 watched.Begin();
             }
 
-            host.InstanceReady();
-            var pending = function.Handler(context);
+            if (function is not null)
+            {
+                host.InstanceReady();
+            }
+
+            var pending = context.Middleware is null
+                ? function!.Handler(context)
+                : context.Middleware.RunAsync(context, function);
             if (UsesSql(host))
             {
-                ((INodeHost)host).ConnectsLate = !context.Resources.KeepConnectionIfUsed();
+                // Behind middleware, the function may not have started yet.
+                ((INodeHost)host).ConnectsLate =
+                    !context.Resources.KeepConnectionIfUsed()
+                    && (context.Middleware is null || ((INodeHost)host).ConnectsLate);
             }
 
             if (pending.IsCompleted)
@@ -134,6 +149,14 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         await context.Gate.CloseAsync(
             result.Status == InvocationStatus.Cancelled && !context.Behaviors.TreatCancelledAsEnded
         );
+        if (context.Middleware?.Abandoned is not null)
+        {
+            leftBehind = Task.WhenAll(
+                context.Middleware.Abandoned,
+                leftBehind ?? Task.CompletedTask
+            );
+        }
+
         if (leftBehind is not null)
         {
             call.Permit?.Abandoned = leftBehind;
@@ -261,6 +284,11 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     )
     {
         var call = context.Call;
+        if (context.Middleware is { } middleware && await middleware.InterruptAsync(running))
+        {
+            return false;
+        }
+
         if (!ct.IsCancellationRequested && call.IsEventTriggered)
         {
             await environment.Overdue.WaitAsync(running, call, ct);

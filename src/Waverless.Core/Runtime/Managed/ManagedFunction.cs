@@ -1,3 +1,4 @@
+using System.Reflection;
 using Waverless.Apps;
 
 namespace Waverless.Runtime.Managed;
@@ -22,6 +23,14 @@ internal sealed record ManagedFunction(
 {
     /// <summary>Whether the signature shows that the function cannot read its payload.</summary>
     public bool IgnoresPayload { get; init; }
+
+    /// <summary>Whether the handler can bind the arguments without calling the function.</summary>
+    public bool CanDeferCall { get; init; }
+
+    /// <summary>Finds the user's method. Only middleware needs it, so the host starts without it.</summary>
+    public Func<MethodInfo?>? FindMethod { private get; init; }
+
+    public MethodInfo? Method => field ??= FindMethod?.Invoke();
 
     /// <summary>Description of the function's HTTP endpoints.</summary>
     public EndpointDeclaration Endpoint { get; init; } = new();

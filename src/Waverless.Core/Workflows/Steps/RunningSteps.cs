@@ -1,4 +1,5 @@
 using Waverless.Flow;
+using Waverless.Invocations;
 
 namespace Waverless.Workflows;
 
@@ -138,10 +139,7 @@ internal sealed class RunningSteps
     private static async Task ReleaseLaterAsync(Task<StepEnd> ended, IDisposable? timer = null)
     {
         using var owned = timer;
-        if (await ended is { Sql: { } scope })
-        {
-            await scope.ReleaseAsync();
-        }
+        await (await ended).DiscardAsync(InvocationStatus.Cancelled);
     }
 }
 
@@ -159,6 +157,9 @@ internal sealed class StepAttempt : IDisposable
     public Task<StepEnd>? Ended { get; set; }
 
     public bool IsAbandoned { get; set; }
+
+    /// <summary>Null if the host has no middleware.</summary>
+    public StepMiddleware? Middleware { get; set; }
 
     /// <summary>Null if the step has no named limits.</summary>
     public LimitPermit? Permit { get; init; }
@@ -186,4 +187,15 @@ internal sealed class StepAttempt : IDisposable
 /// none.
 /// </param>
 /// <param name="Thrown">Exception of the attempt. Null if there is none.</param>
-internal sealed record StepEnd(string Name, HistoryItem Outcome, StepScope? Sql, Exception? Thrown);
+internal sealed record StepEnd(string Name, HistoryItem Outcome, StepScope? Sql, Exception? Thrown)
+{
+    /// <summary>Middleware that waits for the commit of the result. Null if there is none.</summary>
+    public StepMiddleware? Middleware { get; init; }
+
+    /// <summary>Ends an attempt whose result this turn does not commit.</summary>
+    public async ValueTask DiscardAsync(InvocationStatus status)
+    {
+        await (Sql?.ReleaseAsync() ?? default);
+        await (Middleware?.ReportAsync(new(status)) ?? default);
+    }
+}

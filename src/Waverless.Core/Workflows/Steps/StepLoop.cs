@@ -2,6 +2,7 @@ using System.Globalization;
 using Waverless.Compatibility;
 using Waverless.Diagnostics;
 using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Jobs;
 
 namespace Waverless.Workflows;
@@ -137,11 +138,8 @@ internal sealed class StepLoop(
         {
             await Running.WaitAsync(orForMessage: false);
             var end = Running.TakeEnd();
-            if (end?.Sql is { } scope)
-            {
-                await scope.ReleaseAsync();
-            }
-            else if (end?.Outcome.Kind == HistoryKind.Completed)
+            await (end?.DiscardAsync(InvocationStatus.Unavailable) ?? default);
+            if (end is { Sql: null, Outcome.Kind: HistoryKind.Completed })
             {
                 progress.Keep(end.Outcome);
             }
@@ -186,28 +184,57 @@ internal sealed class StepLoop(
             turn.Host.Reports.LogRetry(turn.Address, turn.Id, end.Name, trace);
         }
 
-        if (end.Sql is not { } scope)
+        if (end.Middleware is not { } middleware)
         {
-            await progress.AcceptAsync(outcome, null);
+            await AcceptAsync(outcome, end.Sql);
             return true;
         }
 
+        var status =
+            outcome.Kind == HistoryKind.Completed
+                ? InvocationStatus.Completed
+                : InvocationStatus.TooLarge;
+        try
+        {
+            await AcceptAsync(outcome, end.Sql);
+            await (end.Sql is null ? CommitHistoryAsync() : default);
+            return true;
+        }
+        catch (Exception failure)
+        {
+            status = middleware.StatusOf(failure);
+            throw;
+        }
+        finally
+        {
+            await middleware.ReportAsync(new(status, status == InvocationStatus.Completed));
+        }
+    }
+
+    private ValueTask AcceptAsync(HistoryItem outcome, StepScope? sql) =>
+        sql is null ? progress.AcceptAsync(outcome, null) : CommitWithSqlAsync(outcome, sql);
+
+    private async ValueTask CommitHistoryAsync()
+    {
+        while (journal.HasUnsaved)
+        {
+            progress.Save();
+            await progress.CheckpointAsync();
+        }
+    }
+
+    private async ValueTask CommitWithSqlAsync(HistoryItem outcome, StepScope scope)
+    {
         try
         {
             // The step's result is committed together with the step's database transaction, and must
             // be the first history item in that commit. Commit all earlier history items first.
-            while (journal.HasUnsaved)
-            {
-                progress.Save();
-                await progress.CheckpointAsync();
-            }
-
+            await CommitHistoryAsync();
             progress.Add(outcome);
             progress.Save();
             await progress.CheckpointAsync(
                 outcome.Kind == HistoryKind.Completed ? scope.Transaction : null
             );
-            return true;
         }
         finally
         {

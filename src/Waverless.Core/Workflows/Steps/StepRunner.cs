@@ -54,6 +54,11 @@ internal sealed class StepRunner(
             }
 
             var scope = new StepScope(turn.Function, isOfStep: true);
+            if (turn.Host.Middleware is { } pipeline)
+            {
+                attempt.Middleware = new(pipeline, turn, step, scope, attempt.Token);
+            }
+
             var usesSql = definition.UsesSql(step.Item.Name);
             attempt.Ended = ExecuteAsync(step, scope, usesSql, attempt);
             if (!usesSql && scope.Transaction is not null)
@@ -127,7 +132,18 @@ internal sealed class StepRunner(
             await scope.ReleaseAsync();
         }
 
-        var end = new StepEnd(step.Item.Name, outcome, hasChangedRows ? scope : null, thrown);
+        if (attempt.Middleware is { } middleware && outcome.Kind != HistoryKind.Completed)
+        {
+            var isThrottled = outcome.IsDeferral && thrown is null;
+            await middleware.ReportAsync(
+                new(isThrottled ? InvocationStatus.Throttled : middleware.StatusOf(thrown))
+            );
+        }
+
+        var end = new StepEnd(step.Item.Name, outcome, hasChangedRows ? scope : null, thrown)
+        {
+            Middleware = attempt.Middleware is { HasCallbacks: true } waiting ? waiting : null,
+        };
         steps.OnEnded(end);
         return end;
     }
@@ -146,7 +162,9 @@ internal sealed class StepRunner(
         Task<byte[]> Start()
         {
             attempt.Permit?.Begin();
-            return TurnScheduler.RunOutside(() => step.Code!(attempt.Token));
+            return TurnScheduler.RunOutside(() =>
+                attempt.Middleware?.RunAsync() ?? step.Code!(attempt.Token)
+            );
         }
 
         // A step with SQL has waited for its connection, and must not use the state of the turn here.

@@ -169,6 +169,9 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
     private FunctionOutcome AlreadyCompleted() =>
         run.Call.Batch is null || run.Attempt.Claim is not null
             ? new FunctionOutcome(InvocationResult.Completed(), CompletionCommitted: true)
+            {
+                IsDuplicate = true,
+            }
             : Failed(
                 InvocationStatus.Failed,
                 "Another run has already processed an event in this batch."

@@ -9,6 +9,7 @@ using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Locks;
 using Waverless.Runtime;
+using Waverless.Runtime.Middleware;
 using Waverless.Scheduling.Characters;
 using Waverless.Scheduling.Warming;
 using Waverless.Transactions;
@@ -51,6 +52,8 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     public InvocationLog Logs => run.Log;
 
     public IWorkflowHost Workflows => field ??= new WorkflowHost(run);
+
+    public InvocationMiddleware? Middleware { get; set; }
 
     public IFunctionThreads? Threads => run.Function.EnsureThreads(run.Runner.WatchThreads);
 
@@ -304,10 +307,45 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         }
     }
 
+    /// <summary>Runs the function in its runtime.</summary>
+    public ValueTask<InvocationResult> InvokeAsync() =>
+        run.Runner.Middleware is { } pipeline
+            ? pipeline.InvokeAsync(run.Function, run.Call, this, run.Attempt.Cancellation)
+            : run.Function.App.Loaded.InvokeAsync(run.Call, this, run.Attempt.Cancellation);
+
     /// <summary>
     /// Ends the invocation. Commits its buffered writes and then releases its locks.
     /// </summary>
-    public ValueTask<FunctionOutcome> FinishAsync(InvocationResult result)
+    public ValueTask<FunctionOutcome> FinishAsync(in InvocationResult result) =>
+        Middleware is null ? SettleAsync(result) : SettleAndReportAsync(result, Middleware);
+
+    private async ValueTask<FunctionOutcome> SettleAndReportAsync(
+        InvocationResult result,
+        InvocationMiddleware middleware
+    )
+    {
+        var outcome = await SettleAsync(result);
+        if (!outcome.IsConflict)
+        {
+            // A callback can wait for another commit in the partition.
+            run.ReleaseTurns();
+        }
+
+        var isCommitted =
+            outcome is { Result.IsCompleted: true, IsDuplicate: false } && !run.Call.IsDryRun;
+        await middleware.ReportAsync(new(outcome.Result.Status, isCommitted));
+        return
+            middleware.Replacement is { } response
+            && outcome is { IsConflict: false, Result.HasMoved: false }
+            && outcome.Result.Status == result.Status
+            ? outcome with
+            {
+                Result = response,
+            }
+            : outcome;
+    }
+
+    private ValueTask<FunctionOutcome> SettleAsync(InvocationResult result)
     {
         if (run.Call.Permit is { } permit && result.Status != InvocationStatus.Unavailable)
         {

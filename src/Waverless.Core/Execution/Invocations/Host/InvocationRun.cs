@@ -41,6 +41,7 @@ internal sealed class InvocationRun : IDisposable
             : TraceRef.From(activity.Context);
         Trace = trace.WithFlowOf(Call.Inherited) with { Carried = Call.Carried };
         IsAtomic = function.Commit == CommitMode.Atomic;
+        Call.HasMiddleware = runner.Middleware is not null;
         IsEarly = call.RunsEarly;
         if (
             runner.HotKeys.Count > 0

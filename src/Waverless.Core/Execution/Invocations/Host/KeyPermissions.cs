@@ -70,7 +70,7 @@ internal sealed class KeyPermissions(
 
     public void Demand(ReadOnlySpan<byte> key, KeyOperations operation)
     {
-        if (call.Batch is { } batch && batch.Current != _currentEvent)
+        if (call.Batch is { } batch && batch.Current > _currentEvent)
         {
             _currentEvent = batch.Current;
             var begun = batch.Pending[_currentEvent];

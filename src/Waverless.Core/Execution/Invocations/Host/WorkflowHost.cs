@@ -9,6 +9,7 @@ using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
+using Waverless.Runtime.Middleware;
 
 namespace Waverless.Invocations;
 
@@ -20,6 +21,8 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
     public TimeProvider Time => run.Runner.Time;
 
     public Behaviors Behaviors => run.Runner.Behaviors;
+
+    public MiddlewarePipeline? Middleware => run.Runner.Middleware;
 
     public RetryPolicy Retries => run.Runner.Retries;
 
