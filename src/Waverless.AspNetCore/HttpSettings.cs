@@ -16,6 +16,16 @@ internal static class HttpSettings
     /// <summary>Name of the configuration section.</summary>
     public const string Section = "Waverless:Http";
 
+    // The binder does not set the init-only properties of the package limits.
+    public static SettingShape CreateShape() =>
+        SettingShape.Of<WaverlessHttpOptions>(
+            (
+                nameof(WaverlessHttpOptions.Keys),
+                SettingShape.CollectionOf(SettingShape.Of<ManagementKey>())
+            ),
+            (nameof(WaverlessHttpOptions.Packages), null)
+        );
+
     public static WaverlessHttpOptions Read(
         IServiceProvider services,
         Action<WaverlessHttpOptions>? configure
@@ -24,7 +34,11 @@ internal static class HttpSettings
         var behaviors = services.GetService<Behaviors>() ?? new();
         var options = new WaverlessHttpOptions { StrictBinding = behaviors.StrictBinding };
         var configuration = services.GetService<IConfiguration>();
-        configuration?.GetSection(Section).Bind(options);
+        if (configuration?.GetSection(Section) is { } section && section.Exists())
+        {
+            CreateShape().Normalize(section).Bind(options);
+        }
+
         options.IsBindingChosen = configuration?[$"{Section}:StrictBinding"] is { Length: > 0 };
         configure?.Invoke(options);
         if (options.IsBindingChosen)

@@ -5,8 +5,10 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Functions;
+using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
 using Waverless.Runtime.Managed;
+using Waverless.Telemetry;
 
 namespace Waverless.AspNetCore;
 
@@ -20,6 +22,8 @@ internal static class WebServices
     public static void Register(IServiceCollection services)
     {
         AccessResponse.Register(services);
+        services.AddSingleton(new PackageSection("Http", HttpSettings.CreateShape));
+        services.AddSingleton(HostTelemetry.Section);
         services.AddSingleton<IWebFramework>(new WebFramework());
         services
             .AddOptions<JsonOptions>()

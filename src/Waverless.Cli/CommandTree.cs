@@ -29,6 +29,7 @@ internal static class CommandTree
         [
             NewCommand.Create(),
             DevCommand.Create(),
+            ValidateCommand.Create(),
             DeployCommand.Create(),
             InvokeCommand.Create(),
             AppsCommand.Create(),

@@ -38,6 +38,7 @@ internal static class NodeFactory
     {
         var options = services.GetRequiredService<IOptions<WaverlessOptions>>().Value;
         CheckDatabaseSettings(services, options);
+        services.GetRequiredService<SettingsCheck>().CheckKeys();
         var cluster = CreateCluster(services);
         NodeMetrics.Observe(services.GetRequiredService<IMeterFactory>());
         var engine = services.GetRequiredService<IStorageEngine>();

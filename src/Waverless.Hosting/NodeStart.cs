@@ -18,6 +18,7 @@ internal sealed class NodeStart(
     LocalRemovals removals,
     ClusterSetup cluster,
     IOptions<WaverlessOptions> options,
+    SettingsCheck settings,
     TimeProvider time,
     ILogger<NodeLifetime> logger
 )
@@ -82,9 +83,6 @@ internal sealed class NodeStart(
         var count =
             apps == 1 ? "1 app" : string.Create(CultureInfo.InvariantCulture, $"{apps} apps");
         Log.Ready(logger, count, time.GetElapsedTime(began).TotalSeconds, data);
-        foreach (var (found, meant) in options.Value.Misspelled)
-        {
-            Log.SettingMisspelled(logger, found, meant);
-        }
+        settings.CheckNames(node.Catalog);
     }
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Waverless.Apps;
 using Waverless.Processes;
@@ -16,6 +17,8 @@ public sealed class WaverlessOptions
     internal const string NodesSection = "Nodes";
     internal const string JoinSection = "Join";
     internal const string DataFolderDefault = "waverless-data";
+
+    private readonly List<IConfiguration> _sections = [];
 
     /// <summary>
     /// Version whose defaults apply. Set <c>1.2</c> in new applications. It selects safer behaviors that
@@ -327,11 +330,6 @@ public sealed class WaverlessOptions
     /// <summary>Named limits. Null if the host declares none.</summary>
     internal HostLimits? Limits { get; set; }
 
-    /// <summary>
-    /// Misspelled settings in the configuration, with the settings that were probably meant.
-    /// </summary>
-    internal IReadOnlyList<(string Found, string Meant)> Misspelled { get; private set; } = [];
-
     /// <summary>Name of a setting that only <c>UsePostgres</c> reads. Null if none has a value.</summary>
     internal string? PostgresSetting { get; set; }
 
@@ -340,10 +338,18 @@ public sealed class WaverlessOptions
     /// <summary>Names of the compatibility options in the configuration.</summary>
     internal HashSet<string> CompatibilityKeys { get; } = [];
 
+    /// <summary>Returns the sections that were read. The binder would reject such a property.</summary>
+    internal IReadOnlyList<IConfiguration> ListSections() => _sections;
+
     /// <summary>Reads the settings from a section of the configuration.</summary>
     internal void Read(IConfiguration section)
     {
-        Misspelled = [.. MisspelledSettings.Find(section)];
+        if (!section.GetChildren().Any())
+        {
+            return;
+        }
+
+        _sections.Add(section);
         PostgresSetting ??= section
             .GetSection("Postgres")
             .AsEnumerable()
@@ -354,7 +360,15 @@ public sealed class WaverlessOptions
             section.GetSection(nameof(Compatibility)).GetChildren().Select(one => one.Key)
         );
         HasNestedDefaults |= section.GetSection(nameof(Defaults)).GetChildren().Any();
-        section.Bind(this);
+        SettingsCheck.Shape.Normalize(section).Bind(this);
+        foreach (var (key, weight) in ReadNestedWeights(section))
+        {
+            if (weight is not null)
+            {
+                FairnessWeights[key] = weight.Value;
+            }
+        }
+
         Packages = Read(section.GetSection(nameof(Packages)), Packages);
         var nodes = section.GetSection(NodesSection);
         if (nodes.Exists())
@@ -373,6 +387,26 @@ public sealed class WaverlessOptions
             Join = join;
         }
     }
+
+    /// <summary>
+    /// Reads the weights of keys with a colon, which the binder skips. An invalid weight is null.
+    /// </summary>
+    internal static IEnumerable<(string Key, double? Weight)> ReadNestedWeights(
+        IConfiguration section
+    ) =>
+        section
+            .GetSection(nameof(FairnessWeights))
+            .AsEnumerable(makePathsRelative: true)
+            .Where(one =>
+                one.Key.Contains(':', StringComparison.Ordinal) && one.Value is { Length: > 0 }
+            )
+            .Select(one => (one.Key, ParseWeight(one.Value)));
+
+    private static double? ParseWeight(string? text) =>
+        double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var weight)
+        && weight is >= Flow.FlowRules.WeightMin and <= Flow.FlowRules.WeightMax
+            ? weight
+            : null;
 
     /// <summary>
     /// Reads the package limits, because the configuration binder does not set init-only

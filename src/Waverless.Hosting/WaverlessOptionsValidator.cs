@@ -136,8 +136,12 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
             Add(defects, $"{nameof(options.Processes)}:{key}", value, expected);
         }
 
+        // An ambiguous duration is a common cause of a value that is out of range.
+        var ambiguous = options
+            .ListSections()
+            .SelectMany(section => SettingsCheck.FindAmbiguous(section, SettingsCheck.Shape));
         return defects.Count > 0
-            ? ValidateOptionsResult.Fail(defects)
+            ? ValidateOptionsResult.Fail(defects.Concat(ambiguous.Distinct()))
             : ValidateOptionsResult.Success;
     }
 

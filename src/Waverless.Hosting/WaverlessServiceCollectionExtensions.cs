@@ -246,6 +246,8 @@ public static class WaverlessServiceCollectionExtensions
 
     private static void AddOptions(IServiceCollection services)
     {
+        services.AddSingleton<SettingsCheck>();
+
         // A service collection without a host has no configuration. The defaults then apply.
         services
             .AddOptions<WaverlessOptions>()

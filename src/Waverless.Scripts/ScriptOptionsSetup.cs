@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
+using Waverless.Hosting;
 using Waverless.Wasm.Settings;
 
 namespace Waverless.Scripts;
@@ -10,12 +11,16 @@ internal sealed class ScriptOptionsSetup(IServiceProvider services)
     : IConfigureOptions<ScriptOptions>,
         IValidateOptions<ScriptOptions>
 {
+    public static PackageSection Section { get; } =
+        new("Scripts", () => SettingShape.Of<ScriptOptions>().WithOtherKeys());
+
     public void Configure(ScriptOptions options)
     {
         foreach (var section in SettingsSection.All(services))
         {
-            section
-                .GetSection("Scripts")
+            Section
+                .CreateShape()
+                .Normalize(section.GetSection(Section.Name))
                 .Bind(options, binder => binder.ErrorOnUnknownConfiguration = true);
         }
     }

@@ -38,6 +38,7 @@ public static class WaverlessScriptExtensions
     {
         services.AddSingleton(SandboxHost.Create);
         services.AddSingleton<ScriptOptionsSetup>();
+        services.AddSingleton(ScriptOptionsSetup.Section);
         services.AddSingleton<IConfigureOptions<ScriptOptions>, ScriptOptionsSetup>();
         services.AddSingleton<IValidateOptions<ScriptOptions>, ScriptOptionsSetup>();
         services.AddOptions<ScriptOptions>().ValidateOnStart();

@@ -80,11 +80,6 @@ internal sealed class PostgresCluster(
 
     private async Task<SharedCluster> JoinAsync(DataSources sources)
     {
-        foreach (var (found, meant) in options.UnknownKeys)
-        {
-            PostgresLogMessages.UnknownSetting(_logger, found, meant);
-        }
-
         WarnIfPlain(sources.Settings);
         var began = time.GetTimestamp();
         while (true)

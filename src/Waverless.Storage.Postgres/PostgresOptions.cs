@@ -64,9 +64,6 @@ public sealed class PostgresOptions
 
     internal Action<NpgsqlDataSourceBuilder>? DataSourceCallback { get; private set; }
 
-    /// <summary>Keys of the configuration that are not settings, each with a hint.</summary>
-    internal List<(string Key, string Hint)> UnknownKeys { get; } = [];
-
     /// <summary>
     /// Uses a data source of the application instead of a connection string, for example a keyed
     /// service. The node does not dispose the data source.

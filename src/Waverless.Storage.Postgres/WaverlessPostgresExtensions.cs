@@ -2,7 +2,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Npgsql;
-using Waverless.Apps.Reading;
 using Waverless.Cluster;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
@@ -17,18 +16,6 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class WaverlessPostgresExtensions
 {
     private const string Section = WaverlessOptions.Section + ":Postgres";
-
-    private static readonly string[] Keys =
-    [
-        nameof(PostgresOptions.ConnectionString),
-        nameof(PostgresOptions.Schema),
-        nameof(PostgresOptions.Address),
-        nameof(PostgresOptions.Url),
-        nameof(PostgresOptions.Roles),
-        nameof(PostgresOptions.Weight),
-        nameof(PostgresOptions.Tags),
-        nameof(PostgresOptions.BalanceLoad),
-    ];
 
     /// <summary>
     /// Stores all data in PostgreSQL. Hosts that use the same database form a cluster, which loses
@@ -88,6 +75,7 @@ public static class WaverlessPostgresExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
+        services.AddSingleton(new PackageSection("Postgres", CreateShape));
         services
             .AddOptions<PostgresOptions>()
             .Configure<IServiceProvider>(
@@ -123,6 +111,12 @@ public static class WaverlessPostgresExtensions
             }
         });
     }
+
+    private static SettingShape CreateShape() =>
+        SettingShape.Of<PostgresOptions>(
+            (nameof(PostgresOptions.Roles), SettingShape.Any),
+            (nameof(PostgresOptions.Tags), SettingShape.Any)
+        );
 
     private static void Bind(IConfigurationSection? section, PostgresOptions options)
     {
@@ -160,17 +154,5 @@ public static class WaverlessPostgresExtensions
         {
             options.Tags.Add(tag);
         }
-
-        options.UnknownKeys.AddRange(
-            from child in section.GetChildren()
-            where !Keys.Contains(child.Key, StringComparer.OrdinalIgnoreCase)
-            let meant = Suggestion.For(child.Key, Keys)
-            select (
-                child.Path,
-                meant is null
-                    ? $"The settings are {string.Join(", ", Keys)}."
-                    : $"Did you mean '{meant}'?"
-            )
-        );
     }
 }

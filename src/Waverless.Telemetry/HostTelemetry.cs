@@ -36,6 +36,9 @@ internal sealed class HostTelemetry : IDisposable
         }
     }
 
+    public static PackageSection Section { get; } =
+        new("Telemetry", () => SettingShape.Of<TelemetryOptions>());
+
     /// <summary>Starts the export. Further calls for the same host do nothing.</summary>
     /// <param name="services">The host's services.</param>
     /// <param name="trace">Adds the spans of the web server. Null if the host has none.</param>

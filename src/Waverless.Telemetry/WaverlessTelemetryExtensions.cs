@@ -27,6 +27,7 @@ public static class WaverlessTelemetryExtensions
             builder.Services.Configure(configure);
         }
 
+        builder.Services.AddSingleton(HostTelemetry.Section);
         builder.Services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IHostedService, TelemetryLifetime>()
         );

@@ -118,7 +118,6 @@ internal static class LogId
     public const int DatabaseUnencrypted = 4503;
     public const int DatabaseRestored = 4506;
     public const int PreparingThroughPooler = 4507;
-    public const int PostgresSettingUnknown = 4509;
     public const int PoolerExhausted = 4510;
     public const int ContextNotJoined = 4600;
     public const int ManagementRefused = 5000;

@@ -66,8 +66,9 @@ public sealed class HttpSettingsTests
     {
         var entries = PackageLimits.Default.EntriesMax;
 
-        Read(null, ("Packages:EntriesMax", "1"));
+        var options = Read(null, ("Packages:EntriesMax", "1"));
 
+        Assert.Equal(entries, options.Packages.EntriesMax);
         Assert.Equal(entries, PackageLimits.Default.EntriesMax);
     }
 

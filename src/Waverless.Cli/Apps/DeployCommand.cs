@@ -87,6 +87,12 @@ internal static class DeployCommand
         }
     }
 
+    /// <summary>Reads the apps at a path. With a name, a folder is a single app.</summary>
+    public static IEnumerable<AppPackage> Find(string path, string? name) =>
+        name is not null && Directory.Exists(path)
+            ? [AppPackageReader.FromFolder(path, name, PackageZip.Limits)]
+            : AppFinder.Find(path, PackageZip.Limits);
+
     private static async Task<NodeResponse<UploadResult>> DeployAsync(
         CommandRun run,
         string[] paths,
@@ -139,11 +145,7 @@ internal static class DeployCommand
         {
             var packages = paths
                 .Select(run.Terminal.PathOf)
-                .SelectMany(path =>
-                    name is not null && Directory.Exists(path)
-                        ? [AppPackageReader.FromFolder(path, name, PackageZip.Limits)]
-                        : AppFinder.Find(path, PackageZip.Limits)
-                )
+                .SelectMany(path => Find(path, name))
                 .ToList();
             return name is null || packages.Count == 1
                 ? packages

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Globalization;
+using Waverless.Apps.Reading;
 
 namespace Waverless.Cli.Commands;
 
@@ -9,15 +9,6 @@ namespace Waverless.Cli.Commands;
 internal static class Durations
 {
     public const string Expected = "a duration such as 500ms, 30s, 15m, 2h or 1d";
-
-    private static readonly (string Unit, double Ms)[] Units =
-    [
-        ("ms", 1),
-        ("s", 1_000),
-        ("m", 60_000),
-        ("h", 3_600_000),
-        ("d", 86_400_000),
-    ];
 
     public static Option<TimeSpan?> Option(string name, string description) =>
         new(name)
@@ -32,31 +23,20 @@ internal static class Durations
                     return time;
                 }
 
-                result.AddError($"{name} is '{text}'; expected {Expected}.");
+                var hint =
+                    text.Contains(':', StringComparison.Ordinal)
+                    && DurationSyntax.FindAmbiguity(text) is { } reason
+                        ? $", {reason}"
+                        : "";
+                result.AddError($"{name} is '{text}'{hint}; expected {Expected}.");
                 return null;
             },
         };
 
     public static bool TryParse(string text, out TimeSpan time)
     {
-        time = default;
-        var digits = text.TakeWhile(c => char.IsAsciiDigit(c) || c == '.').Count();
-        var unit = Array.Find(Units, unit => unit.Unit == text[digits..]);
-        if (
-            unit.Unit is null
-            || !double.TryParse(
-                text.AsSpan(0, digits),
-                NumberStyles.AllowDecimalPoint,
-                CultureInfo.InvariantCulture,
-                out var number
-            )
-            || number * unit.Ms > int.MaxValue * 1_000.0
-        )
-        {
-            return false;
-        }
-
-        time = TimeSpan.FromMilliseconds(number * unit.Ms);
-        return true;
+        var parsed = DurationSyntax.Parse(text);
+        time = parsed ?? default;
+        return parsed?.TotalSeconds <= int.MaxValue;
     }
 }

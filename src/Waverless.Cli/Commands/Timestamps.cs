@@ -22,8 +22,10 @@ internal static class Timestamps
             return null;
         }
 
+        // 09:30:00 is a time of day, not an age.
         var moment =
-            Durations.TryParse(text, out var ago) ? run.Terminal.Time.GetUtcNow() - ago
+            !text.Contains(':', StringComparison.Ordinal) && Durations.TryParse(text, out var ago)
+                ? run.Terminal.Time.GetUtcNow() - ago
             : DateTimeOffset.TryParse(
                 text,
                 CultureInfo.InvariantCulture,

@@ -66,10 +66,25 @@ internal sealed class HostLimits
         return all.ToImmutableDictionary();
     }
 
+    /// <summary>Returns the form of a limit's section.</summary>
+    public static SettingShape CreateShape() => ShapeOf(Keys.Select(key => key.Split(':')));
+
     public static string? FindNameError(string name) =>
         NameRules.RefuseFunction(name) is { } reason
             ? $"The name {reason}; expected {NameRules.Expected}."
             : null;
+
+    private static SettingShape ShapeOf(IEnumerable<string[]> paths) =>
+        SettingShape.SectionOf([
+            .. from path in paths
+            group path[1..] by path[0] into key
+            select (
+                key.Key,
+                key.First() is not [] ? ShapeOf(key)
+                : key.Key is "Period" or "Pause" ? SettingShape.Duration
+                : SettingShape.Value
+            ),
+        ]);
 
     private static LimitSettings Read(IConfigurationSection section, LimitSettings before)
     {
@@ -148,14 +163,17 @@ internal sealed class HostLimits
         : int.TryParse(text, CultureInfo.InvariantCulture, out var count) ? count
         : throw Invalid(section, key, "a whole number");
 
-    // TimeSpan alone would read "1" as one day.
+    // A bare number is an error. SettingsCheck reports the other ambiguous forms.
     private static TimeSpan? Time(IConfigurationSection section, string key) =>
-        section[key] is not { } text ? null
-        : text.Contains(':', StringComparison.Ordinal)
-        && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var time)
-            ? time
-        : DurationSyntax.Parse(text)
-            ?? throw Invalid(section, key, "a duration such as 00:00:30 or 30s");
+        section[key] is not { } text
+            ? null
+            : DurationSyntax.Parse(text.Trim())
+                ?? (
+                    text.Contains(':', StringComparison.Ordinal)
+                        ? DurationSyntax.ParseAsTimeSpan(text)
+                        : null
+                )
+                ?? throw Invalid(section, key, "a duration such as 00:00:30 or 30s");
 
     private static FormatException Invalid(
         IConfigurationSection section,

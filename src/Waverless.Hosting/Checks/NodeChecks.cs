@@ -18,10 +18,11 @@ internal sealed class NodeChecks(
     StoreHealth store,
     IEnumerable<IFunctionRuntime> runtimes,
     IOptions<WaverlessOptions> options,
+    SettingsCheck settingsCheck,
     TimeProvider time
 )
 {
-    /// <summary>Maximum number of failing tasks that a finding names.</summary>
+    /// <summary>Maximum number of tasks, nodes or settings that a finding names.</summary>
     private const int NamedMax = 10;
 
     private static readonly TimeSpan ExpiryThreshold = TimeSpan.FromDays(30);
@@ -49,6 +50,11 @@ internal sealed class NodeChecks(
         }
 
         yield return CheckConfiguration();
+        if (settingsCheck.List(node.Catalog).Take(NamedMax).ToList() is [_, ..] doubtful)
+        {
+            var found = string.Join(" ", doubtful.Select(setting => setting.Text));
+            yield return new Finding("settings", FindingStatus.Warning, found);
+        }
     }
 
     public static Finding CheckCertificate(DateTimeOffset until, DateTimeOffset now)

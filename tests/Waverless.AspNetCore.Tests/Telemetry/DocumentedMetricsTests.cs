@@ -33,10 +33,9 @@ public sealed class DocumentedMetricsTests
         await using var loki = await Receiver.StartAsync();
         await using var cluster = await WebCluster.StartAsync(
             1,
-            configure,
+            waverless => configure(waverless.AddLimit("api", limit => limit.Concurrency(1))),
             (WebCluster.KeepsData, "yes"),
-            ("Waverless:Telemetry:Loki", loki.Address),
-            ("Waverless:Limits:api:Concurrency", "1")
+            ("Waverless:Telemetry:Loki", loki.Address)
         );
 
         // The metric of outbound HTTP exists from the first app with http_out.

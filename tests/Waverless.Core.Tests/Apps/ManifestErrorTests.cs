@@ -97,7 +97,7 @@ public sealed class ManifestErrorTests
             { "a: {f: {limits: {timeout: 30}}}", 1, 27, "'timeout' is '30'", "30s" },
             { "a: {f: {limits: {timeout: 0s}}}", 1, 27, "'0s'", "from 1ms to 1d" },
             { "a: {f: {limits: {timeout: 2d}}}", 1, 27, "'2d'", "from 1ms to 1d" },
-            { "a: {f: {limits: {timeout: 1.5s}}}", 1, 27, "'1.5s'", "a duration" },
+            { "a: {f: {limits: {timeout: 1.5x}}}", 1, 27, "'1.5x'", "a duration" },
             { "a: {f: {limits: {concurrency: 0}}}", 1, 31, "'0'", "from 1 to 65536" },
             { "a: {f: {limits: {queue: 1e3}}}", 1, 25, "'1e3'", "from 0 to 1048576" },
             { "a: {f: {limits: 64MiB}}", 1, 17, "'limits' is '64MiB'", "a mapping of memory" },

@@ -2,6 +2,7 @@ using System.Globalization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Waverless.Apps.Reading;
 using Waverless.AspNetCore.Problems;
 using Waverless.Cluster;
 using Waverless.Hosting.Api;
@@ -80,7 +81,8 @@ internal sealed class NodeChangeRoutes(NodeAccess node)
         if (text.Length > 0)
         {
             if (
-                !TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var parsed)
+                (DurationSyntax.Parse(text) ?? DurationSyntax.ParseAsTimeSpan(text))
+                    is not { } parsed
                 || parsed <= TimeSpan.Zero
                 || parsed > JoinCoordinator.LifetimeMax
             )

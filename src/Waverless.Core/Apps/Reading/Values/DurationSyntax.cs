@@ -3,7 +3,8 @@ using System.Globalization;
 namespace Waverless.Apps.Reading;
 
 /// <summary>
-/// Parses durations such as <c>500ms</c>, <c>30s</c>, <c>5m</c>, <c>2h</c> or <c>1d</c>.
+/// Parses the durations of manifests, settings and the tool: a number with a unit, such as <c>500ms</c> or
+/// <c>1.5h</c>, or <c>[days.]hours:minutes:seconds</c>.
 /// </summary>
 internal static class DurationSyntax
 {
@@ -20,8 +21,8 @@ internal static class DurationSyntax
     ];
 
     /// <summary>
-    /// Parses a duration. Returns null if the text is not a duration or exceeds the range of a
-    /// TimeSpan.
+    /// Parses a duration. Returns null if the text is not a duration, is negative or ambiguous, or exceeds
+    /// the range of a TimeSpan.
     /// </summary>
     public static TimeSpan? Parse(string text)
     {
@@ -34,19 +35,31 @@ internal static class DurationSyntax
 
             var digits = text.AsSpan(0, text.Length - unit.Length);
             return
-                long.TryParse(
+                decimal.TryParse(
                     digits,
-                    NumberStyles.None,
+                    NumberStyles.AllowDecimalPoint,
                     CultureInfo.InvariantCulture,
                     out var number
                 )
                 && number <= long.MaxValue / ticks
-                ? TimeSpan.FromTicks(number * ticks)
+                ? TimeSpan.FromTicks((long)(number * ticks))
                 : null;
         }
 
-        return null;
+        return ParseAsTimeSpan(text) is { Ticks: >= 0 } time && !IsAmbiguous(text, time)
+            ? time
+            : null;
     }
+
+    /// <summary>Parses a text as .NET does, including ambiguous forms. Null if it is invalid.</summary>
+    public static TimeSpan? ParseAsTimeSpan(string text) =>
+        TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var time) ? time : null;
+
+    /// <summary>Returns a clause for the message about an ambiguous duration. Null for other texts.</summary>
+    public static string? FindAmbiguity(string text) =>
+        ParseAsTimeSpan(text) is { } time && IsAmbiguous(text, time)
+            ? $"which is ambiguous: .NET reads it as {Format(time)}"
+            : null;
 
     /// <summary>
     /// Formats a duration of whole milliseconds with the largest unit that gives a whole number.
@@ -58,4 +71,11 @@ internal static class DurationSyntax
         );
         return string.Create(CultureInfo.InvariantCulture, $"{duration.Ticks / ticks}{unit}");
     }
+
+    // .NET reads 30 as 30 days, 05:00 as 5 hours, and 24:00:00 as 24 days.
+    private static bool IsAmbiguous(string text, TimeSpan time) =>
+        time != TimeSpan.Zero
+        && text.Split(':') is { Length: < 4 } parts
+        && !parts[0].Contains('.', StringComparison.Ordinal)
+        && (parts.Length < 3 || time.Days != 0);
 }

@@ -74,7 +74,12 @@ internal sealed class Scalars(ErrorList errors)
         if (duration is null || duration < min || duration > max)
         {
             var (least, most) = (DurationSyntax.Format(min), DurationSyntax.Format(max));
-            Reject(entry!, $"{DurationSyntax.Expected}, from {least} to {most}");
+            var hint =
+                text.Contains(':', StringComparison.Ordinal)
+                && DurationSyntax.FindAmbiguity(text) is { } reason
+                    ? $", not '{text}', {reason}"
+                    : "";
+            Reject(entry!, $"{DurationSyntax.Expected}, from {least} to {most}{hint}");
             return null;
         }
 
@@ -92,7 +97,15 @@ internal sealed class Scalars(ErrorList errors)
             return null;
         }
 
-        var index = words.IndexOf(text);
+        // YAML has three spellings of each boolean.
+        var index = words.IndexOf(
+            text switch
+            {
+                "True" or "TRUE" => "true",
+                "False" or "FALSE" => "false",
+                _ => text,
+            }
+        );
         if (index >= 0)
         {
             return index;

@@ -1,0 +1,254 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Waverless.Apps;
+using Waverless.Apps.Reading;
+using Waverless.Compatibility;
+using Waverless.Hosting.Logs;
+using Waverless.Processes;
+using Waverless.Wasm.Outbound;
+
+namespace Waverless.Hosting;
+
+/// <summary>A setting that has no effect or is ambiguous.</summary>
+/// <param name="Text">Names the setting and the fix. Quotes no value that could be a secret.</param>
+/// <param name="Level">Information if the setting is also usual in a correct configuration.</param>
+internal sealed record SettingProblem(string Text, LogLevel Level = LogLevel.Warning)
+{
+    /// <summary>Whether the host starts even with <c>StrictStartup</c>.</summary>
+    public bool IsTolerated { get; init; }
+}
+
+/// <summary>Finds the settings that the configuration binder ignores or could misread.</summary>
+internal sealed class SettingsCheck(IServiceProvider services, IOptions<WaverlessOptions> options)
+{
+    /// <summary>Sections that are read only from the host's own configuration.</summary>
+    private static readonly string[] HostSections = ["Http", "Postgres", "Telemetry"];
+
+    private List<SettingProblem> _problems = [];
+
+    /// <summary>The form of the section <c>Waverless</c>, without the keys of other packages.</summary>
+    public static SettingShape Shape =>
+        field ??= SettingShape.Of<WaverlessOptions>([
+            (
+                nameof(WaverlessOptions.Compatibility),
+                SettingShape.Of<WaverlessCompatibilityOptions>()
+            ),
+            (nameof(WaverlessOptions.Packages), SettingShape.Of<PackageLimits>()),
+            (nameof(WaverlessOptions.Processes), SettingShape.Of<ProcessOptions>()),
+            (HostLimits.Section, SettingShape.CollectionOf(HostLimits.CreateShape())),
+            ("Apps", SettingShape.Any),
+            .. HostSections
+                .Concat([
+                    nameof(WaverlessOptions.FairnessWeights),
+                    WaverlessOptions.JoinSection,
+                    WaverlessOptions.NodesSection,
+                    OutboundSettings.Section,
+                    "Config",
+                    "Scripts",
+                    "Secrets",
+                ])
+                .Select(name => (name, SettingShape.CollectionOf(SettingShape.Any))),
+        ]);
+
+    /// <summary>Returns a message for each ambiguous duration.</summary>
+    public static IEnumerable<string> FindAmbiguous(IConfiguration section, SettingShape shape) =>
+        from one in shape.Walk(section)
+        where one.Shape == SettingShape.Duration
+        let reason = DurationSyntax.FindAmbiguity(one.Key.Value?.Trim() ?? "")
+        where reason is not null
+        select $"The setting '{one.Key.Path}' is '{one.Key.Value}', {reason}. Write the unit, as in "
+            + "30s, 5m, 24h or 7d.";
+
+    /// <summary>Returns the keys that have a value, at or below a key.</summary>
+    public static IEnumerable<KeyValuePair<string, string?>> ValuesOf(IConfigurationSection key) =>
+        key.AsEnumerable().Where(one => !string.IsNullOrWhiteSpace(one.Value));
+
+    /// <summary>Returns the most similar name, ignoring case. Null if no name is similar.</summary>
+    public static string? Suggest(string word, IEnumerable<string> names)
+    {
+        var all = names.Order(StringComparer.Ordinal).ToLookup(name => name.ToUpperInvariant());
+        return Suggestion.For(word.ToUpperInvariant(), all.Select(one => one.Key)) is { } found
+            ? all[found].First()
+            : null;
+    }
+
+    /// <summary>Checks the keys and values, before the node opens any data.</summary>
+    /// <exception cref="OptionsValidationException"><c>StrictStartup</c> rejects a setting.</exception>
+    public void CheckKeys()
+    {
+        _problems = [.. options.Value.ListSections().SelectMany(Find).Distinct()];
+        var rejected = _problems.FindAll(one => !one.IsTolerated).ConvertAll(one => one.Text);
+        if (rejected.Count > 0 && services.GetRequiredService<Behaviors>().StrictStartup)
+        {
+            throw new OptionsValidationException(
+                Options.DefaultName,
+                typeof(WaverlessOptions),
+                rejected
+            );
+        }
+
+        Report(_problems);
+    }
+
+    /// <summary>Logs the names that match nothing. An upload can add them, so none stops the host.</summary>
+    public void CheckNames(AppCatalog catalog) =>
+        Report(ConfiguredNames.FindUnmatched(options.Value, catalog));
+
+    /// <summary>Returns the problems of the start, and the names that match nothing now.</summary>
+    public IEnumerable<SettingProblem> List(AppCatalog catalog) =>
+        _problems.Concat(ConfiguredNames.FindUnmatched(options.Value, catalog));
+
+    private void Report(IEnumerable<SettingProblem> problems)
+    {
+        ILogger? logger = null;
+        foreach (var (text, level) in problems)
+        {
+            logger ??= services
+                .GetRequiredService<NodeLoggers>()
+                .CreateLogger("Waverless.Defaults");
+            Log.SettingDoubtful(logger, level, text);
+        }
+    }
+
+    private IEnumerable<SettingProblem> Find(IConfiguration section)
+    {
+        // The root of a configuration also contains the host's own settings.
+        var isShared = section is not IConfigurationSection;
+        var root = SettingShape.SectionOf([
+            .. services
+                .GetServices<PackageSection>()
+                .Where(one => !isShared || !HostSections.Contains(one.Name))
+                .Select(one => (one.Name, one.CreateShape())),
+            .. Shape.Members!.Select(one => (one.Key, one.Value)),
+        ]);
+        foreach (var (key, shape, parent) in root.Walk(section))
+        {
+            var isOfHost = isShared && parent == root;
+            if (shape is null && ValuesOf(key).Any() && !LeadsToSection(key))
+            {
+                if (!isOfHost || Suggestion.For(key.Key, root.Members!.Keys) is not null)
+                {
+                    yield return DescribeUnknown(key, parent, root) with
+                    {
+                        IsTolerated = isOfHost,
+                    };
+                }
+            }
+            else if (
+                shape is { Item: not null } or { Members: not null }
+                && !isOfHost
+                && !string.IsNullOrWhiteSpace(key.Value)
+            )
+            {
+                yield return new(
+                    $"The setting '{key.Path}' is a list or a section, so a single value has no effect. "
+                        + $"Set the keys below it. The first entry of a list is '{key.Path}:0'."
+                );
+            }
+        }
+
+        foreach (var text in FindAmbiguous(section, root).Concat(FindUnread(section)))
+        {
+            yield return new(text);
+        }
+
+        if (FindOutboundError(section) is { } error)
+        {
+            yield return new(error);
+        }
+    }
+
+    /// <summary>Returns whether the key is or contains a section passed to <c>AddWaverless</c>.</summary>
+    private bool LeadsToSection(IConfigurationSection key) =>
+        options
+            .Value.ListSections()
+            .OfType<IConfigurationSection>()
+            .Any(one =>
+                $"{one.Path}:".StartsWith($"{key.Path}:", StringComparison.OrdinalIgnoreCase)
+            );
+
+    private static SettingProblem DescribeUnknown(
+        IConfigurationSection key,
+        SettingShape parent,
+        SettingShape root
+    )
+    {
+        var found = $"The setting '{key.Path}' does not exist and has no effect.";
+        var prefix = key.Path[..^key.Key.Length];
+        if (parent.Members is not { } known)
+        {
+            return new($"{found} '{prefix[..^1]}' takes a single value.");
+        }
+
+        var meant = Suggest(key.Key, known.Keys);
+        if (parent != root)
+        {
+            return new(
+                meant is null
+                    ? $"{found} The settings are {string.Join(", ", known.Keys)}."
+                    : $"{found} Did you mean '{meant}'?"
+            );
+        }
+
+        meant ??= known
+            .Where(one => one.Value.Members?.ContainsKey(key.Key) == true)
+            .Select(one => $"{one.Key}:{key.Key}")
+            .FirstOrDefault();
+
+        // Hosts of earlier versions may keep their own settings in the section.
+        return meant is null
+            ? new($"{found} Move the host's own settings to another section.", LogLevel.Information)
+            : new($"{found} Did you mean '{prefix}{meant}'?");
+    }
+
+    private IEnumerable<string> FindUnread(IConfiguration section)
+    {
+        foreach (var (path, value) in ValuesOf(section.GetSection("Apps")))
+        {
+            if (!services.GetRequiredService<AppSources>().Paths.Contains(value))
+            {
+                yield return $"The setting '{path}' has no effect. 'Apps' must be a list of paths, in a "
+                    + "section that the host passes to AddWaverless.";
+            }
+        }
+
+        foreach (var (key, weight) in WaverlessOptions.ReadNestedWeights(section))
+        {
+            if (weight is null)
+            {
+                yield return $"The weight of '{key}' in 'FairnessWeights' has no effect; expected 0.001 to "
+                    + "1000.";
+            }
+        }
+
+        if (section is not IConfigurationSection named)
+        {
+            yield break;
+        }
+
+        var host = services.GetService<IConfiguration>();
+        foreach (var (path, value) in HostSections.Select(section.GetSection).SelectMany(ValuesOf))
+        {
+            var read = WaverlessOptions.Section + path[named.Path.Length..];
+            if (host?[read] != value)
+            {
+                yield return $"The setting '{path}' has no effect. Set '{read}' in the host's configuration.";
+            }
+        }
+    }
+
+    private static string? FindOutboundError(IConfiguration section)
+    {
+        try
+        {
+            OutboundSettings.Read(section.GetSection(OutboundSettings.Section), new());
+            return null;
+        }
+        catch (OutboundException invalid)
+        {
+            return invalid.Message;
+        }
+    }
+}
