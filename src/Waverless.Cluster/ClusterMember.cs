@@ -63,7 +63,7 @@ internal sealed class ClusterMember : IClusterMember
         _rules.Serve(_requests);
         Erasures = new(
             Metadata,
-            services.Runner.Listeners.History,
+            services.Execution.Listeners.History,
             Self,
             services.Tasks,
             connection.Stopping
@@ -303,16 +303,21 @@ internal sealed class ClusterMember : IClusterMember
         new LockRequests(locks, partitions, _time).Serve(_requests);
         new CallRequests(
             _services.Invoker,
-            _services.Runner.Calls,
+            _services.Execution.Calls,
             Self,
             _connection.FindDeployed,
             _time,
             _connection.Parts.RequestSettings
         ).Serve(_requests);
         new ExchangeRequests(_services.Invoker, _services.Catalog).Serve(_requests);
-        new EventRequests(_services.Runner, _services.Catalog, _services.Parts.Threads).Serve(
-            _requests
-        );
+        new EventRequests(
+            _services.Execution.Runner,
+            _services.Execution.Ids,
+            _services.Limiter,
+            _services.Catalog,
+            _services.Parts,
+            _services.Stopping
+        ).Serve(_requests);
         new CreditPeers(_connection, _services.Limiter).Serve(_requests);
         new CascadeRequests(_services.Cascades).Serve(_requests);
         new DeadLetterRequests(_services.DeadLetters).Serve(_requests);
@@ -387,7 +392,7 @@ internal sealed class ClusterMember : IClusterMember
                     Meter = _connection.ShardMeter,
                     Invoker = _services.Invoker,
                     IsIdle = () => _services.Warming.Gauge.Last.Active == 0,
-                    Behaviors = _services.Runner.Behaviors,
+                    Behaviors = _services.Parts.Settings.Behaviors,
                     Metrics = new MoveMetrics(_services.Parts.Meters),
                     Members = Members,
                     Events = _services.Handover,

@@ -36,7 +36,7 @@ internal sealed class NodeLifetime(
         await start.OpenAsync(cancellationToken);
         var step = TimeSpan.FromSeconds(RunLimits.StepSeconds);
         _sampleTimer = time.CreateTimer(_ => node.Runs.Tick(), null, step, step);
-        node.Runner.Listeners.Workflows.ObserveStuck(workflows.CountStuck);
+        node.Execution.Listeners.Workflows.ObserveStuck(workflows.CountStuck);
         joins.Resume();
         if (lifetime is null)
         {

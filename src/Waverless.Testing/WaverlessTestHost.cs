@@ -329,10 +329,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     {
         // Link the tokens, so that a call with the caller's token is also cancelled when the node
         // stops.
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(
-            ct,
-            _node.Runner.Stopping
-        );
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, _node.Stopping);
         var running = _node.Invoker.InvokeAsync(request, either.Token).AsTask();
         return await _idle.WithTimeoutAsync(running, ct);
     }

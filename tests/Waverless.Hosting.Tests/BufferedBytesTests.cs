@@ -25,7 +25,7 @@ public sealed class BufferedBytesTests
         var fitting = await CallAsync(node, "a/count", 100_000);
         var rejected = await CallAsync(node, "a/count", 100_001);
         var enqueued = await node.Node.Detached.EnqueueAsync(Request("a/count", 100_001), default);
-        var held = node.Node.Runner.Budget.Bytes;
+        var held = node.Node.Execution.Budget.Bytes;
         _release.SetResult();
         await holding;
 
@@ -35,7 +35,7 @@ public sealed class BufferedBytesTests
         Assert.Equal(InvocationStatus.Overloaded, enqueued.Failure?.Status);
         Assert.Equal(Budget - 100_000, held);
         Assert.Equal("100001", (await CallAsync(node, "a/count", 100_001)).Text);
-        Assert.Equal(0, node.Node.Runner.Budget.Bytes);
+        Assert.Equal(0, node.Node.Execution.Budget.Bytes);
     }
 
     [Fact]
@@ -63,12 +63,12 @@ public sealed class BufferedBytesTests
 
         // The write ends when the node has taken the bytes.
         await pipe.Writer.WriteAsync(new byte[500_000]);
-        var held = node.Node.Runner.Budget.Bytes;
+        var held = node.Node.Execution.Budget.Bytes;
         await pipe.Writer.CompleteAsync(new IOException("The connection was reset."));
 
         Assert.Equal(InvocationStatus.BadPayload, (await calling).Status);
         Assert.Equal(500_000, held);
-        Assert.Equal(0, node.Node.Runner.Budget.Bytes);
+        Assert.Equal(0, node.Node.Execution.Budget.Bytes);
     }
 
     [Theory]

@@ -65,7 +65,15 @@ public sealed partial class NamespaceTests
         };
         var isLayer =
             parts
-            is ["Waverless.Core", "Vocabulary" or "Store" or "Pipeline" or "Execution", ..]
+            is [
+                    "Waverless.Core",
+                    "Vocabulary"
+                    or "Measurements"
+                    or "Store"
+                    or "Pipeline"
+                    or "Execution",
+                    ..,
+                ]
                 or ["Waverless.Core", "Runtime", "Functions"];
         return string.Join('.', parts[(isLayer ? 2 : 1)..].Prepend(root));
     }

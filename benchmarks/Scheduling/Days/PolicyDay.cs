@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Scheduling.Warming;
 
 namespace Scheduling.Days;

@@ -4,7 +4,6 @@ using Waverless.Cluster.Exchanges;
 using Waverless.Cluster.Routing;
 using Waverless.Cluster.Updates;
 using Waverless.Invocations;
-using Waverless.Scheduling;
 
 namespace Waverless.Cluster.Calls;
 

@@ -5,7 +5,6 @@ using Waverless.Cluster.Peers;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Scheduling;
 
 namespace Waverless.Cluster.Calls;
 

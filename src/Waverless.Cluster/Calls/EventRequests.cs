@@ -9,6 +9,7 @@ using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Messaging;
+using Waverless.Nodes;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.Cluster.Calls;
@@ -18,8 +19,11 @@ namespace Waverless.Cluster.Calls;
 /// </summary>
 internal sealed class EventRequests(
     FunctionRunner runner,
+    InvocationIds ids,
+    Limiter limiter,
     AppCatalog catalog,
-    IGuestThreads threads
+    NodeParts parts,
+    CancellationToken stopping
 )
 {
     /// <summary>
@@ -31,7 +35,7 @@ internal sealed class EventRequests(
     /// <summary>Longest wait for a named limit, after which the event waits on its owner.</summary>
     private static readonly TimeSpan PermitTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly OverdueEvents _overdue = new(runner.Time);
+    private readonly OverdueEvents _overdue = new(parts.Time);
 
     public void Serve(PeerRequests requests)
     {
@@ -83,8 +87,8 @@ internal sealed class EventRequests(
     {
         var limit = function.Manifest.Limits.Timeout;
         var left = patience - CallLimits.ResponseGrace;
-        var deadline = Deadline.After(runner.Time, left < limit ? left.Value : limit);
-        var respondBy = Deadline.After(runner.Time, left ?? limit);
+        var deadline = Deadline.After(parts.Time, left < limit ? left.Value : limit);
+        var respondBy = Deadline.After(parts.Time, left ?? limit);
         var value = EventCodec.ValueOf(wire, pending);
         wire.Value = null;
         if (!function.Gate.TryEnter())
@@ -103,13 +107,13 @@ internal sealed class EventRequests(
                 // The new deadline can be later than the sender is willing to wait. If the function
                 // runs that long, this node replies "overdue", and the sender asks for the outcome
                 // later.
-                deadline = Deadline.After(runner.Time, limit);
+                deadline = Deadline.After(parts.Time, limit);
             }
         }
 
         // Keep the app loaded, because the function may still run after this request is answered.
         function.App.EnterNested();
-        var caller = CancellationTokenSource.CreateLinkedTokenSource(runner.Stopping);
+        var caller = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         var running = RunToEndAsync(function, wire, pending, value, deadline, caller);
         await using var registration = ct.UnsafeRegister(Cancel, caller);
         if (wire.Run == 0)
@@ -119,10 +123,10 @@ internal sealed class EventRequests(
 
         try
         {
-            var wait = deadline.Remaining(runner.Time) + OverdueDelay;
-            var rest = respondBy.Remaining(runner.Time);
+            var wait = deadline.Remaining(parts.Time) + OverdueDelay;
+            var rest = respondBy.Remaining(parts.Time);
             wait = wait < rest ? wait : rest;
-            await running.WithinAsync(wait, runner.Time, CancellationToken.None);
+            await running.WithinAsync(wait, parts.Time, CancellationToken.None);
         }
         catch (TimeoutException)
         {
@@ -148,7 +152,7 @@ internal sealed class EventRequests(
     {
         try
         {
-            if (runner.WatchThreads is not null && function.App.Loaded is ManagedApp)
+            if (parts.WatchThreads is not null && function.App.Loaded is ManagedApp)
             {
                 // The current thread reads all requests of the other node, and the function may block.
                 await Task.Yield();
@@ -159,7 +163,7 @@ internal sealed class EventRequests(
                 {
                     value = null;
                     await admitted;
-                    deadline = Deadline.After(runner.Time, function.Manifest.Limits.Timeout);
+                    deadline = Deadline.After(parts.Time, function.Manifest.Limits.Timeout);
                 }
             }
 
@@ -168,10 +172,7 @@ internal sealed class EventRequests(
                     ? await RunLimitedAsync(function, wire, pending, caller.Token)
                     : await RunAsync(function, wire, pending, value, deadline, caller.Token);
             var result = outcome.Result;
-            if (
-                result.Status == InvocationStatus.Cancelled
-                && runner.Stopping.IsCancellationRequested
-            )
+            if (result.Status == InvocationStatus.Cancelled && stopping.IsCancellationRequested)
             {
                 // The function was cancelled because this node is stopping. That must not count as
                 // a failed attempt.
@@ -184,7 +185,11 @@ internal sealed class EventRequests(
             var reply = EventCodec.Encode(outcome with { Result = result }, pending);
             if (!result.IsCompleted)
             {
-                reply.Rule = EventCodec.RuleOf(function.Manifest, result.Status, runner.Behaviors);
+                reply.Rule = EventCodec.RuleOf(
+                    function.Manifest,
+                    result.Status,
+                    parts.Settings.Behaviors
+                );
             }
 
             if (value is not null)
@@ -245,7 +250,7 @@ internal sealed class EventRequests(
         LimitPermit? permit = null;
         try
         {
-            (permit, var wait) = await runner.Limiter.AcquireAsync(
+            (permit, var wait) = await limiter.AcquireAsync(
                 manifest.LimitedBy,
                 pending.Record.FairnessKey,
                 PermitTimeout,
@@ -254,7 +259,7 @@ internal sealed class EventRequests(
             if (permit is not null)
             {
                 pending.Permit = permit;
-                var deadline = Deadline.After(runner.Time, manifest.Limits.Timeout);
+                var deadline = Deadline.After(parts.Time, manifest.Limits.Timeout);
                 var outcome = await RunAsync(function, wire, pending, null, deadline, ct);
                 if (permit.Report(outcome.Result, manifest.Retry) || outcome.Result.IsCompleted)
                 {
@@ -262,7 +267,7 @@ internal sealed class EventRequests(
                 }
             }
 
-            var delay = wait.Until - runner.Time.GetUtcNow();
+            var delay = wait.Until - parts.Time.GetUtcNow();
             var later = Throttle.FromMs(delay?.TotalMilliseconds, isRequested: false);
             return new(later.ToResult($"'{function.Address}' waits for a named limit."), false);
         }
@@ -287,7 +292,7 @@ internal sealed class EventRequests(
     {
         var home = new PartitionId(wire.App, (int)wire.Partition);
         var batch = function.Manifest.Batch is null ? null : new EventBatch([pending]);
-        var invocation = EventInvocation.Of(runner, function, home, pending, deadline, batch);
+        var invocation = EventInvocation.Of(ids.Next(), function, home, pending, deadline, batch);
         var claim = new EventClaim(
             Encoding.UTF8.GetBytes(wire.Function),
             pending.State,
@@ -305,11 +310,11 @@ internal sealed class EventRequests(
     {
         if (!function.App.Loaded.Traits.RunsSynchronously)
         {
-            return runner.RunAsync(function, call, runner.Time.GetTimestamp());
+            return runner.RunAsync(function, call, parts.Time.GetTimestamp());
         }
 
         var work = new GuestEvent(function, call, runner);
-        return threads.TryQueue(work)
+        return parts.Threads.TryQueue(work)
             ? new ValueTask<FunctionOutcome>(work.Task)
             : new ValueTask<FunctionOutcome>(
                 new FunctionOutcome(
@@ -327,7 +332,7 @@ internal sealed class EventRequests(
         while (catalog.Current.TryFind(wire.App, wire.Function, out var function))
         {
             if (
-                runner.Stopping.IsCancellationRequested
+                stopping.IsCancellationRequested
                 || AppGeneration.IsOther(wire.Generation, function.App.CurrentGeneration)
             )
             {
@@ -374,8 +379,7 @@ internal sealed class GuestEvent(
 
         try
         {
-            var running = runner.RunAsync(function, call, runner.Time.GetTimestamp());
-            TrySetResult(runner.Waiter.Wait(running));
+            TrySetResult(runner.Run(function, call, function.App.Time.GetTimestamp()));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

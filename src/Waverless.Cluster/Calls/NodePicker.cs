@@ -5,7 +5,6 @@ using Waverless.Cluster.Updates;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Scheduling;
-using Waverless.Scheduling.Characters;
 
 namespace Waverless.Cluster.Calls;
 

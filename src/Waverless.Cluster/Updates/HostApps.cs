@@ -3,7 +3,6 @@ using Waverless.Apps;
 using Waverless.Cluster.Balancing;
 using Waverless.Cluster.Leases;
 using Waverless.Cluster.Messages.Wire;
-using Waverless.Scheduling;
 
 namespace Waverless.Cluster.Updates;
 

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Waverless.Apps;
 using Waverless.Cluster.Leases;
-using Waverless.Scheduling;
 
 namespace Waverless.Cluster.Updates;
 

@@ -27,7 +27,7 @@ internal sealed class AppRemover(
 
     public required Repartitioner Layouts { get; init; }
 
-    public required FunctionRunner Runner { get; init; }
+    public required InvocationListeners Listeners { get; init; }
 
     public BackgroundTasks Tasks => node.Tasks;
 
@@ -147,7 +147,7 @@ internal sealed class AppRemover(
             await ReleaseIfEmptyAsync(inbox.Id);
         }
 
-        Runner.Remove(app);
+        Listeners.Remove(app);
         node.Warming.Statistics.Remove(app);
         node.Backlog.Remove(app);
         timers.Missing.Remove(app);
@@ -157,7 +157,7 @@ internal sealed class AppRemover(
         node.Catalog.GateOf(app).IsDraining = false;
         // Messages that have arrived after a deletion become dead letters.
         WakeLanes(app);
-        if (removal.Phase == RemovalPhase.Deleting && Runner.Listeners.History is { } history)
+        if (removal.Phase == RemovalPhase.Deleting && Listeners.History is { } history)
         {
             await history.OverwriteDeletedAsync();
         }

@@ -29,7 +29,6 @@ internal sealed class Node : IAsyncDisposable
     private readonly NodeFoundation _node;
     private readonly NodeEvents _events;
     private readonly NodeWrites _writes;
-    private readonly NodeExecution _execution;
     private readonly NodeTimers _timers;
     private int _stops;
     private int _disposals;
@@ -40,7 +39,7 @@ internal sealed class Node : IAsyncDisposable
         _node = new NodeFoundation(parts, _stopping.Token);
         _events = new NodeEvents(_node);
         _writes = new NodeWrites(_node, _events);
-        _execution = new NodeExecution(
+        Execution = new NodeExecution(
             _node,
             _events,
             _writes,
@@ -51,7 +50,7 @@ internal sealed class Node : IAsyncDisposable
         _events.Parts.Metrics.Observe(
             _node.Backlog,
             _events.Queues,
-            _execution.Dispatcher.LongDrains,
+            Execution.Dispatcher.LongDrains,
             parts.Time,
             () => Overdue
         );
@@ -59,7 +58,7 @@ internal sealed class Node : IAsyncDisposable
         var ready = _node.Readiness;
         Jobs = new NodeJobs(_writes.Commits, _writes.Jobs, ready);
         Workflows = new NodeWorkflows(_writes.Commits, _writes.Jobs, ready);
-        Detached = new DetachedCalls(_writes.Commits, Jobs.Queue, _execution.Runner.Budget, ready);
+        Detached = new DetachedCalls(_writes.Commits, Jobs.Queue, Execution.Budget, ready);
         KeyHistory = new KeyHistory(_node.LocalEngine);
         Triggers = new TriggerSwitch(_events.Queues, _timers.Deadlines, _node.LocalEngine, ready);
         Deployer = CreateDeployer(_node, _events, _timers, Layouts);
@@ -67,10 +66,10 @@ internal sealed class Node : IAsyncDisposable
         {
             Deployer = Deployer,
             Layouts = Layouts,
-            Runner = Runner,
+            Listeners = Execution.Listeners,
         };
         Member = _node.Connection?.Join(
-            new NodeServices(_node, _events, _writes, _execution, _timers)
+            new NodeServices(_node, _events, _writes, Execution, _timers)
             {
                 Deployer = Deployer,
                 Remover = Remover,
@@ -109,13 +108,18 @@ internal sealed class Node : IAsyncDisposable
 
     public CascadeRegistry Cascades => _node.Cascades;
 
-    public FunctionInvoker Invoker => _execution.Invoker;
+    public FunctionInvoker Invoker => Execution.Invoker;
 
-    public ReplayCalls Replays => new(Runner, _execution.Finder, Readiness);
+    public ReplayCalls Replays => Execution.Replays;
 
     public LockLeases Locks => _writes.Locks;
 
-    public FunctionRunner Runner => _execution.Runner;
+    public NodeExecution Execution { get; }
+
+    public NodeParts Parts => _node.Parts;
+
+    /// <summary>Cancelled when a stopping node no longer waits for running functions.</summary>
+    public CancellationToken Stopping => _node.Stopping;
 
     /// <summary>The store. In a cluster, this is the store of all nodes.</summary>
     public IStorageEngine Engine => _node.Parts.Engine;
@@ -130,7 +134,7 @@ internal sealed class Node : IAsyncDisposable
             .SelectMany(runtime => runtime.Overdue.Functions);
 
     /// <summary>Statistics about the runs of the node's functions.</summary>
-    public RunStatistics Runs => Runner.Listeners.Runs;
+    public RunStatistics Runs => Execution.Listeners.Runs;
 
     public RuleStore RuleStore => _node.RuleStore;
 
@@ -158,7 +162,7 @@ internal sealed class Node : IAsyncDisposable
     public KeyHistory KeyHistory { get; }
 
     /// <summary>The completed invocations of this node. Null if no history is kept.</summary>
-    public InvocationHistory? History => Runner.Listeners.History;
+    public InvocationHistory? History => Execution.Listeners.History;
 
     /// <summary>The events that wait or run on this node.</summary>
     public EventQueues Events => _events.Queues;
@@ -270,7 +274,7 @@ internal sealed class Node : IAsyncDisposable
         using var outside = CallerContext.Suspend();
         if (Volatile.Read(ref _stops) == 0)
         {
-            Events.Begin(_execution.Dispatcher);
+            Events.Begin(Execution.Dispatcher);
             _timers.Deadlines.Start();
             Clock.Start();
             DueWarmer? due = null;
@@ -327,7 +331,7 @@ internal sealed class Node : IAsyncDisposable
     private async Task StopOnceAsync(CancellationToken ct)
     {
         Readiness.Cancel();
-        _execution.Finder.Stop();
+        Execution.Finder.Stop();
         _timers.Deadlines.Stop();
         _writes.Collector.Dispose();
         _writes.Expiry?.Dispose();

@@ -1,6 +1,8 @@
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.History;
 using Waverless.Invocations;
+using Waverless.Invocations.Idempotency;
 using Waverless.Transactions;
 
 namespace Waverless.Nodes;
@@ -21,36 +23,50 @@ internal sealed class NodeExecution
     {
         var (parts, router) = (node.Parts, node.Connection?.Router);
         Finder = new FunctionFinder(node.Catalog);
-        Runner = new FunctionRunner(
-            writes.Commits,
-            writes.Locks,
-            parts.Time,
-            parts.Threads,
+        var (time, threads, deadlocks) = (parts.Time, parts.Threads, writes.Locks.Deadlocks);
+        var metrics = new TransactionMetrics(parts.Meters, parts.Labels);
+        Listeners = CreateListeners(node);
+        Budget = new PayloadBudget(parts.Settings.BufferedBytesMax, parts.Meters);
+        Contention = new Contention(writes.Locks, Ids, metrics, time, parts.DelayClock ?? time);
+        metrics.Observe(writes.Locks, Contention.Turns, Contention.Hot);
+        Hosts = CreateHosts(node, events, writes);
+        var limiter = new CallLimiter(node.Limiter, deadlocks, node.Catalog, time);
+        Runner = new FunctionRunner(Hosts, Listeners, Contention, limiter, threads, time);
+
+        var (attempts, once) = (
+            new AttemptFactory(Ids, time),
+            new IdempotentCalls(writes.Commits, time)
+        );
+        var starter = new CallStarter(
+            Runner,
+            limiter,
+            Listeners,
+            time,
+            threads,
+            once,
+            node.Stopping
+        );
+        Calls = new(
+            attempts,
+            starter,
+            deadlocks,
+            Budget,
+            time,
             Finder,
-            router
-        )
-        {
-            Blobs = writes.Blobs,
-            Middleware = parts.Middleware,
-            WatchThreads = parts.WatchThreads,
-            Jobs = writes.Jobs,
-            Limiter = node.Limiter,
-            Rules = node.Rules,
-            StepQueues = new(() =>
-                new(node.Limiter, node.Limits, node.Rules, node.Tasks, events.Parts.Functions.Steps)
-            ),
-            Retries = events.Retries,
-            Behaviors = parts.Settings.Behaviors,
-            Transactions = new TransactionMetrics(parts.Meters, parts.Labels),
-            Listeners = CreateListeners(node),
-            Budget = new PayloadBudget(parts.Settings.BufferedBytesMax, parts.Meters),
-            Loggers = parts.Loggers,
-            DelayClock = parts.DelayClock ?? parts.Time,
-            HotKeys = new HotKeys(parts.DelayClock ?? parts.Time),
-            Stopping = node.Stopping,
-        };
-        Runner.Transactions.Observe(writes.Locks, Runner.Turns, Runner.HotKeys);
-        var admission = new CallAdmission(Runner, node.Backlog, node.Cascades);
+            threads,
+            router,
+            node.BootId
+        );
+        Replays = new ReplayCalls(attempts, starter, time, Finder, node.Readiness);
+        var admission = new CallAdmission(
+            attempts,
+            starter,
+            Listeners,
+            Budget,
+            time,
+            node.Backlog,
+            node.Cascades
+        );
         Invoker = new FunctionInvoker(Finder, admission, node.Readiness, router)
         {
             Losses = parts.Settings.Behaviors.Losses,
@@ -65,6 +81,9 @@ internal sealed class NodeExecution
         var runner = new EventRunner(
             events.Parts,
             Runner,
+            Ids,
+            writes.Jobs,
+            parts.Middleware is not null,
             settlement,
             node.Connection?.Placer,
             mayArrive
@@ -75,11 +94,57 @@ internal sealed class NodeExecution
 
     public FunctionFinder Finder { get; }
 
+    public InvocationIds Ids { get; } = new();
+
+    public InvocationListeners Listeners { get; }
+
+    public PayloadBudget Budget { get; }
+
+    public Contention Contention { get; }
+
+    public InvocationHosts Hosts { get; }
+
+    public NestedCalls Calls { get; }
+
+    public ReplayCalls Replays { get; }
+
     public FunctionRunner Runner { get; }
 
     public FunctionInvoker Invoker { get; }
 
     public LaneDispatcher Dispatcher { get; }
+
+    private InvocationHosts CreateHosts(NodeFoundation node, NodeEvents events, NodeWrites writes)
+    {
+        var parts = node.Parts;
+        var steps = new Lazy<StepQueues>(() =>
+            new(node.Limiter, node.Limits, node.Rules, node.Tasks, events.Parts.Functions.Steps)
+        );
+
+        // Functions call functions, so the calls are created after the hosts.
+        var calls = new Lazy<NestedCalls>(() => Calls);
+        return new(
+            writes.Commits,
+            Contention,
+            Listeners,
+            new(parts.Threads),
+            Budget,
+            writes.Blobs,
+            writes.Jobs,
+            calls,
+            parts.Middleware,
+            parts.WatchThreads,
+            run => new WorkflowHost(run)
+            {
+                Behaviors = parts.Settings.Behaviors,
+                Middleware = parts.Middleware,
+                Retries = events.Retries,
+                Reports = Listeners.Workflows,
+                Rules = node.Rules,
+                StepQueues = steps,
+            }
+        );
+    }
 
     private InvocationListeners CreateListeners(NodeFoundation node)
     {
@@ -104,7 +169,7 @@ internal sealed class NodeExecution
             )
             {
                 Shared = shared,
-                Erasures = new(() => Runner.NextId()),
+                Erasures = new(Ids.Next),
                 RecordsKeys = parts.Settings.Behaviors.EraseHistory,
             };
             history = new InvocationHistory(store, queue)
@@ -115,7 +180,14 @@ internal sealed class NodeExecution
             };
         }
 
-        return new InvocationListeners(node.Warming, metrics, node.Spans, parts.Observer)
+        return new InvocationListeners(
+            node.Warming,
+            metrics,
+            node.Spans,
+            parts.Observer,
+            parts.Loggers,
+            parts.Time
+        )
         {
             Runs = new RunStatistics(parts.Time)
             {

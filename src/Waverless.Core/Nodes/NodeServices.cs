@@ -37,7 +37,9 @@ internal sealed class NodeServices(
 
     public FunctionInvoker Invoker => execution.Invoker;
 
-    public FunctionRunner Runner => execution.Runner;
+    public NodeExecution Execution => execution;
+
+    public CancellationToken Stopping => node.Stopping;
 
     public CommitPipeline Commits => writes.Commits;
 

@@ -2,9 +2,7 @@ using System.Text.Json;
 using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
-using Waverless.Invocations;
 using Waverless.Nodes;
-using Waverless.Scheduling.Characters;
 
 namespace Waverless.Hosting.Views;
 

@@ -63,7 +63,7 @@ internal sealed class LogsView(Node node, LogRing ring)
             writer?.App,
             writer is (var app, { } function) ? $"{app}/{function}" : null,
             line.Invocation is { } number
-                ? node.Runner.History?.IdOf(number).ToString()
+                ? node.Execution.Listeners.Recorder?.IdOf(number).ToString()
                     ?? number.ToString(CultureInfo.InvariantCulture)
                 : null,
             line.Trace,

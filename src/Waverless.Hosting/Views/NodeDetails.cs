@@ -4,7 +4,6 @@ using Waverless.Cluster;
 using Waverless.Hosting.Api;
 using Waverless.Hosting.Threads;
 using Waverless.Nodes;
-using Waverless.Scheduling.Warming;
 
 namespace Waverless.Hosting.Views;
 

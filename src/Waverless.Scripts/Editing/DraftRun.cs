@@ -26,7 +26,7 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
             version,
             loaded,
             node.Deployer.Loader.FindManifest,
-            node.Runner.Time
+            node.Parts.Time
         );
         if (node.Catalog.Current.Apps.TryGetValue(version.App, out var active))
         {
@@ -55,18 +55,15 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
             };
         }
 
-        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(
-            ct,
-            node.Runner.Stopping
-        );
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(ct, node.Stopping);
         var call = CreateCall(function, input, partitionKey);
-        using var run = new InvocationRun(
-            node.Runner,
+        var host = node.Execution.Hosts.Create(
             function,
             new(call, null, null, cancellation.Token),
-            activity: null
+            activity: null,
+            isCold: false
         );
-        var host = new InvocationHost(run, isCold: false);
+        using var run = host.Run;
         var outcome = await host.FinishAsync(await host.InvokeAsync());
         host.Close();
         ct.ThrowIfCancellationRequested();
@@ -76,7 +73,7 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
     private Invocation CreateCall(DeployedFunction function, byte[] input, string? key) =>
         new()
         {
-            Id = node.Runner.NextId(),
+            Id = node.Execution.Ids.Next(),
             Address = function.Address,
             App = function.App,
             Function = function.Manifest,
@@ -86,8 +83,8 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
             Trigger = TriggerKind.Rpc,
             Payload = input.Length == 0 ? Payload.None : Payload.From(input, "application/json"),
             Replay = new(default, _preview) { Draft = node.Catalog.Current.With(function.App) },
-            Deadline = Deadline.After(node.Runner.Time, function.Manifest.Limits.Timeout),
-            StartTimestamp = node.Runner.Time.GetTimestamp(),
+            Deadline = Deadline.After(node.Parts.Time, function.Manifest.Limits.Timeout),
+            StartTimestamp = node.Parts.Time.GetTimestamp(),
         };
 
     private ScriptTrial Describe(InvocationRun run, InvocationResult result) =>

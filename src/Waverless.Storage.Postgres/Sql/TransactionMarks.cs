@@ -42,10 +42,10 @@ internal sealed partial class TransactionMarks(string? name, long cluster, uint 
     {
         // A query would take the snapshot, after which the function could not set its isolation level.
         var sql = "SET LOCAL waverless.function = 'on'";
-        if (_name is not null && slot.Run is { Runner: var runner })
+        if (_name is not null && slot.Run is { Contention: var waits })
         {
-            var id = slot.Holder?.Id ?? runner.NextId();
-            slot.Label = $"{_name}{Prefix}{node}.{runner.Locks.BootId:x}.{id:x}";
+            var id = slot.Holder?.Id ?? waits.NewWaiterId();
+            slot.Label = $"{_name}{Prefix}{node}.{waits.BootId:x}.{id:x}";
             sql += $"; SET LOCAL application_name = '{slot.Label}'";
         }
 

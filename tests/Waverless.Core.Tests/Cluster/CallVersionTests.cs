@@ -33,7 +33,7 @@ public sealed class CallVersionTests
             // Simulates a lookup of the version just before the switch.
             new CallRequests(
                 node.Node.Invoker,
-                node.Node.Runner.Calls,
+                node.Node.Execution.Calls,
                 new(node.Id),
                 _ => old,
                 sim.Loop.Clock

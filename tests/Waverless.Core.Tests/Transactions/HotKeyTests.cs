@@ -288,7 +288,7 @@ public sealed class HotKeyTests
 
         Tell(async () =>
         {
-            var (hot, other) = (_node.Node.Runner.HotKeys, new PartitionId("other", 0));
+            var (hot, other) = (_node.Node.Execution.Contention.Hot, new PartitionId("other", 0));
             for (var i = 0; i <= TransactionLimits.HotKeysMax; i++)
             {
                 hot.RecordConflict(other, new KeyScope($"{i}"), "f", TurnMode.Update, default);

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Concurrency;
 using Waverless.Runtime;
+using Waverless.Scheduling.Warming;
 
 namespace Waverless.Apps;
 
@@ -26,7 +27,6 @@ internal sealed class DeployedApp
 
     // The catalog holds one reference, which is released when the version is replaced.
     private int _references = 1;
-    private Attachments _attachments;
 
     public DeployedApp(
         AppVersion version,
@@ -71,7 +71,8 @@ internal sealed class DeployedApp
 
     public AppTraits Traits => Loaded.Traits;
 
-    public ref Attachments Attachments => ref _attachments;
+    /// <summary>Tracks the app's warm instances on this node.</summary>
+    public AppWarmth Warmth { get; } = new();
 
     public TimeProvider Time { get; }
 

@@ -1,6 +1,13 @@
 using System.Collections.Immutable;
 using System.Text;
 using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Diagnostics.Runs;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Invocations;
+using Waverless.Scheduling;
+using Waverless.Scheduling.Characters;
 
 namespace Waverless.Apps;
 
@@ -11,7 +18,6 @@ internal sealed class DeployedFunction
 
     private readonly bool _reachesOtherApps;
     private SensitiveFields? _sensitive;
-    private Attachments _attachments;
 
     public DeployedFunction(DeployedApp app, FunctionManifest manifest, int index, Gate gate)
     {
@@ -19,13 +25,15 @@ internal sealed class DeployedFunction
         Manifest = manifest;
         Index = index;
         Gate = gate;
+        Statistics = new(app.Time);
+        Sampler = new(app.Time.TimestampFrequency);
         Address = new FunctionAddress(app.Manifest.Name, manifest.Name);
         Utf8Address = Encoding.UTF8.GetBytes(Address.ToString());
         Capabilities = CapabilitySet.Create(app.Manifest, manifest, app.FindManifest);
         _sensitive = SensitiveFields.Of(manifest.Sensitive);
         _reachesOtherApps = manifest.Kvs.Any(grant => grant.Pattern.App is not null);
-        IsDirect = app.Loaded.Traits.ServesHttp && manifest.IsDirect;
-        Commit = DirectRules.CommitOf(manifest, app.Loaded.Traits);
+        IsDirect = app.Traits.ServesHttp && manifest.IsDirect;
+        Commit = DirectRules.CommitOf(manifest, app.Traits);
         IsStateless =
             manifest is { Timer: null, Messages: false, PartitionBy: null }
             && manifest.Kvs.IsEmpty
@@ -59,7 +67,33 @@ internal sealed class DeployedFunction
     /// </summary>
     public CapabilitySet Capabilities { get; private set; }
 
-    public ref Attachments Attachments => ref _attachments;
+    /// <summary>Recent run times, which decide on the thread for the function.</summary>
+    public FunctionStatistics Statistics { get; }
+
+    public HistorySampler Sampler { get; }
+
+    public ValuePrefetchPolicy ValuePrefetch => field ??= new();
+
+    public AffinityFilter Affinity => field ??= new(Address, Manifest.Affinity);
+
+    /// <summary>Metric labels of the function. Null if nothing was measured yet.</summary>
+    public FunctionLabels? Labels { get; set; }
+
+    /// <summary>Counters for the function's invocations. Null if nothing was counted yet.</summary>
+    public FunctionRuns? Runs { get; set; }
+
+    /// <summary>Recorded run times and data sizes. Null if nothing was recorded yet.</summary>
+    public FunctionProfile? Profile { get; set; }
+
+    /// <summary>Properties of the function that schedulers use to select a node.</summary>
+    public FunctionCharacter Character =>
+        (Profile?.Current.Means ?? default) with
+        {
+            IsStateless = IsStateless,
+        };
+
+    /// <summary>The functions that this function starts. Null if the node has no app to warm.</summary>
+    public FunctionRelations? Relations { get; set; }
 
     public Gate Gate { get; }
 

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Runtime;
-using Waverless.Scheduling.Warming;
 
 namespace Waverless.Apps;
 

@@ -10,14 +10,14 @@ namespace Waverless.Events;
 internal static class EventInvocation
 {
     /// <summary>Creates the invocation for an event or a batch of events.</summary>
-    /// <param name="runner">Runner that provides the invocation id.</param>
+    /// <param name="id">Id of the invocation.</param>
     /// <param name="function">Function to run.</param>
     /// <param name="home">Partition of the event.</param>
     /// <param name="pending">The event, or the first event of the batch.</param>
     /// <param name="deadline">Deadline of the invocation.</param>
     /// <param name="batch">Events that share the invocation. Null if the event runs alone.</param>
     public static Invocation Of(
-        FunctionRunner runner,
+        ulong id,
         DeployedFunction function,
         PartitionId home,
         PendingEvent pending,
@@ -29,7 +29,7 @@ internal static class EventInvocation
         var isOfKey = record.Kind.IsKeyChange();
         return new Invocation
         {
-            Id = runner.NextId(),
+            Id = id,
             Address = function.Address,
             App = function.App,
             Function = function.Manifest,

@@ -9,26 +9,18 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>Runs events, singly or in batches, on the scheduler or on the calling guest thread.</summary>
-/// <param name="parts">Shared dependencies.</param>
-/// <param name="functions">Runs the functions.</param>
-/// <param name="settlement">Handles the outcomes.</param>
-/// <param name="placer">
-/// Selects the node on which an event runs. Null if all events run on this node.
-/// </param>
-/// <param name="mayArrive">
-/// Returns whether the cluster may still deploy an app that is missing from the catalog. The events
-/// of such an app wait.
-/// </param>
 internal sealed class EventRunner(
     EventParts parts,
     FunctionRunner functions,
+    InvocationIds ids,
+    JobRuns jobs,
+    bool hasMiddleware,
     EventSettlement settlement,
     IEventPlacer? placer,
     Func<string, bool> mayArrive
 )
 {
-    private UndeployedEvents Undeployed =>
-        field ??= new(this, parts, functions, settlement, mayArrive);
+    private UndeployedEvents Undeployed => field ??= new(this, parts, jobs, settlement, mayArrive);
 
     /// <summary>
     /// Runs an event. If <paramref name="waiter"/> is not null, all of the work runs on the calling
@@ -154,12 +146,12 @@ internal sealed class EventRunner(
     {
         if (pending.Job is { } job)
         {
-            functions.Jobs.NotifyChanged(new JobId(job.Key, lane.Inbox.Id));
+            jobs.NotifyChanged(new JobId(job.Key, lane.Inbox.Id));
         }
         else if (isWorkflow)
         {
             var id = Encoding.UTF8.GetString(pending.Record.OrderingKey.Span);
-            functions.Jobs.NotifyChanged(WorkflowInput.SignalOf(lane.Function, id, lane.Inbox.Id));
+            jobs.NotifyChanged(WorkflowInput.SignalOf(lane.Function, id, lane.Inbox.Id));
         }
     }
 
@@ -195,7 +187,7 @@ internal sealed class EventRunner(
         {
             if (pending.Run is { } run)
             {
-                functions.Jobs.End(lane, job, run);
+                jobs.End(lane, job, run);
             }
         }
     }
@@ -230,11 +222,7 @@ internal sealed class EventRunner(
             lane.Inbox.StartFlush();
         }
 
-        if (
-            !function.App.Loaded.Traits.IsContained
-            || pending.Job is not null
-            || functions.Middleware is not null
-        )
+        if (!function.App.Loaded.Traits.IsContained || pending.Job is not null || hasMiddleware)
         {
             await waiter.On(WaitDurableAsync(lane, pending, batch));
         }
@@ -355,7 +343,7 @@ internal sealed class EventRunner(
         }
 
         pending.Permit?.Begin();
-        var ends = pending.Run?.Token ?? functions.Stopping;
+        var ends = pending.Run?.Token ?? parts.Stopping;
         lane.Queue.BeginRemoteRun(nodes.CountNodes(function));
         try
         {
@@ -386,7 +374,7 @@ internal sealed class EventRunner(
         }
 
         pending.Run?.Dispose();
-        pending.Run = await functions.Jobs.BeginAsync(lane, pending, job);
+        pending.Run = await jobs.BeginAsync(lane, pending, job);
         return !pending.Run.IsCancelled;
     }
 
@@ -409,7 +397,14 @@ internal sealed class EventRunner(
     {
         Failpoints.Hit(Failpoint.EventTaken);
         var deadline = Deadline.After(now, parts.Time, function.Manifest.Limits.Timeout);
-        var call = EventInvocation.Of(functions, function, lane.Inbox.Id, pending, deadline, batch);
+        var call = EventInvocation.Of(
+            ids.Next(),
+            function,
+            lane.Inbox.Id,
+            pending,
+            deadline,
+            batch
+        );
         var ends = pending.Run?.Token ?? lane.Inbox.Ownership.Token;
         return new FunctionCall(call, lane, pending, ends);
     }

@@ -1,4 +1,5 @@
 using Waverless.Invocations;
+using Waverless.Jobs;
 
 namespace Waverless.Events;
 
@@ -6,7 +7,7 @@ namespace Waverless.Events;
 internal sealed class UndeployedEvents(
     EventRunner runner,
     EventParts parts,
-    FunctionRunner functions,
+    JobRuns jobs,
     EventSettlement settlement,
     Func<string, bool> mayArrive
 )
@@ -86,7 +87,7 @@ internal sealed class UndeployedEvents(
         {
             if (pending is { Job: { } job, Run: { } attempt })
             {
-                functions.Jobs.End(lane, job, attempt);
+                jobs.End(lane, job, attempt);
             }
         }
 

@@ -1,18 +1,7 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
-using Waverless.Events;
-using Waverless.Flow;
-using Waverless.History;
-using Waverless.Invocations.Idempotency;
-using Waverless.Jobs;
-using Waverless.Kv;
-using Waverless.Locks;
-using Waverless.Runtime.Middleware;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;
@@ -21,102 +10,20 @@ namespace Waverless.Invocations;
 /// Runs one attempt of a function: provides an <see cref="InvocationHost"/>, measures the run, and
 /// commits the buffered writes. The caller handles admission, threads and retries.
 /// </summary>
-internal sealed class FunctionRunner
+internal sealed class FunctionRunner(
+    InvocationHosts hosts,
+    InvocationListeners listeners,
+    Contention contention,
+    CallLimiter limiter,
+    IGuestThreads threads,
+    TimeProvider time
+)
 {
-    private readonly ConcurrentDictionary<FunctionAddress, ILogger> _loggers = new();
-    private readonly IGuestThreads _threads;
-    private readonly double _microsPerTick;
-    private ulong _lastId;
+    private readonly ThreadWaiter _waiter = new(threads);
 
-    public FunctionRunner(
-        CommitPipeline commits,
-        LockLeases locks,
-        TimeProvider time,
-        IGuestThreads threads,
-        FunctionFinder finder,
-        ICallRouter? router
-    )
-    {
-        (Commits, Locks, Time, _threads) = (commits, locks, time, threads);
-        _microsPerTick = 1e6 / time.TimestampFrequency;
-        Waiter = new ThreadWaiter(threads);
-        Starter = new CallStarter(this, threads, new IdempotentCalls(commits, time));
-        Calls = new NestedCalls(this, finder, threads, router, locks.BootId);
-    }
-
-    public CommitPipeline Commits { get; }
-
-    public LockLeases Locks { get; }
-
-    /// <summary>Reads and writes blobs.</summary>
-    public required BlobStore Blobs { get; init; }
-
-    public ExclusiveTurns Turns { get; } = new();
-
-    public required HotKeys HotKeys { get; init; }
-
-    public required Limiter Limiter { get; init; }
-
-    public required Lazy<StepQueues> StepQueues { get; init; }
-
-    public required FlowRules Rules { get; init; }
-
-    public TimeProvider Time { get; }
-
-    /// <summary>Stores the progress of jobs.</summary>
-    public required JobRuns Jobs { get; init; }
-
-    /// <summary>Computes the delay before a failed step of a workflow runs again.</summary>
-    public required RetryPolicy Retries { get; init; }
-
-    public required Behaviors Behaviors { get; init; }
-
-    /// <summary>Clock for the delays before an attempt is repeated.</summary>
-    public required TimeProvider DelayClock { get; init; }
-
-    /// <summary>Receives the start and the end of every invocation.</summary>
-    public required InvocationListeners Listeners { get; init; }
-
-    /// <summary>Records invocations that have ended. Null if the history is disabled.</summary>
-    public HistoryRecorder? History => Listeners.Recorder;
-
-    public required TransactionMetrics Transactions { get; init; }
-
-    public ThreadWaiter Waiter { get; }
-
-    /// <summary>
-    /// Creates the tracker of a function's pool threads from the function's timeout. Null if the node does
-    /// not use the thread pool.
-    /// </summary>
-    public Func<TimeSpan, IFunctionThreads>? WatchThreads { get; init; }
-
-    /// <summary>Cancelled when a stopping node no longer waits for running functions.</summary>
-    public required CancellationToken Stopping { get; init; }
-
-    /// <summary>Executes calls between functions.</summary>
-    public NestedCalls Calls { get; }
-
-    public CallStarter Starter { get; }
-
-    /// <summary>Limits the memory of buffered payloads.</summary>
-    public required PayloadBudget Budget { get; init; }
-
-    public required ILoggerFactory Loggers { get; init; }
-
-    /// <summary>Null if the host has no middleware.</summary>
-    public MiddlewarePipeline? Middleware { get; init; }
-
-    public ulong NextId() => Interlocked.Increment(ref _lastId);
-
-    /// <summary>Converts ticks of the node's clock to microseconds.</summary>
-    public double MicrosOf(long ticks) => ticks * _microsPerTick;
-
-    public ILogger LoggerOf(FunctionAddress function) =>
-        _loggers.GetOrAdd(
-            function,
-            static (address, factory) => factory.CreateLogger($"Waverless.Functions.{address}"),
-            Loggers
-        );
+    /// <summary>Like <see cref="RunAsync"/>, but blocks the current guest thread.</summary>
+    public FunctionOutcome Run(DeployedFunction function, in FunctionCall call, long now) =>
+        _waiter.Wait(RunAsync(function, call, now));
 
     /// <summary>
     /// Runs an attempt, and repeats it as long as its commit conflicts with other commits.
@@ -152,8 +59,8 @@ internal sealed class FunctionRunner
 
         // After a commit conflict, a synchronous function must run again. Use the current thread if
         // it is a guest thread.
-        return _threads.IsGuestThread
-            ? RerunAsync(Waiter.Wait(running), function, call)
+        return threads.IsGuestThread
+            ? RerunAsync(_waiter.Wait(running), function, call)
             : RerunLaterAsync(running, function, call);
     }
 
@@ -167,25 +74,15 @@ internal sealed class FunctionRunner
         in FunctionCall call
     )
     {
-        using var rerun = new Rerun(this, call);
-        while (Waiter.Wait(rerun.PrepareAsync(outcome)))
+        using var rerun = new Rerun();
+        while (_waiter.Wait(contention.PrepareAsync(rerun, call, outcome)))
         {
             outcome =
-                Waiter.Wait(rerun.AdmitAsync())
-                ?? Waiter.Wait(RunAgainAsync(function, call, rerun));
+                _waiter.Wait(limiter.AdmitRerunAsync(call.Invocation, call.Cancellation))
+                ?? _waiter.Wait(RunAgainAsync(function, call, rerun));
         }
 
         return outcome;
-    }
-
-    /// <summary>Releases the loggers and statistics of a removed app.</summary>
-    public void Remove(string app)
-    {
-        Listeners.Runs.Remove(app);
-        foreach (var function in _loggers.Keys.Where(function => function.App == app))
-        {
-            _loggers.TryRemove(function, out _);
-        }
     }
 
     private async ValueTask<FunctionOutcome> RerunLaterAsync(
@@ -210,7 +107,7 @@ internal sealed class FunctionRunner
             return RerunAwaitingAsync(outcome, function, call);
         }
 
-        if (_threads.IsGuestThread)
+        if (threads.IsGuestThread)
         {
             return new ValueTask<FunctionOutcome>(RerunInline(outcome, function, call));
         }
@@ -218,7 +115,7 @@ internal sealed class FunctionRunner
         // The retry of a synchronous function may block, so it must run on the GuestThreads pool. If
         // the pool rejects the retry, return the commit conflict.
         var work = new GuestRerun(this, function, call, outcome);
-        return _threads.TryQueue(work)
+        return threads.TryQueue(work)
             ? new ValueTask<FunctionOutcome>(work.Task)
             : new ValueTask<FunctionOutcome>(outcome);
     }
@@ -229,10 +126,12 @@ internal sealed class FunctionRunner
         FunctionCall call
     )
     {
-        using var rerun = new Rerun(this, call);
-        while (await rerun.PrepareAsync(outcome))
+        using var rerun = new Rerun();
+        while (await contention.PrepareAsync(rerun, call, outcome))
         {
-            outcome = await rerun.AdmitAsync() ?? await RunAgainAsync(function, call, rerun);
+            outcome =
+                await limiter.AdmitRerunAsync(call.Invocation, call.Cancellation)
+                ?? await RunAgainAsync(function, call, rerun);
         }
 
         // An error that has lasted until the deadline uses an attempt of its event.
@@ -248,7 +147,7 @@ internal sealed class FunctionRunner
         DeployedFunction function,
         in FunctionCall call,
         Rerun rerun
-    ) => RunOnceAsync(function, call with { Rerun = rerun }, Time.GetTimestamp());
+    ) => RunOnceAsync(function, call with { Rerun = rerun }, time.GetTimestamp());
 
     private ValueTask<FunctionOutcome> RunOnceAsync(
         DeployedFunction function,
@@ -258,11 +157,10 @@ internal sealed class FunctionRunner
     {
         call.Invocation.StartTimestamp = now;
         var around = Activity.Current;
-        var isCold = Listeners.Began(function, call, out var activity);
+        var isCold = listeners.Began(function, call, out var activity);
         call.Invocation.Batch?.Restart();
-        var run = new InvocationRun(this, function, call, activity);
-        var host = new InvocationHost(run, isCold);
-        var fault = Listeners.FaultOf(call.Invocation);
+        var host = hosts.Create(function, call, activity, isCold);
+        var fault = listeners.FaultOf(call.Invocation);
         if (call.Invocation.Permit is { } permit && function.App.Loaded.Traits.RunsSynchronously)
         {
             // Other runtimes can wait for an instance, and report the start themselves.
@@ -270,7 +168,7 @@ internal sealed class FunctionRunner
         }
 
         ValueTask<InvocationResult> running;
-        run.EarlyRead?.Enter();
+        host.Run.EarlyRead?.Enter();
         try
         {
             running =
@@ -283,7 +181,7 @@ internal sealed class FunctionRunner
             running = new ValueTask<InvocationResult>(RuntimeFailed(function, failure));
         }
 
-        run.EarlyRead?.Leave();
+        host.Run.EarlyRead?.Leave();
         ValueTask<FunctionOutcome> ended;
         if (running.IsCompletedSuccessfully)
         {

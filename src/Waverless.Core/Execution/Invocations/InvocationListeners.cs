@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
+using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Diagnostics;
 using Waverless.History;
@@ -15,9 +17,14 @@ internal sealed class InvocationListeners(
     AppWarming warming,
     InvocationMetrics metrics,
     InvocationSpans spans,
-    IInvocationObserver? observer
+    IInvocationObserver? observer,
+    ILoggerFactory loggers,
+    TimeProvider time
 )
 {
+    private readonly ConcurrentDictionary<FunctionAddress, ILogger> _loggers = new();
+    private readonly double _microsPerTick = 1e6 / time.TimestampFrequency;
+
     /// <summary>Statistics of completed invocations, by function and time.</summary>
     public required RunStatistics Runs { get; init; }
 
@@ -33,6 +40,26 @@ internal sealed class InvocationListeners(
 
     /// <summary>Measures the load of shards. Null unless shards move by load.</summary>
     public ShardMeter? ShardMeter { get; init; }
+
+    /// <summary>Converts ticks of the node's clock to microseconds.</summary>
+    public double MicrosOf(long ticks) => ticks * _microsPerTick;
+
+    public ILogger LoggerOf(FunctionAddress function) =>
+        _loggers.GetOrAdd(
+            function,
+            static (address, factory) => factory.CreateLogger($"Waverless.Functions.{address}"),
+            loggers
+        );
+
+    /// <summary>Releases the loggers and statistics of a removed app.</summary>
+    public void Remove(string app)
+    {
+        Runs.Remove(app);
+        foreach (var function in _loggers.Keys.Where(function => function.App == app))
+        {
+            _loggers.TryRemove(function, out _);
+        }
+    }
 
     /// <summary>Returns the fault that a test injects into an invocation.</summary>
     public InvocationFault FaultOf(Invocation call) =>
@@ -86,7 +113,12 @@ internal sealed class InvocationListeners(
             ShardMeter!.Ended(end.Call.Home, end.At - end.Ticks, end.Micros);
         }
 
-        end.Function.Statistics.Ended(end);
+        end.Function.Statistics.RecordRun(end.Ticks);
+        if (end.HasWaited)
+        {
+            end.Function.Statistics.RecordBlocked();
+        }
+
         warming.Statistics.RecordRun(end);
         end.Function.Relations?.OnEnded(end.Micros);
         if (!end.IsConflict)

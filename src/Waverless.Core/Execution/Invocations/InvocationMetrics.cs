@@ -174,18 +174,3 @@ internal sealed class InvocationMetrics
             static (one, other) => one + other
         );
 }
-
-internal static class FunctionLabelsAttachment
-{
-    private static readonly Attachment<FunctionLabels> Slot = new();
-
-    extension(DeployedFunction function)
-    {
-        /// <summary>Metric labels of the function. Null if nothing was measured yet.</summary>
-        public FunctionLabels? Labels
-        {
-            get => Slot.Find(ref function.Attachments);
-            set => Slot.Set(ref function.Attachments, value);
-        }
-    }
-}

@@ -247,18 +247,3 @@ internal sealed class RunStatistics
         _functions.TryRemove(runs.Function, out _);
     }
 }
-
-internal static class FunctionRunsAttachment
-{
-    private static readonly Attachment<FunctionRuns> Slot = new();
-
-    extension(DeployedFunction function)
-    {
-        /// <summary>Counters for the function's invocations. Null if nothing was counted yet.</summary>
-        public FunctionRuns? Runs
-        {
-            get => Slot.Find(ref function.Attachments);
-            set => Slot.Set(ref function.Attachments, value);
-        }
-    }
-}

@@ -10,7 +10,13 @@ namespace Waverless.Transactions;
 /// Calls other functions on behalf of an atomic function and records the results. If the atomic
 /// function runs again, it gets the recorded results instead of repeating the calls.
 /// </summary>
-internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, CallLog log)
+internal sealed class CallRecorder(
+    NestedCalls calls,
+    CommitPipeline commits,
+    PayloadBudget budget,
+    Invocation caller,
+    CallLog log
+)
 {
     /// <summary>
     /// Returns the recorded result of a call. If there is none, makes the call and records its
@@ -30,7 +36,7 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
     )
     {
         var ordinal = log.Next();
-        using var lease = runner.Budget.Open(payload);
+        using var lease = budget.Open(payload);
         if (payload.Reader is not null)
         {
             var read = await PayloadReader.ReadAsync(payload, BodyMaxOf(callee), lease, ct);
@@ -59,13 +65,13 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
         // function that is atomic could not commit.
         run.Attempt.Rerun?.Turn?.Dispose();
         await (run.Transaction?.ConfirmAsync() ?? default);
-        var slot = log.IsDurable ? SlotOf(ordinal, hash) : null;
+        var slot = log.IsDurable ? SlotOf(ordinal, hash, run.Time) : null;
         var turns = run.Turns;
         turns?.CountCall(1);
         InvocationResult result;
         try
         {
-            result = await runner.Calls.CallAsync(
+            result = await calls.CallAsync(
                 Caller.Of(caller) with
                 {
                     PartitionKey = partitionKey,
@@ -96,9 +102,9 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
         return result;
     }
 
-    private ResultSlot SlotOf(int ordinal, byte[] hash)
+    private ResultSlot SlotOf(int ordinal, byte[] hash, TimeProvider time)
     {
-        var deadline = runner.Time.GetUtcNow().AddHours(TransactionLimits.ResultRetentionHours);
+        var deadline = time.GetUtcNow().AddHours(TransactionLimits.ResultRetentionHours);
         var deadlineMs = deadline.ToUnixTimeMilliseconds();
         return new ResultSlot(caller.Home, log.KeyOf(ordinal), hash, deadlineMs);
     }
@@ -107,13 +113,7 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
     {
         var into = new ArrayBufferWriter<byte>();
         var key = new KvKey(log.KeyOf(ordinal));
-        var read = await runner.Commits.Engine.GetAsync(
-            caller.Home,
-            key,
-            ReadOptions.System,
-            into,
-            ct
-        );
+        var read = await commits.Engine.GetAsync(caller.Home, key, ReadOptions.System, into, ct);
         return read.Found && RecordedCall.Decode(into.WrittenSpan) is { } call
             ? call with
             {
@@ -126,7 +126,7 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
     {
         var commit = new Commit();
         slot.AppendTo(commit, result);
-        var committed = await runner.Commits.CommitAsync(
+        var committed = await commits.CommitAsync(
             caller.Home.App,
             caller.Home,
             commit,
@@ -144,7 +144,7 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
     }
 
     private long BodyMaxOf(FunctionAddress callee) =>
-        runner.Commits.Catalog.TryFind(callee.App, callee.Function, out var function)
+        commits.Catalog.TryFind(callee.App, callee.Function, out var function)
             ? function.Manifest.Limits.Body
             : FunctionLimits.BodyDefault;
 }

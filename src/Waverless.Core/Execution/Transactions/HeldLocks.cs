@@ -8,7 +8,7 @@ namespace Waverless.Transactions;
 /// The locks held by one invocation. A commit of the invocation fails if one of the locks has been
 /// lost. The number of locks is limited. All remaining locks are released when the invocation ends.
 /// </summary>
-internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitGuard
+internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtomic) : ICommitGuard
 {
     private const int LocksMax = 64;
 
@@ -60,7 +60,7 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
             }
         }
 
-        var holder = runner.Locks.Request(name, mode);
+        var holder = locks.Request(name, mode);
         holder.Owner = run.Call;
         return holder.Granted.IsCompletedSuccessfully
             ? RecordAsync(holder)
@@ -84,7 +84,7 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
             }
         }
 
-        runner.Locks.Release(holder);
+        locks.Release(holder);
         return true;
     }
 
@@ -149,7 +149,7 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
 
         foreach (var holder in held)
         {
-            runner.Locks.Release(holder, holder.Name.Partition == removedIn);
+            locks.Release(holder, holder.Name.Partition == removedIn);
         }
     }
 
@@ -194,7 +194,7 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
             }
         }
 
-        runner.Locks.Release(holder);
+        locks.Release(holder);
         return null;
     }
 
@@ -208,13 +208,13 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
         // need to commit before it releases the lock.
         run.ReleaseTurns();
         var waiter = run.Call;
-        using var bound = WaitCancellation.Of(waiter.Deadline, runner.Time, ct);
-        var blocked = new BlockedByLock(waiter, bound, holder, runner.Locks);
-        runner.Locks.Deadlocks.Begin(blocked);
+        using var bound = WaitCancellation.Of(waiter.Deadline, time, ct);
+        var blocked = new BlockedByLock(waiter, bound, holder, locks);
+        locks.Deadlocks.Begin(blocked);
         var isGranted = false;
         try
         {
-            await runner.Locks.WaitAsync(holder, bound.Token);
+            await locks.WaitAsync(holder, bound.Token);
             isGranted = true;
         }
         catch (OperationCanceledException)
@@ -231,7 +231,7 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
             }
 
             ct.ThrowIfCancellationRequested();
-            var by = runner.Locks.HeldBy(holder.Name) ?? holder.HeldBy;
+            var by = locks.HeldBy(holder.Name) ?? holder.HeldBy;
             throw new InvocationRefusedException(
                 InvocationStatus.TimedOut,
                 $"The lock on '{holder.Name.Key}' was not available before the deadline"
@@ -240,7 +240,7 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
         }
         finally
         {
-            runner.Locks.Deadlocks.End(blocked, isGranted);
+            locks.Deadlocks.End(blocked, isGranted);
         }
 
         return await RecordAsync(holder);
@@ -248,7 +248,7 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
 
     private async ValueTask<LockGrant> RecordAsync(LockHolder holder)
     {
-        await runner.Locks.RecordAsync(holder);
+        await locks.RecordAsync(holder);
         return Register(holder);
     }
 
@@ -263,7 +263,7 @@ internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitG
             }
         }
 
-        runner.Locks.Release(holder);
+        locks.Release(holder);
         throw new InvocationRefusedException(
             InvocationStatus.Cancelled,
             $"The lock on '{holder.Name.Key}' became available only after the invocation had ended."

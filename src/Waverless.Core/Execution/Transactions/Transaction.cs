@@ -26,7 +26,7 @@ internal sealed class Transaction(
     // The reads of a run with snapshot isolation, which are needed only to move to a newer snapshot. Null if
     // they are not all recorded.
     private ReadSet? _unchecked =
-        isolation != IsolationMode.Serializable && run.Runner.HotKeys.Count > 0
+        isolation != IsolationMode.Serializable && run.Contention.Hot.Count > 0
             ? new(call.Invocation.Address)
             : null;
     private KeyScope? _contested = call.Rerun?.Contested;
@@ -211,7 +211,7 @@ internal sealed class Transaction(
     {
         if (_reads.Find(fromEnd) is { } scope)
         {
-            new Contention(run).RecordConflict(scope);
+            run.Contention.RecordConflict(run, scope);
         }
     }
 
@@ -316,7 +316,7 @@ internal sealed class Transaction(
             return QueueForBothAsync(contested, scope, ct);
         }
 
-        return new Contention(run).Find(scope) is { } hot ? TakeTurnAsync(hot, ct) : default;
+        return run.Contention.Find(run, scope) is { } hot ? TakeTurnAsync(hot, ct) : default;
     }
 
     private async ValueTask QueueForBothAsync(KeyScope first, KeyScope second, CancellationToken ct)
@@ -452,7 +452,7 @@ internal sealed class Transaction(
             var again = await _snapshot.GetAsync(first.Key, KeyArea.Data, discarded, ct);
             if (ReadMark.OfRead(again.Found, again.Number) != first.Mark)
             {
-                new Contention(run).RecordEarlyConflict(first.Key);
+                run.Contention.RecordEarlyConflict(run, first.Key);
                 throw MarkConflicted();
             }
         }

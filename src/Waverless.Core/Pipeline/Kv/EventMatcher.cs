@@ -1,7 +1,6 @@
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv.Messages;
-using Waverless.Scheduling.Characters;
 using Waverless.Scheduling.Warming;
 
 namespace Waverless.Kv;

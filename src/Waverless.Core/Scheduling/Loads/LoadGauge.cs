@@ -2,8 +2,6 @@ using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Concurrency;
 using Waverless.Events;
-using Waverless.Scheduling.Characters;
-using Waverless.Scheduling.Warming;
 
 namespace Waverless.Scheduling.Loads;
 

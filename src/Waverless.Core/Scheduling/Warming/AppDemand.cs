@@ -1,5 +1,4 @@
 using Waverless.Apps;
-using Waverless.Scheduling.Characters;
 
 namespace Waverless.Scheduling.Warming;
 

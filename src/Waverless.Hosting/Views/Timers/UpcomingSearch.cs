@@ -93,7 +93,7 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
         foreach (var function in functions)
         {
             var kind =
-                (_kind is not null || node.Runner.Behaviors.HideWorkflowTimers)
+                (_kind is not null || node.Parts.Settings.Behaviors.HideWorkflowTimers)
                 && app.Functions.Any(one => one.IsWorkflow && one.Name == function)
                     ? UpcomingRun.Workflow
                     : UpcomingRun.Message;

@@ -9,7 +9,7 @@ internal sealed class BlockedByRows(ConnectionSlot slot, ServerProcess process)
     : BlockedInvocation(slot.Run!.Call, null)
 {
     // The locks of the node count upwards from 0.
-    private readonly ulong _number = ~slot.Run!.Runner.NextId();
+    private readonly ulong _number = ~slot.Run!.Contention.NewWaiterId();
 
     public ServerProcess Process => process;
 
@@ -36,7 +36,7 @@ internal sealed class BlockedByRows(ConnectionSlot slot, ServerProcess process)
             [.. Holders.Select(holder => holder.Label?.Run).OfType<InvocationRef>()]
         );
 
-    private ulong BootId => slot.Run!.Runner.Locks.BootId;
+    private ulong BootId => slot.Run!.Contention.BootId;
 
     public override Invocation? FindBlocker(BlockedSet blocked) =>
         Holders

@@ -144,7 +144,7 @@ internal sealed class WaitMonitor(
             if (
                 SlotOf(process, held) is { IsAbandoned: true, Run: { } run }
                 && (
-                    run.Call.Deadline.Remaining(run.Runner.Time) == TimeSpan.Zero
+                    run.Call.Deadline.Remaining(run.Time) == TimeSpan.Zero
                     || holders.Exists(holder => holder.Process == process)
                 )
             )
@@ -228,7 +228,7 @@ internal sealed class WaitMonitor(
         {
             if (_waits.TryAdd(slot, wait))
             {
-                slot.Run!.Runner.Locks.Deadlocks.Begin(wait);
+                slot.Run!.Contention.Deadlocks.Begin(wait);
             }
             else if (wait.Checks > 0)
             {
@@ -241,12 +241,12 @@ internal sealed class WaitMonitor(
     private void Remove(ConnectionSlot slot)
     {
         _waits.Remove(slot, out var wait);
-        slot.Run!.Runner.Locks.Deadlocks.End(wait, isGranted: true);
+        slot.Run!.Contention.Deadlocks.End(wait, isGranted: true);
     }
 
     private async Task<bool> ResolveAsync(List<RowHolder> holders, List<ConnectionSlot> held)
     {
-        if (_waits.Keys.FirstOrDefault()?.Run!.Runner is not { } runner)
+        if (_waits.Keys.FirstOrDefault()?.Run!.Contention is not { } contention)
         {
             return false;
         }
@@ -264,12 +264,12 @@ internal sealed class WaitMonitor(
             .Select(slot => slot.Run!.Call)
             .ToList();
         var blocked = _waits.Where(one => one.Value is BlockedByRows).ToList();
-        var turns = runner.HotKeys.Queues;
+        var turns = contention.Hot.Queues;
         var hasResolved = starved.Count > 0 && turns.EndWaitsOfRowHolders(starved, queued);
         if (blocked.Count > 0)
         {
             hasResolved |=
-                runner.Locks.Deadlocks.ResolveByReruns()
+                contention.Deadlocks.ResolveByReruns()
                 | turns.EndWaitsOfRowHolders(
                     blocked.ConvertAll(one => one.Value.Waiter),
                     [.. holders.Select(holder => holder.Slot?.Holder).OfType<Invocation>()]

@@ -7,7 +7,7 @@ using Waverless.Kv;
 namespace Waverless.Invocations;
 
 /// <summary>Creates the invocation object for each attempt of a call.</summary>
-internal sealed class AttemptFactory(FunctionRunner runner)
+internal sealed class AttemptFactory(InvocationIds ids, TimeProvider time)
 {
     /// <summary>
     /// Maximum duration of a response that an app sends itself, such as an event stream or a
@@ -25,7 +25,7 @@ internal sealed class AttemptFactory(FunctionRunner runner)
     {
         return new Invocation
         {
-            Id = runner.NextId(),
+            Id = ids.Next(),
             Address = function.Address,
             App = function.App,
             Function = function.Manifest,
@@ -34,9 +34,7 @@ internal sealed class AttemptFactory(FunctionRunner runner)
             PartitionKey = request.PartitionKey is { } key ? PartitionKeyText.Normalize(key) : null,
             Trigger = request.Trigger,
             Payload = payload,
-            Deadline = request.Exchange is null
-                ? deadline
-                : Deadline.After(runner.Time, ExchangeTimeout),
+            Deadline = request.Exchange is null ? deadline : Deadline.After(time, ExchangeTimeout),
             Request = request,
             ResponseDeadline = deadline,
             Cascade = cascade?.Root ?? default,
@@ -55,7 +53,7 @@ internal sealed class AttemptFactory(FunctionRunner runner)
     ) =>
         new()
         {
-            Id = runner.NextId(),
+            Id = ids.Next(),
             Address = function.Address,
             App = function.App,
             Function = function.Manifest,
@@ -65,7 +63,7 @@ internal sealed class AttemptFactory(FunctionRunner runner)
             Trigger = TriggerKind.Rpc,
             Payload = payload,
             Deadline = Deadline
-                .After(now, runner.Time, function.Manifest.Limits.Timeout)
+                .After(now, time, function.Manifest.Limits.Timeout)
                 .Earlier(caller.Deadline),
             Cascade = caller.Cascade,
             Trace = trace,
@@ -96,7 +94,7 @@ internal sealed class AttemptFactory(FunctionRunner runner)
         var pending = ReplayedEvent.Of(entry, input, home);
         return new Invocation
         {
-            Id = runner.NextId(),
+            Id = ids.Next(),
             Address = function.Address,
             App = function.App,
             Function = function.Manifest,
@@ -105,7 +103,7 @@ internal sealed class AttemptFactory(FunctionRunner runner)
             PartitionKey = partitionKey,
             Trigger = entry.Trigger,
             Payload = input,
-            Deadline = Deadline.After(runner.Time, function.Manifest.Limits.Timeout),
+            Deadline = Deadline.After(time, function.Manifest.Limits.Timeout),
             Event = pending?.Record,
             EventId = pending?.Id ?? default,
             Batch =
@@ -145,6 +143,6 @@ internal sealed class AttemptFactory(FunctionRunner runner)
     {
         var limit = function.Manifest.Limits.Timeout;
         var timeout = request.Timeout is { } asked && asked < limit ? asked : limit;
-        return Deadline.After(now, runner.Time, timeout);
+        return Deadline.After(now, time, timeout);
     }
 }

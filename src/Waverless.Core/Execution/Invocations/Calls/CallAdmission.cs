@@ -9,18 +9,20 @@ namespace Waverless.Invocations;
 /// cascades. The caller keeps the app version loaded.
 /// </summary>
 internal sealed class CallAdmission(
-    FunctionRunner runner,
+    AttemptFactory attempts,
+    CallStarter starter,
+    InvocationListeners listeners,
+    PayloadBudget budget,
+    TimeProvider time,
     Backlog backlog,
     CascadeRegistry cascades
 )
 {
-    private readonly AttemptFactory _attempts = new(runner);
-
-    public PayloadBudget Budget => runner.Budget;
+    public PayloadBudget Budget => budget;
 
     /// <summary>Counts a call that does not start, and returns its result.</summary>
     public InvocationResult Reject(DeployedFunction function, in InvocationResult rejection) =>
-        runner.Listeners.Rejected(function, rejection);
+        listeners.Rejected(function, rejection);
 
     /// <summary>Reads a payload before its call is admitted, because it selects the call's node.</summary>
     public async ValueTask<PayloadReader.Outcome> ReceiveAsync(
@@ -30,8 +32,8 @@ internal sealed class CallAdmission(
         CancellationToken ct
     )
     {
-        var deadline = _attempts.DeadlineOf(function, request, runner.Time.GetTimestamp());
-        using var wait = WaitCancellation.Of(deadline, runner.Time, ct);
+        var deadline = attempts.DeadlineOf(function, request, time.GetTimestamp());
+        using var wait = WaitCancellation.Of(deadline, time, ct);
         try
         {
             var bodyMax = function.Manifest.Limits.Body;
@@ -70,7 +72,7 @@ internal sealed class CallAdmission(
         }
 
         var reason = $"The backlog of '{function.Address.App}' is full; try again later.";
-        rejection = runner.Listeners.Rejected(
+        rejection = listeners.Rejected(
             function,
             InvocationResult.Fail(InvocationStatus.Overloaded, reason)
         );
@@ -84,8 +86,8 @@ internal sealed class CallAdmission(
         CancellationToken ct
     )
     {
-        var now = runner.Time.GetTimestamp();
-        var deadline = _attempts.DeadlineOf(function, request, now);
+        var now = time.GetTimestamp();
+        var deadline = attempts.DeadlineOf(function, request, now);
         return RunAdmitted(function, request, request.Payload, null, deadline, now, ct);
     }
 
@@ -96,11 +98,8 @@ internal sealed class CallAdmission(
         CancellationToken ct
     )
     {
-        var deadline = _attempts.DeadlineOf(function, request, runner.Time.GetTimestamp());
-        using var timeout = new CancellationTokenSource(
-            deadline.Remaining(runner.Time),
-            runner.Time
-        );
+        var deadline = attempts.DeadlineOf(function, request, time.GetTimestamp());
+        using var timeout = new CancellationTokenSource(deadline.Remaining(time), time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         var cascade = request.WaitForCascade ? cascades.Begin() : null;
         try
@@ -121,7 +120,7 @@ internal sealed class CallAdmission(
         {
             return ct.IsCancellationRequested
                 ? CallRejection.Cancelled(function.Address)
-                : runner.Listeners.Rejected(
+                : listeners.Rejected(
                     function,
                     InvocationResult.Fail(
                         InvocationStatus.TimedOut,
@@ -161,14 +160,14 @@ internal sealed class CallAdmission(
         }
         else if (!await function.Gate.EnterAsync(either.Token))
         {
-            return runner.Listeners.Rejected(function, CallRejection.QueueFull(function));
+            return listeners.Rejected(function, CallRejection.QueueFull(function));
         }
 
         try
         {
             if (ReadsStream(function, request))
             {
-                var start = runner.Time.GetTimestamp();
+                var start = time.GetTimestamp();
                 return await RunAdmitted(
                     function,
                     request,
@@ -182,14 +181,14 @@ internal sealed class CallAdmission(
 
             var bodyMax = function.Manifest.Limits.Body;
             var payload = RequestInput.NeededPayloadOf(request, function);
-            using var lease = runner.Budget.Open(payload);
+            using var lease = budget.Open(payload);
             var read = await PayloadReader.ReadAsync(payload, bodyMax, lease, either.Token);
             if (read.Rejection is { } refusal)
             {
-                return runner.Listeners.Rejected(function, refusal.WithFunction(function.Address));
+                return listeners.Rejected(function, refusal.WithFunction(function.Address));
             }
 
-            var now = runner.Time.GetTimestamp();
+            var now = time.GetTimestamp();
             return await RunAdmitted(function, request, read.Payload, cascade, deadline, now, ct);
         }
         finally
@@ -274,13 +273,13 @@ internal sealed class CallAdmission(
             var tooLarge = PayloadReader
                 .TooLarge(payload.Bytes.Length, function.Manifest.Limits.Body)
                 .WithFunction(function.Address);
-            return new ValueTask<InvocationResult>(runner.Listeners.Rejected(function, tooLarge));
+            return new ValueTask<InvocationResult>(listeners.Rejected(function, tooLarge));
         }
 
-        var root = _attempts.Root(function, request, payload, cascade, deadline);
+        var root = attempts.Root(function, request, payload, cascade, deadline);
         return request.IdempotencyKey is null
-            ? runner.Starter.RunAsync(function, root, slot: null, now, ct)
-            : runner.Starter.RunOnceAsync(
+            ? starter.RunAsync(function, root, slot: null, now, ct)
+            : starter.RunOnceAsync(
                 function,
                 root,
                 IdempotencyRequest.Of(function, request, root.Home, payload),

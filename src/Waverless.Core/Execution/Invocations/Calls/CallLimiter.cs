@@ -1,11 +1,17 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
 using Waverless.Flow;
+using Waverless.Locks;
 
 namespace Waverless.Invocations;
 
 /// <summary>Takes the named limits for calls, and for runs that are repeated after a conflict.</summary>
-internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
+internal sealed class CallLimiter(
+    Limiter limiter,
+    DeadlockDetector deadlocks,
+    AppCatalog catalog,
+    TimeProvider time
+)
 {
     /// <summary>Longest time that a call from outside waits for its turn between events.</summary>
     private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(2);
@@ -16,37 +22,38 @@ internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
     /// callers that hold all slots would otherwise wait forever.
     /// </remarks>
     public async ValueTask<(LimitPermit? Permit, InvocationResult Refusal)> AcquireAsync(
+        Invocation call,
         CancellationToken ct
     )
     {
         var uses = call.Function.LimitedBy;
         for (var index = 0; index < uses.Length; index++)
         {
-            if (IsHeldByCaller(uses[index].Name))
+            if (IsHeldByCaller(call, uses[index].Name))
             {
                 uses = uses.SetItem(index, uses[index] with { IsRateOnly = true });
             }
         }
 
         var isNested = call.CallDepth > 0 || uses != call.Function.LimitedBy;
-        var (permit, wait) = await TakeAsync(uses, TimeSpan.Zero, ct);
+        var (permit, wait) = await TakeAsync(call, uses, TimeSpan.Zero, ct);
         var waitMax =
             permit is not null ? TimeSpan.Zero
-            : isNested ? WaitMax()
-            : runner.Limiter.IsTakenByBacklog(wait, call.FairnessKey)
-                ? TimeSpan.FromTicks(Math.Min(TurnTimeout.Ticks, WaitMax().Ticks))
+            : isNested ? WaitMax(call)
+            : limiter.IsTakenByBacklog(wait, call.FairnessKey)
+                ? TimeSpan.FromTicks(Math.Min(TurnTimeout.Ticks, WaitMax(call).Ticks))
             : TimeSpan.Zero;
-        if (waitMax > TimeSpan.Zero && !(wait.Until > runner.Time.GetUtcNow() + waitMax))
+        if (waitMax > TimeSpan.Zero && !(wait.Until > time.GetUtcNow() + waitMax))
         {
             using var bound =
                 MayHoldRows(call.Parent) && uses.Any(HasSlots)
-                    ? WaitCancellation.Of(call.Deadline, runner.Time, ct)
+                    ? WaitCancellation.Of(call.Deadline, time, ct)
                     : null;
-            var taking = TakeAsync(uses, waitMax, bound?.Token ?? ct).AsTask();
+            var taking = TakeAsync(call, uses, waitMax, bound?.Token ?? ct).AsTask();
             var blocked = bound is null ? null : new BlockedByLimit(call, uses, bound, taking);
-            runner.Locks.Deadlocks.Begin(blocked);
+            deadlocks.Begin(blocked);
             (permit, wait) = await taking;
-            runner.Locks.Deadlocks.End(blocked, isGranted: permit is not null);
+            deadlocks.End(blocked, isGranted: permit is not null);
             if (permit is null && blocked?.Deadlock is { } deadlock)
             {
                 return (null, Throttle.FromMs(null, isRequested: false).ToResult(deadlock));
@@ -61,30 +68,32 @@ internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
         // The caller's retry would use up the rate again before it makes this call.
         return (
             null,
-            wait is { Reason: WaitReason.LimitRate, Limit: { } limit } && IsHeldByCaller(limit)
+            wait is { Reason: WaitReason.LimitRate, Limit: { } limit }
+            && IsHeldByCaller(call, limit)
                 ? InvocationResult.Fail(
                     InvocationStatus.Deadlock,
                     $"'{call.Address}' cannot start in time, because its callers use up the rate of "
                         + $"the limit '{limit}'. Put the limit on either the function or its caller."
                 )
-                : Refusal(wait, ct)
+                : Refusal(call, wait, ct)
         );
     }
 
     /// <summary>Takes the rates for another run. Returns null, or the outcome after a refusal.</summary>
-    public ValueTask<FunctionOutcome?> AdmitRerunAsync(CancellationToken ct) =>
-        call.Function.LimitedBy.IsEmpty ? default : TakeRatesAsync(ct);
+    public ValueTask<FunctionOutcome?> AdmitRerunAsync(Invocation call, CancellationToken ct) =>
+        call.Function.LimitedBy.IsEmpty ? default : TakeRatesAsync(call, ct);
 
-    private async ValueTask<FunctionOutcome?> TakeRatesAsync(CancellationToken ct)
+    private async ValueTask<FunctionOutcome?> TakeRatesAsync(Invocation call, CancellationToken ct)
     {
         var rates = call.Function.LimitedBy.Select(use => use with { IsRateOnly = true });
-        var (permit, wait) = await TakeAsync([.. rates], TimeSpan.Zero, ct);
+        var (permit, wait) = await TakeAsync(call, [.. rates], TimeSpan.Zero, ct);
         permit?.Begin();
         permit?.Release();
-        return permit is null ? new FunctionOutcome(Refusal(wait, ct), false) : null;
+        return permit is null ? new FunctionOutcome(Refusal(call, wait, ct), false) : null;
     }
 
     private async ValueTask<(LimitPermit?, FlowWait)> TakeAsync(
+        Invocation call,
         ImmutableArray<LimitUse> uses,
         TimeSpan waitMax,
         CancellationToken ct
@@ -92,13 +101,13 @@ internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
     {
         try
         {
-            var taking = runner.Limiter.AcquireAsync(uses, call.FairnessKey, waitMax, ct);
+            var taking = limiter.AcquireAsync(uses, call.FairnessKey, waitMax, ct);
 
             // The test host advances its clock past a running function only if the function has a timer.
             using var timer =
                 taking.IsCompleted || waitMax == TimeSpan.Zero
                     ? null
-                    : new CancellationTokenSource(waitMax, runner.Time);
+                    : new CancellationTokenSource(waitMax, time);
             return await taking;
         }
         catch (OperationCanceledException)
@@ -108,20 +117,20 @@ internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
     }
 
     /// <summary>Leaves half of their time to the call and its callers, so that none times out.</summary>
-    private TimeSpan WaitMax()
+    private TimeSpan WaitMax(Invocation call)
     {
-        var wait = call.Deadline.Remaining(runner.Time) / 2;
+        var wait = call.Deadline.Remaining(time) / 2;
         for (var caller = call.Parent; caller is not null; caller = caller.Parent)
         {
-            var used = runner.Time.GetElapsedTime(caller.StartTimestamp);
-            var left = (caller.Deadline.Remaining(runner.Time) - used) / 2;
+            var used = time.GetElapsedTime(caller.StartTimestamp);
+            var left = (caller.Deadline.Remaining(time) - used) / 2;
             wait = left < wait ? left : wait;
         }
 
         return wait > TimeSpan.Zero ? wait : TimeSpan.Zero;
     }
 
-    private bool IsHeldByCaller(string limit)
+    private bool IsHeldByCaller(Invocation call, string limit)
     {
         var outermost = call;
         while (outermost.Parent is { } caller)
@@ -138,7 +147,7 @@ internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
         {
             if (
                 FunctionAddress.TryParse(remote.Function, out var address)
-                && runner.Commits.Catalog.TryFind(address.App, address.Function, out var caller)
+                && catalog.Current.TryFind(address.App, address.Function, out var caller)
                 && Uses(caller.Manifest, limit)
             )
             {
@@ -150,7 +159,7 @@ internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
     }
 
     private bool HasSlots(LimitUse use) =>
-        runner.Limiter.SettingsOf(use.Name) is { Concurrency: > 0 } or { ConcurrencyPerKey: > 0 };
+        limiter.SettingsOf(use.Name) is { Concurrency: > 0 } or { ConcurrencyPerKey: > 0 };
 
     private static bool MayHoldRows(Invocation? caller) =>
         caller is not null && (caller.UsesTransaction || MayHoldRows(caller.Parent));
@@ -158,7 +167,7 @@ internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
     private static bool Uses(FunctionManifest function, string limit) =>
         function.LimitedBy.Any(use => use.Name == limit);
 
-    private InvocationResult Refusal(in FlowWait wait, CancellationToken ct)
+    private InvocationResult Refusal(Invocation call, in FlowWait wait, CancellationToken ct)
     {
         if (ct.IsCancellationRequested)
         {
@@ -173,7 +182,7 @@ internal readonly struct CallLimiter(FunctionRunner runner, Invocation call)
             _ => "is held back",
         };
         return Throttle
-            .FromMs((wait.Until - runner.Time.GetUtcNow())?.TotalMilliseconds, isRequested: false)
+            .FromMs((wait.Until - time.GetUtcNow())?.TotalMilliseconds, isRequested: false)
             .ToResult(
                 $"The limit '{wait.Limit}' of '{call.Address}' {reason}"
                     + $"{(wait.IsForKey ? " for this key" : "")}; try again later."

@@ -10,12 +10,18 @@ namespace Waverless.Invocations;
 /// <summary>Starts admitted calls within their named limits, and at most once per idempotency key.</summary>
 internal sealed class CallStarter(
     FunctionRunner runner,
+    CallLimiter limiter,
+    InvocationListeners listeners,
+    TimeProvider time,
     IGuestThreads threads,
-    IdempotentCalls idempotency
+    IdempotentCalls idempotency,
+    CancellationToken stopping
 )
 {
     [ThreadStatic]
     private static int t_inlineGuests;
+
+    private readonly ThreadWaiter _waiter = new(threads);
 
     /// <summary>Runs a call, unless a call with the same idempotency key has a stored response.</summary>
     public ValueTask<InvocationResult> RunOnceAsync(
@@ -38,7 +44,7 @@ internal sealed class CallStarter(
             once =>
             {
                 invocation.Idempotency = once;
-                return RunAsync(function, invocation, slot, runner.Time.GetTimestamp(), ct);
+                return RunAsync(function, invocation, slot, time.GetTimestamp(), ct);
             },
             ct
         );
@@ -61,32 +67,24 @@ internal sealed class CallStarter(
         CancellationToken ct
     )
     {
-        var acquiring = new CallLimiter(runner, invocation).AcquireAsync(
-            ct.CanBeCanceled ? ct : runner.Stopping
-        );
+        var acquiring = limiter.AcquireAsync(invocation, ct.CanBeCanceled ? ct : stopping);
 
         // A guest that is called by another guest must stay on its caller's thread.
         var (permit, refusal) =
             invocation.CallDepth > 0
             && function.App.Loaded.Traits.RunsSynchronously
             && threads.IsGuestThread
-                ? runner.Waiter.Wait(acquiring)
+                ? _waiter.Wait(acquiring)
                 : await acquiring;
         if (permit is null)
         {
-            return runner.Listeners.Rejected(function, refusal);
+            return listeners.Rejected(function, refusal);
         }
 
         invocation.Permit = permit;
         try
         {
-            var result = await StartAsync(
-                function,
-                invocation,
-                slot,
-                runner.Time.GetTimestamp(),
-                ct
-            );
+            var result = await StartAsync(function, invocation, slot, time.GetTimestamp(), ct);
 
             // A caller must not be able to open the circuit for others by choosing a short timeout.
             if (
@@ -130,7 +128,7 @@ internal sealed class CallStarter(
         CancellationToken ct
     )
     {
-        var cancellation = ct.CanBeCanceled ? ct : runner.Stopping;
+        var cancellation = ct.CanBeCanceled ? ct : stopping;
         var call = new FunctionCall(invocation, null, null, cancellation, ResultSlot: slot);
         var isNested = invocation.CallDepth > 0;
         if (!function.App.Loaded.Traits.RunsSynchronously || (isNested && threads.IsGuestThread))
@@ -195,7 +193,7 @@ internal sealed class CallStarter(
             InvocationStatus.Overloaded,
             $"No thread is free for '{function.Address}'; try again later."
         );
-        return new(runner.Listeners.Rejected(function, overloaded));
+        return new(listeners.Rejected(function, overloaded));
     }
 
     private static ValueTask<InvocationResult> ResultOf(ValueTask<FunctionOutcome> running)

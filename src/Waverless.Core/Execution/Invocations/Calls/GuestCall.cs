@@ -24,7 +24,7 @@ internal sealed class GuestCall(DeployedFunction function, FunctionCall call, Fu
             return;
         }
 
-        var now = runner.Time.GetTimestamp();
+        var now = function.App.Time.GetTimestamp();
         if (now >= call.Invocation.Deadline.Timestamp)
         {
             TrySetResult(
@@ -38,7 +38,7 @@ internal sealed class GuestCall(DeployedFunction function, FunctionCall call, Fu
 
         try
         {
-            TrySetResult(runner.Waiter.Wait(runner.RunAsync(function, call, now)).Result);
+            TrySetResult(runner.Run(function, call, now).Result);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

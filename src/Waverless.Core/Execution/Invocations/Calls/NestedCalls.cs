@@ -2,13 +2,18 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations.Idempotency;
+using Waverless.Locks;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;
 
 /// <summary>Runs the calls that functions make to other functions.</summary>
 internal sealed class NestedCalls(
-    FunctionRunner runner,
+    AttemptFactory attempts,
+    CallStarter starter,
+    DeadlockDetector deadlocks,
+    PayloadBudget budget,
+    TimeProvider time,
     FunctionFinder finder,
     IGuestThreads threads,
     ICallRouter? router,
@@ -18,7 +23,7 @@ internal sealed class NestedCalls(
     /// <summary>Maximum nesting of synchronous calls.</summary>
     public const int CallDepthMax = 16;
 
-    private readonly AttemptFactory _attempts = new(runner);
+    private readonly ThreadWaiter _waiter = new(threads);
     private readonly WaitingThreads _waitingThreads = new(threads);
     private readonly RemoteCallWaits _remoteWaits = new(bootId);
 
@@ -59,7 +64,7 @@ internal sealed class NestedCalls(
                 && caller.Address.App != callee.App
                 && await CallRejection.WhilePausedAsync(
                     function,
-                    caller.Deadline.Remaining(runner.Time),
+                    caller.Deadline.Remaining(time),
                     ct
                 )
                     is { } paused
@@ -71,7 +76,7 @@ internal sealed class NestedCalls(
             var key = KeyOf(caller, function!, payload);
             if (key.NeedsPayload)
             {
-                lease = runner.Budget.Open();
+                lease = budget.Open();
                 var read = await PayloadReader.ReadAsync(
                     payload,
                     function!.Manifest.Limits.Body,
@@ -176,7 +181,7 @@ internal sealed class NestedCalls(
                 hasSlot = true;
             }
 
-            using var lease = runner.Budget.Open(payload);
+            using var lease = budget.Open(payload);
             if (payload.Reader is not null && function.Commit == CommitMode.Atomic)
             {
                 var bodyMax = function.Manifest.Limits.Body;
@@ -189,15 +194,15 @@ internal sealed class NestedCalls(
                 payload = read.Payload;
             }
 
-            var now = runner.Time.GetTimestamp();
-            var nested = _attempts.Nested(caller, function, payload, trace, now, !hasSlot);
+            var now = time.GetTimestamp();
+            var nested = attempts.Nested(caller, function, payload, trace, now, !hasSlot);
             if (idempotencyKey is null)
             {
-                return await runner.Starter.RunAsync(function, nested, slot, now, ct);
+                return await starter.RunAsync(function, nested, slot, now, ct);
             }
 
             var principal = $"app:{caller.Address.App}";
-            return await runner.Starter.RunOnceAsync(
+            return await starter.RunOnceAsync(
                 function,
                 nested,
                 new IdempotencyRequest(nested.Home, principal, idempotencyKey, payload),
@@ -259,7 +264,7 @@ internal sealed class NestedCalls(
 
         try
         {
-            return runner.Waiter.Wait(WaitForSlotAsync(function, caller, ct));
+            return _waiter.Wait(WaitForSlotAsync(function, caller, ct));
         }
         finally
         {
@@ -276,12 +281,12 @@ internal sealed class NestedCalls(
         CancellationToken ct
     )
     {
-        using var bound = WaitCancellation.Of(caller.Deadline, runner.Time, ct);
+        using var bound = WaitCancellation.Of(caller.Deadline, time, ct);
         var entering = EnterAsync(function.Gate, bound.Token);
         var blocked = (caller.Invocation ?? _remoteWaits.FindLocalCaller(caller)) is { } waiter
             ? new BlockedByGate(waiter, caller.Address, bound, function, entering)
             : null;
-        runner.Locks.Deadlocks.Begin(blocked);
+        deadlocks.Begin(blocked);
         var isGranted = false;
         try
         {
@@ -292,7 +297,7 @@ internal sealed class NestedCalls(
         {
             return blocked?.Deadlock is { } deadlock
                     ? InvocationResult.Fail(InvocationStatus.Deadlock, deadlock)
-                : caller.Deadline.Remaining(runner.Time) > TimeSpan.Zero
+                : caller.Deadline.Remaining(time) > TimeSpan.Zero
                     ? CallRejection.Cancelled(function.Address)
                 : InvocationResult.Fail(
                     InvocationStatus.TimedOut,
@@ -303,7 +308,7 @@ internal sealed class NestedCalls(
         }
         finally
         {
-            runner.Locks.Deadlocks.End(blocked, isGranted);
+            deadlocks.End(blocked, isGranted);
         }
 
         // Converts the ValueTask to a Task. The enclosing method and BlockedByGate both use the

@@ -7,7 +7,13 @@ using Waverless.History;
 namespace Waverless.Invocations;
 
 /// <summary>Repeats recorded invocations on request.</summary>
-internal sealed class ReplayCalls(FunctionRunner runner, FunctionFinder finder, NodeReadiness ready)
+internal sealed class ReplayCalls(
+    AttemptFactory attempts,
+    CallStarter starter,
+    TimeProvider time,
+    FunctionFinder finder,
+    NodeReadiness ready
+)
 {
     /// <summary>
     /// Runs an invocation from the history again, in the current version of the app. There is only
@@ -57,14 +63,8 @@ internal sealed class ReplayCalls(FunctionRunner runner, FunctionFinder finder, 
                 return CallRejection.QueueFull(function);
             }
 
-            var again = new AttemptFactory(runner).ForReplay(function, entry, input, replay, key);
-            return await runner.Starter.RunAsync(
-                function,
-                again,
-                slot: null,
-                runner.Time.GetTimestamp(),
-                ct
-            );
+            var again = attempts.ForReplay(function, entry, input, replay, key);
+            return await starter.RunAsync(function, again, slot: null, time.GetTimestamp(), ct);
         }
         catch (OperationCanceledException)
         {

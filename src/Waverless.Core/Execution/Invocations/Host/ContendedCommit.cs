@@ -24,7 +24,7 @@ internal readonly struct ContendedCommit(InvocationRun run, DatabaseCommit? data
             if (!transaction.IsConflicted)
             {
                 var commits = result.IsCompleted && (database is not null || final.HasToCommit());
-                new Contention(run).RecordUses(turns, commits);
+                run.Contention.RecordUses(run, turns, commits);
                 for (var i = 0; commits && i < written?.Count; i++)
                 {
                     await turns.EnterWriteAsync(written[i]);

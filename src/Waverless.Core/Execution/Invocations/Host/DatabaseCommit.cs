@@ -43,7 +43,7 @@ internal sealed class DatabaseCommit(
             mustWait =
                 result.IsCompleted
                 && final.MustWaitForTurn
-                && run.Runner.Turns.IsTaken(run.Call.Home);
+                && run.Contention.Turns.IsTaken(run.Call.Home);
             if (mustWait)
             {
                 return final.Rejected(

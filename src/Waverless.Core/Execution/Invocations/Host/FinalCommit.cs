@@ -2,7 +2,6 @@ using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
-using Waverless.Scheduling;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;
@@ -13,7 +12,7 @@ namespace Waverless.Invocations;
 internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shared)
 {
     public bool MustWaitForTurn =>
-        !run.Runner.Turns.IsEmpty && run.Attempt.Rerun?.Turn is not { IsHeld: true };
+        !run.Contention.Turns.IsEmpty && run.Attempt.Rerun?.Turn is not { IsHeld: true };
 
     /// <summary>Whether the call would run again on a new owner of its partition.</summary>
     private bool CanMove =>
@@ -74,7 +73,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
             run.Call.Idempotency?.AddTo(commit, result, run.Commits.Limits);
             var own = commit.ConditionCount;
             Append(commit, result);
-            commit.GuestThreads = run.Runner.Waiter.CurrentPool;
+            commit.GuestThreads = run.Waiter.CurrentPool;
             commit.IsAwaited = !run.Function.App.Loaded.Traits.RunsSynchronously;
             commit.Transaction = shared;
             commit.MovableFunction = shared is not null && CanMove ? run.Function : null;
@@ -120,10 +119,10 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
             return null;
         }
 
-        using var bound = run.Attempt.BoundWait(run.Runner.Time);
+        using var bound = run.Attempt.BoundWait(run.Time);
         try
         {
-            await run.Runner.Turns.WaitUntilFreeAsync(run.Call.Home, bound.Token);
+            await run.Contention.Turns.WaitUntilFreeAsync(run.Call.Home, bound.Token);
             return null;
         }
         catch (OperationCanceledException)

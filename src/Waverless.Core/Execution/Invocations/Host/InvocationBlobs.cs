@@ -5,12 +5,10 @@ using Waverless.Kv;
 namespace Waverless.Invocations;
 
 /// <summary>The blobs that an invocation has opened.</summary>
-internal sealed class InvocationBlobs(InvocationRun run)
+internal sealed class InvocationBlobs(InvocationRun run, BlobStore blobs)
 {
     private readonly List<KvBlobReader> _readers = [];
     private readonly List<KvBlobWriter> _writers = [];
-
-    private BlobStore Blobs => run.Runner.Blobs;
 
     public async ValueTask<KvBlobReader?> OpenReadAsync(KvKey key, CancellationToken ct)
     {
@@ -28,7 +26,7 @@ internal sealed class InvocationBlobs(InvocationRun run)
             var reader =
                 run.IsAtomic && partition == run.Call.Home && run.Call.Owns(local.Span)
                     ? await OpenOwnBlobAsync(local, ct)
-                    : await Blobs.OpenReadAsync(partition, local, ct);
+                    : await blobs.OpenReadAsync(partition, local, ct);
             if (reader is not null)
             {
                 run.Permissions.OwnKey.RecordRead(key.Span, reader.Number);
@@ -71,7 +69,7 @@ internal sealed class InvocationBlobs(InvocationRun run)
 
         run.Carried?.Drop();
         await run.ConfirmAsync(ct);
-        var writer = Blobs.OpenWrite(partition, key, isOfInvocation: true);
+        var writer = blobs.OpenWrite(partition, key, isOfInvocation: true);
         _writers.Add(writer);
         return writer;
     }
@@ -98,7 +96,7 @@ internal sealed class InvocationBlobs(InvocationRun run)
 
         // The chunks of a blob are read from the durable state.
         await transaction.ConfirmAsync();
-        return await Blobs.OpenReadAsync(run.Call.Home, key, read, value.WrittenMemory, ct)
+        return await blobs.OpenReadAsync(run.Call.Home, key, read, value.WrittenMemory, ct)
             ?? throw transaction.MarkConflicted();
     }
 }

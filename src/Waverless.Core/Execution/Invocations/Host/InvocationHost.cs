@@ -10,14 +10,17 @@ using Waverless.Kv.Logs;
 using Waverless.Locks;
 using Waverless.Runtime;
 using Waverless.Runtime.Middleware;
-using Waverless.Scheduling.Characters;
-using Waverless.Scheduling.Warming;
-using Waverless.Transactions;
 
 namespace Waverless.Invocations;
 
 /// <summary>Passes each request of a running function to the part that handles it.</summary>
-internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
+internal sealed class InvocationHost(
+    InvocationRun run,
+    InvocationHosts node,
+    InvocationListeners listeners,
+    PayloadBudget budget,
+    bool isCold
+) : INodeHost
 {
     private InvocationBlobs? _blobs;
     private DatabaseCommit? _database;
@@ -45,17 +48,17 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     /// <summary>Whether the function runs again after a conflict.</summary>
     public bool IsRerun => run.Attempt.Rerun is not null;
 
-    public PayloadBudget Budget => run.Runner.Budget;
+    public PayloadBudget Budget => budget;
 
     public bool HasUsedStore => run.Transaction is not null;
 
     public InvocationLog Logs => run.Log;
 
-    public IWorkflowHost Workflows => field ??= new WorkflowHost(run);
+    public IWorkflowHost Workflows => field ??= node.OpenWorkflows(run);
 
     public InvocationMiddleware? Middleware { get; set; }
 
-    public IFunctionThreads? Threads => run.Function.EnsureThreads(run.Runner.WatchThreads);
+    public IFunctionThreads? Threads => node.ThreadsOf(run.Function);
 
     // False for workflows, because each workflow step opens its own database connection.
     public bool UsesTransaction =>
@@ -67,7 +70,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         set => run.Function.ConnectsLate = value;
     }
 
-    private InvocationBlobs Blobs => _blobs ??= new(run);
+    private InvocationBlobs Blobs => _blobs ??= node.OpenBlobs(run);
 
     public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct) =>
         new InvocationReads(run).GetAsync(key, into, ct);
@@ -119,16 +122,14 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         run.StoresLines && run.Function.Sampler.ShouldObserveLogs(run.Call.StartTimestamp);
 
     public void ObserveStores() =>
-        _stores = run is { Runner.History.RecordsKeys: true, StoresLines: true }
-            ? StoreUse.Begin()
-            : null;
+        _stores = run is { RecordsKeys: true, StoresLines: true } ? StoreUse.Begin() : null;
 
     public void ExpectLogs() => run.ExpectLogs();
 
     public void ReportProgress(double value, string? text)
     {
         run.ThrowIfEnded();
-        run.Job.ReportProgress(value, text);
+        node.ReportProgress(run, value, text);
     }
 
     public void Join(ISharedTransaction transaction, Func<ValueTask> release) =>
@@ -235,7 +236,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         run.Carried?.Drop();
         return run.IsEarly
             ? CallConfirmedAsync(function, payload, idempotencyKey, partitionKey, ct)
-            : CallNowAsync(function, payload, idempotencyKey, partitionKey, ct);
+            : node.CallAsync(run, function, payload, idempotencyKey, partitionKey, ct);
     }
 
     public async ValueTask<InvocationResult> ForwardHttpAsync(
@@ -246,7 +247,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     {
         ArgumentNullException.ThrowIfNull(server);
         ArgumentOutOfRangeException.ThrowIfZero(callId);
-        var (function, call, time) = (run.Function, run.Call, run.Runner.Time);
+        var (function, call, time) = (run.Function, run.Call, run.Time);
         if (call.Exchange is not { } exchange || Interlocked.Exchange(ref _isForwarded, true))
         {
             throw new InvalidOperationException(
@@ -289,13 +290,13 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
             run.Call.Request?.QuickCaller?.StartMonitoring();
         }
 
-        return run.Runner.Waiter.Wait(call);
+        return run.Waiter.Wait(call);
     }
 
     public void Yield()
     {
         run.Call.Request?.QuickCaller?.StartMonitoring();
-        run.Runner.Waiter.Yield();
+        run.Waiter.Yield();
     }
 
     public void InstanceReady()
@@ -303,15 +304,12 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
         run.Call.Permit?.Begin();
         if (isCold)
         {
-            run.Runner.Listeners.StartedCold(run.Function, run.TicksSinceBegin);
+            listeners.StartedCold(run.Function, run.TicksSinceBegin);
         }
     }
 
     /// <summary>Runs the function in its runtime.</summary>
-    public ValueTask<InvocationResult> InvokeAsync() =>
-        run.Runner.Middleware is { } pipeline
-            ? pipeline.InvokeAsync(run.Function, run.Call, this, run.Attempt.Cancellation)
-            : run.Function.App.Loaded.InvokeAsync(run.Call, this, run.Attempt.Cancellation);
+    public ValueTask<InvocationResult> InvokeAsync() => node.InvokeAsync(this);
 
     /// <summary>
     /// Ends the invocation. Commits its buffered writes and then releases its locks.
@@ -376,7 +374,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
             result = run.Repartitioned();
         }
 
-        var written = new Contention(run).FindWritten();
+        var written = run.Contention.FindWritten(run);
         if (written is not null || run.Turns is not null)
         {
             return new ContendedCommit(run, _database).FinishAsync(result, written);
@@ -393,7 +391,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     /// </summary>
     public void End(in FunctionOutcome outcome)
     {
-        var now = run.Runner.Time.GetTimestamp();
+        var now = run.Time.GetTimestamp();
         var ticks = now - run.Call.StartTimestamp;
         var end = new InvocationEnd
         {
@@ -403,7 +401,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
             Call = run.Call,
             At = now,
             Ticks = ticks,
-            Micros = run.Runner.MicrosOf(ticks),
+            Micros = listeners.MicrosOf(ticks),
             IsCold = isCold,
             HasWaited = _hasWaited,
             Activity = run.Activity,
@@ -414,7 +412,7 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
             Lines = run.UsedLog?.Lines,
             Buffered = run.UsedLog?.Buffered,
         };
-        run.Runner.Listeners.Ended(end);
+        listeners.Ended(end);
         Close();
     }
 
@@ -435,44 +433,6 @@ internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
     {
         await run.ConfirmAsync(ct);
         run.ThrowIfEnded();
-        return await CallNowAsync(function, payload, idempotencyKey, partitionKey, ct);
-    }
-
-    private ValueTask<InvocationResult> CallNowAsync(
-        FunctionAddress function,
-        Payload payload,
-        string? idempotencyKey,
-        string? partitionKey,
-        CancellationToken ct
-    )
-    {
-        run.ThrowIfDeleted();
-        if (!run.IsAtomic)
-        {
-            return run.Runner.Calls.CallAsync(
-                Caller.Of(run.Call) with
-                {
-                    PartitionKey = partitionKey,
-                },
-                function,
-                payload,
-                idempotencyKey,
-                run.Trace.Named(run.ScopedKey),
-                null,
-                ct
-            );
-        }
-
-        run.Calls ??= new CallLog(run.Call);
-        var recorder = new CallRecorder(run.Runner, run.Call, run.Calls);
-        return recorder.CallAsync(
-            function,
-            payload,
-            idempotencyKey,
-            partitionKey,
-            run.Trace.Named(run.ScopedKey),
-            run,
-            ct
-        );
+        return await node.CallAsync(run, function, payload, idempotencyKey, partitionKey, ct);
     }
 }

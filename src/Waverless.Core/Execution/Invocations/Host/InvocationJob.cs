@@ -10,18 +10,14 @@ internal sealed class InvocationJob(InvocationRun run)
 {
     private JobProgress? _progress;
 
-    public void ReportProgress(double value, string? text)
+    public void ReportProgress(JobRuns jobs, double value, string? text)
     {
         if (JobTag.Of(run.Call.Event) is not { Caller: null } tag)
         {
             return;
         }
 
-        var fresh = new JobProgress(
-            run.Runner.Jobs,
-            new JobId(tag.Key, run.Call.Home),
-            run.Call.Attempt
-        );
+        var fresh = new JobProgress(jobs, new JobId(tag.Key, run.Call.Home), run.Call.Attempt);
         var progress = Interlocked.CompareExchange(ref _progress, fresh, null) ?? fresh;
         progress.Report(
             double.IsNaN(value) ? 0 : Math.Clamp(value, 0, 1),

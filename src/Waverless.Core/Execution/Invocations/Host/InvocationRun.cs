@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.History;
@@ -17,6 +18,7 @@ namespace Waverless.Invocations;
 /// </summary>
 internal sealed class InvocationRun : IDisposable
 {
+    private readonly InvocationListeners _listeners;
     private readonly DeployedFunction _function;
     private readonly FunctionCall _call;
     private readonly Activity? _ambientActivity;
@@ -28,23 +30,26 @@ internal sealed class InvocationRun : IDisposable
     private bool _areLocksReleased;
 
     public InvocationRun(
-        FunctionRunner runner,
+        CommitPipeline commits,
+        Contention contention,
+        InvocationListeners listeners,
+        ThreadWaiter waiter,
         DeployedFunction function,
         in FunctionCall call,
         Activity? activity
     )
     {
-        (Runner, _function, _call, Activity) = (runner, function, call, activity);
+        (Commits, Contention, _listeners, Waiter) = (commits, contention, listeners, waiter);
+        (_function, _call, Activity) = (function, call, activity);
         _ambientActivity = activity ?? Activity.Current;
         var trace = activity is null
-            ? runner.History?.TraceOf(Call) ?? Call.Trace
+            ? listeners.Recorder?.TraceOf(Call) ?? Call.Trace
             : TraceRef.From(activity.Context);
         Trace = trace.WithFlowOf(Call.Inherited) with { Carried = Call.Carried };
         IsAtomic = function.Commit == CommitMode.Atomic;
-        Call.HasMiddleware = runner.Middleware is not null;
         IsEarly = call.RunsEarly;
         if (
-            runner.HotKeys.Count > 0
+            contention.Hot.Count > 0
             && IsAtomic
             && Commits.Engine is IEarlyEvents { AnnouncesEarly: true }
         )
@@ -62,9 +67,13 @@ internal sealed class InvocationRun : IDisposable
         }
     }
 
-    public FunctionRunner Runner { get; }
+    public Contention Contention { get; }
 
-    public CommitPipeline Commits => Runner.Commits;
+    public ThreadWaiter Waiter { get; }
+
+    public TimeProvider Time => _function.App.Time;
+
+    public CommitPipeline Commits { get; }
 
     public CatalogSnapshot Catalog => Call.Replay?.Draft ?? Commits.Catalog;
 
@@ -110,7 +119,10 @@ internal sealed class InvocationRun : IDisposable
     public HeldLocks? Locks => _locks;
 
     public KeyPermissions Permissions =>
-        _permissions ??= new(_function, Call, Commits, Runner.Behaviors.EraseHistory);
+        _permissions ??= new(_function, Call, Commits, RecordsKeys);
+
+    /// <summary>Whether the history records the keys that the run uses.</summary>
+    public bool RecordsKeys => _listeners.Recorder is { RecordsKeys: true };
 
     public UsedKeys UsedKeys => _permissions?.Used ?? default;
 
@@ -134,8 +146,8 @@ internal sealed class InvocationRun : IDisposable
                 _function,
                 Call,
                 Catalog,
-                IsDraft ? NullLogger.Instance : Runner.LoggerOf(Call.Address),
-                Runner.Time
+                IsDraft ? NullLogger.Instance : _listeners.LoggerOf(Call.Address),
+                Time
             )
             {
                 StoresLines = StoresLines,
@@ -147,7 +159,8 @@ internal sealed class InvocationRun : IDisposable
     public InvocationLog? UsedLog => _log;
 
     public bool StoresLines =>
-        IsDraft || (Runner.History is not null && _function.Manifest.History == HistoryMode.Full);
+        IsDraft
+        || (_listeners.Recorder is not null && _function.Manifest.History == HistoryMode.Full);
 
     /// <summary>The progress and status of the job that the function runs. Thread-safe.</summary>
     public InvocationJob Job => _job ?? Publish(ref _job, new InvocationJob(this));
@@ -165,9 +178,9 @@ internal sealed class InvocationRun : IDisposable
     /// </summary>
     public CarriedValue? Carried => _call.Claim?.Value;
 
-    public long TicksSinceBegin => Runner.Time.GetTimestamp() - Call.StartTimestamp;
+    public long TicksSinceBegin => Time.GetTimestamp() - Call.StartTimestamp;
 
-    public long MicrosSinceBegin => (long)Runner.MicrosOf(TicksSinceBegin);
+    public long MicrosSinceBegin => (long)_listeners.MicrosOf(TicksSinceBegin);
 
     /// <summary>
     /// Returns the transaction. Creates it at the first read or write, because some invocations do
@@ -177,14 +190,15 @@ internal sealed class InvocationRun : IDisposable
     {
         if (Transaction is null)
         {
-            Runner.HotKeys.SweepIfDue();
+            Contention.Hot.SweepIfDue();
             Transaction = new Transaction(this, Commits, _call, Function.Manifest.Isolation);
         }
 
         return Transaction;
     }
 
-    public RunTurns EnsureTurns() => Turns ??= new RunTurns(this, Function);
+    public RunTurns EnsureTurns() =>
+        Turns ??= new(Contention.Hot.Queues, Function, Call, Time, _call.Cancellation);
 
     /// <summary>Releases the turns of the partition and of hot keys before a wait for another run.</summary>
     public void ReleaseTurns()
@@ -199,13 +213,13 @@ internal sealed class InvocationRun : IDisposable
             AfterMicros = MicrosSinceBegin,
             IsTransaction = IsAtomic,
             InheritedKey = Call.PartitionKey,
-            Writer = Runner.History?.IdOf(Call),
+            Writer = _listeners.Recorder?.IdOf(Call),
             Guard = Locks is { IsEmpty: false } held ? held : null,
         };
 
     public HeldLocks EnsureLocks()
     {
-        var locks = _locks ?? Publish(ref _locks, new HeldLocks(Runner, IsAtomic));
+        var locks = _locks ?? Publish(ref _locks, Contention.CreateLocks(IsAtomic));
 
         // A function that runs past its deadline can request its first lock after ReleaseLocks.
         if (Volatile.Read(ref _areLocksReleased))

@@ -83,7 +83,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
                 NamedKeys = batch.NamedKeys,
                 Trace = run.Trace.Named(batch.FairnessKey ?? run.ScopedKey),
             };
-            local.GuestThreads = run.Runner.Waiter.CurrentPool;
+            local.GuestThreads = run.Waiter.CurrentPool;
             committing = MayContinueEarly(function, batch, reachesOther)
                 ? CommitEarly(app, home, local, origin, ct)
                 : run.Commits.CommitAsync(app, home, local, origin, ct);

@@ -18,13 +18,13 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
 {
     public CatalogSnapshot Catalog => run.Commits.Catalog;
 
-    public TimeProvider Time => run.Runner.Time;
+    public TimeProvider Time => run.Time;
 
-    public Behaviors Behaviors => run.Runner.Behaviors;
+    public required Behaviors Behaviors { get; init; }
 
-    public MiddlewarePipeline? Middleware => run.Runner.Middleware;
+    public required MiddlewarePipeline? Middleware { get; init; }
 
-    public RetryPolicy Retries => run.Runner.Retries;
+    public required RetryPolicy Retries { get; init; }
 
     public JobRecords Records => run.Commits.Jobs;
 
@@ -38,9 +38,9 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
             ? (lane, pending)
             : null;
 
-    public WorkflowReports Reports => run.Runner.Listeners.Workflows;
+    public required WorkflowReports Reports { get; init; }
 
-    public FlowRules Rules => run.Runner.Rules;
+    public required FlowRules Rules { get; init; }
 
     public void SetFlow(in TraceRef flow)
     {
@@ -49,7 +49,7 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
         FairnessScope.Replace(run.Call.Inherited);
     }
 
-    public Lazy<StepQueues> StepQueues => run.Runner.StepQueues;
+    public required Lazy<StepQueues> StepQueues { get; init; }
 
     public Func<Task> CreateSender(Message message)
     {

@@ -1,31 +1,107 @@
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Locks;
 
 namespace Waverless.Transactions;
 
-/// <summary>Decides when a transaction queues for hot keys, and reports its conflicts.</summary>
-internal readonly struct Contention(InvocationRun run)
+/// <summary>
+/// Decides how the runs of a node that use the same data wait for each other: with locks, in the queues of
+/// hot keys, or with the exclusive right to commit. Thread-safe.
+/// </summary>
+internal sealed class Contention(
+    LockLeases locks,
+    InvocationIds ids,
+    TransactionMetrics metrics,
+    TimeProvider time,
+    TimeProvider delays
+)
 {
-    private HotKeys Hot => run.Runner.HotKeys;
+    public HotKeys Hot { get; } = new(delays);
+
+    public ExclusiveTurns Turns { get; } = new();
+
+    /// <summary>Finds cycles among all waits, including those in the database.</summary>
+    public DeadlockDetector Deadlocks => locks.Deadlocks;
+
+    /// <summary>Identifies the waiters of this node to other nodes.</summary>
+    public ulong BootId => locks.BootId;
+
+    /// <summary>Returns a number for a waiter that no invocation has.</summary>
+    public ulong NewWaiterId() => ids.Next();
+
+    public HeldLocks CreateLocks(bool isAtomic) => new(locks, time, isAtomic);
+
+    /// <summary>
+    /// Returns whether the function must run again. After too many conflicts, first waits for the
+    /// exclusive right to commit to the partition (<see cref="Turn"/>).
+    /// </summary>
+    public async ValueTask<bool> PrepareAsync(
+        Rerun rerun,
+        FunctionCall call,
+        FunctionOutcome outcome
+    )
+    {
+        if (!outcome.IsConflict)
+        {
+            return false;
+        }
+
+        rerun.Conflicts++;
+        metrics.RecordConflict(call.Invocation.Address);
+        rerun.Calls = outcome.Calls;
+        if (IsCancelledOrExpired(call) || !call.Invocation.CanRunAgain)
+        {
+            return false;
+        }
+
+        call.Invocation.Batch?.Restart();
+        if (rerun.Conflicts < TransactionLimits.ConflictsMax)
+        {
+            return true;
+        }
+
+        using var bound = call.BoundWait(time);
+        try
+        {
+            if (rerun.Turn is not { IsHeld: true })
+            {
+                rerun.Turn = await Turns.EnterAsync(call.Invocation.Home, bound.Token);
+            }
+            else
+            {
+                // This invocation already has the exclusive right to commit, which blocks only other
+                // atomic functions. Another kind of writer caused the conflict, so give that writer
+                // time to finish.
+                await Task.Delay(rerun.GetRetryDelay(), delays, bound.Token);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            return false;
+        }
+
+        return !IsCancelledOrExpired(call);
+    }
 
     /// <summary>
     /// Whether the run may have to queue. A workflow commits during its run, a dry run never commits, and
     /// the holders of keys wait for a run that has the turn of the whole partition.
     /// </summary>
-    public bool MayQueue =>
+    private bool MayQueue(InvocationRun run) =>
         Hot.Count > 0
         && !run.Call.Function.IsWorkflow
         && run.Call.Replay?.Preview is null
         && run.Attempt.Rerun?.Turn is not { IsHeld: true };
 
     /// <summary>Returns the hot key or range that a read concerns. Null if there is none.</summary>
-    public HotKey? Find(KeyScope scope) => MayQueue ? Hot.Find(run.Call.Home, scope) : null;
+    public HotKey? Find(InvocationRun run, KeyScope scope) =>
+        MayQueue(run) ? Hot.Find(run.Call.Home, scope) : null;
 
     /// <summary>Returns the hot keys and ranges that the run has written. Null if there are none.</summary>
-    public List<HotKey>? FindWritten()
+    public List<HotKey>? FindWritten(InvocationRun run)
     {
-        if (!MayQueue || run.Transaction is not { HasWrites: true } transaction)
+        if (!MayQueue(run) || run.Transaction is not { HasWrites: true } transaction)
         {
             return null;
         }
@@ -41,7 +117,7 @@ internal readonly struct Contention(InvocationRun run)
 
         foreach (var range in Hot.Ranges)
         {
-            if (range.Partition == run.Call.Home && HasWritten(range.Scope))
+            if (range.Partition == run.Call.Home && HasWritten(run, range.Scope))
             {
                 (written ??= []).Add(range);
             }
@@ -51,35 +127,36 @@ internal readonly struct Contention(InvocationRun run)
     }
 
     /// <summary>Records which of its turns a run that has ended needs for its commit.</summary>
-    public void RecordUses(RunTurns turns, bool commits)
-    {
-        var self = this;
+    public void RecordUses(InvocationRun run, RunTurns turns, bool commits) =>
         Hot.Queues.RecordUses(
             turns,
-            turn => commits && (turn.Mode == TurnMode.Read || self.HasWritten(turn.Key.Scope))
+            turn => commits && (turn.Mode == TurnMode.Read || HasWritten(run, turn.Key.Scope))
         );
-    }
 
     /// <summary>Records that the commit failed because a key or range had changed.</summary>
-    public void RecordConflict(KeyScope scope) =>
-        Record(scope, HasWritten(scope) ? TurnMode.Update : TurnMode.Read);
+    public void RecordConflict(InvocationRun run, KeyScope scope) =>
+        Record(run, scope, HasWritten(run, scope) ? TurnMode.Update : TurnMode.Read);
 
     /// <summary>Records a conflict that ends the run before its writes are known.</summary>
-    public void RecordEarlyConflict(KvKey key)
+    public void RecordEarlyConflict(InvocationRun run, KvKey key)
     {
         var mayWrite = run.Function.Capabilities.Check(key.Span, KeyOperations.Set, default);
-        Record(new KeyScope(key), mayWrite.Allowed ? TurnMode.Update : null);
+        Record(run, new KeyScope(key), mayWrite.Allowed ? TurnMode.Update : null);
     }
 
-    private void Record(KeyScope scope, TurnMode? mode)
+    private void Record(InvocationRun run, KeyScope scope, TurnMode? mode)
     {
-        var elapsed = run.Runner.Time.GetElapsedTime(run.Call.StartTimestamp);
+        var elapsed = time.GetElapsedTime(run.Call.StartTimestamp);
         var runTime = elapsed - (run.Turns?.Waited ?? TimeSpan.Zero);
         Hot.RecordConflict(run.Call.Home, scope, run.Call.Address.Function, mode, runTime);
         run.Attempt.Rerun?.Contested = scope;
     }
 
-    private bool HasWritten(KeyScope scope) =>
+    private bool IsCancelledOrExpired(in FunctionCall call) =>
+        call.Cancellation.IsCancellationRequested
+        || call.Invocation.Deadline.Remaining(time) == TimeSpan.Zero;
+
+    private static bool HasWritten(InvocationRun run, KeyScope scope) =>
         run.Transaction?.Writes is { } writes
         && (
             scope.To is null

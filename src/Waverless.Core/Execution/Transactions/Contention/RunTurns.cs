@@ -7,15 +7,19 @@ namespace Waverless.Transactions;
 /// The turns of one run on hot keys. The lock of <see cref="KeyQueues"/> protects the properties that
 /// change.
 /// </summary>
-internal sealed class RunTurns(InvocationRun run, DeployedFunction function)
+internal sealed class RunTurns(
+    KeyQueues queues,
+    DeployedFunction function,
+    Invocation call,
+    TimeProvider time,
+    CancellationToken cancellation
+)
 {
-    private readonly KeyQueues _queues = run.Runner.HotKeys.Queues;
+    public Invocation Call => call;
 
-    public Invocation Call => run.Call;
+    public string Function => call.Address.Function;
 
-    public string Function => run.Call.Address.Function;
-
-    public int Depth => run.Call.CallDepth;
+    public int Depth => call.CallDepth;
 
     public bool UsesDatabase => function.UsesTransaction;
 
@@ -60,7 +64,7 @@ internal sealed class RunTurns(InvocationRun run, DeployedFunction function)
     public async ValueTask<bool> EnterReadAsync(HotKey key, CancellationToken ct)
     {
         var hasQueued = false;
-        while (Missed is null && !MustGiveWay && _queues.RequestRead(this, key) is { } turn)
+        while (Missed is null && !MustGiveWay && queues.RequestRead(this, key) is { } turn)
         {
             await using var cancelling = ct.UnsafeRegister(
                 static turns => ((RunTurns)turns!).Release(),
@@ -76,37 +80,36 @@ internal sealed class RunTurns(InvocationRun run, DeployedFunction function)
 
     /// <summary>Waits until the run may commit a write to a key.</summary>
     public ValueTask EnterWriteAsync(HotKey key) =>
-        Missed is null && _queues.RequestWrite(this, key) is { } turn ? WaitAsync(turn) : default;
+        Missed is null && queues.RequestWrite(this, key) is { } turn ? WaitAsync(turn) : default;
 
     /// <summary>
     /// Returns whether the run was cancelled, or is so close to its deadline that it would waste its turn.
     /// </summary>
     public bool MustStopWaiting(KeyTurn turn)
     {
-        var (time, call) = (run.Runner.Time, run.Call);
         var total = time.GetElapsedTime(call.StartTimestamp, call.Deadline.Timestamp);
         var needed = turn.Mode == TurnMode.Write ? TimeSpan.Zero : turn.Key.RunTime + (total / 10);
         var left = call.Deadline.Remaining(time);
-        return run.Attempt.Cancellation.IsCancellationRequested
+        return cancellation.IsCancellationRequested
             || left == TimeSpan.Zero
             || (left <= needed && left <= total / 2);
     }
 
     /// <inheritdoc cref="KeyQueues.CountCall"/>
-    public void CountCall(int change) => _queues.CountCall(this, change);
+    public void CountCall(int change) => queues.CountCall(this, change);
 
     /// <inheritdoc cref="KeyQueues.Release"/>
-    public void Release() => _queues.Release(this);
+    public void Release() => queues.Release(this);
 
     private async ValueTask WaitAsync(KeyTurn turn)
     {
-        var began = run.Runner.Time.GetTimestamp();
+        var began = time.GetTimestamp();
         await turn.Task;
-        Waited += run.Runner.Time.GetElapsedTime(began);
+        Waited += time.GetElapsedTime(began);
         if (turn.HasExpired)
         {
             Missed = turn.Key;
-            run.Call.CanRunAgain = false;
+            call.CanRunAgain = false;
         }
     }
 }

@@ -1,5 +1,3 @@
-using Waverless.Apps;
-
 namespace Waverless.Invocations;
 
 /// <summary>
@@ -48,16 +46,6 @@ internal sealed class FunctionStatistics(TimeProvider time)
     /// <summary>Whether most of the observed runs took 50 ms or more.</summary>
     public bool IsLong => _runs >= LongSamplesMin && _long * 2 > _runs;
 
-    /// <summary>Records the end of an invocation.</summary>
-    public void Ended(in InvocationEnd end)
-    {
-        RecordRun(end.Ticks);
-        if (end.HasWaited)
-        {
-            RecordBlocked();
-        }
-    }
-
     public void RecordRun(long ticks)
     {
         if (_penalty > 0)
@@ -82,18 +70,5 @@ internal sealed class FunctionStatistics(TimeProvider time)
         }
     }
 
-    private void RecordBlocked() => _penalty = BlockedPenalty;
-}
-
-internal static class FunctionStatisticsAttachment
-{
-    private static readonly Attachment<FunctionStatistics> Slot = new();
-
-    extension(DeployedFunction function)
-    {
-        /// <summary>Recent run times, which decide on the thread for the function.</summary>
-        public FunctionStatistics Statistics =>
-            Slot.Find(ref function.Attachments)
-            ?? Slot.Add(ref function.Attachments, new(function.App.Time));
-    }
+    public void RecordBlocked() => _penalty = BlockedPenalty;
 }

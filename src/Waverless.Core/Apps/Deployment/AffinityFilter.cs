@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Cluster;
+using Waverless.Scheduling;
 
-namespace Waverless.Scheduling;
+namespace Waverless.Apps;
 
 /// <summary>
 /// Determines the nodes that a function may run on. The last result is cached until the view of the
@@ -100,20 +100,4 @@ internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity 
     }
 
     private sealed record CachedChoice(ClusterSnapshot Cluster, AffinityChoice Choice);
-}
-
-internal static class AffinityFilterAttachment
-{
-    private static readonly Attachment<AffinityFilter> Slot = new();
-
-    extension(DeployedFunction function)
-    {
-        /// <summary>Selects the cluster nodes that may run the function.</summary>
-        public AffinityFilter Affinity =>
-            Slot.Find(ref function.Attachments)
-            ?? Slot.Add(
-                ref function.Attachments,
-                new(function.Address, function.Manifest.Affinity)
-            );
-    }
 }

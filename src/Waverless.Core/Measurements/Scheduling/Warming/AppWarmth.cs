@@ -1,5 +1,3 @@
-using Waverless.Apps;
-
 namespace Waverless.Scheduling.Warming;
 
 /// <summary>
@@ -76,17 +74,5 @@ internal sealed class AppWarmth
             Volatile.Write(ref _instances, instances);
             Volatile.Write(ref _used, Math.Min(_used, instances));
         }
-    }
-}
-
-internal static class AppWarmthAttachment
-{
-    private static readonly Attachment<AppWarmth> Slot = new();
-
-    extension(DeployedApp app)
-    {
-        /// <summary>Tracks the app's warm instances on this node.</summary>
-        public AppWarmth Warmth =>
-            Slot.Find(ref app.Attachments) ?? Slot.Add(ref app.Attachments, new());
     }
 }

@@ -1,5 +1,3 @@
-using Waverless.Apps;
-
 namespace Waverless.Events;
 
 /// <summary>
@@ -33,16 +31,4 @@ internal sealed class ValuePrefetchPolicy
 
     /// <summary>Records whether the function read a prefetched value.</summary>
     public void RecordUsage(bool wasOfUse) => _unread = wasOfUse ? 0 : _unread + 1;
-}
-
-internal static class ValuePrefetchPolicyAttachment
-{
-    private static readonly Attachment<ValuePrefetchPolicy> Slot = new();
-
-    extension(DeployedFunction function)
-    {
-        /// <summary>Decides whether an event for another node includes its key's value.</summary>
-        public ValuePrefetchPolicy ValuePrefetch =>
-            Slot.Find(ref function.Attachments) ?? Slot.Add(ref function.Attachments, new());
-    }
 }

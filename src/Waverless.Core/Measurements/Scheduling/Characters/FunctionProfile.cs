@@ -1,5 +1,3 @@
-using Waverless.Apps;
-
 namespace Waverless.Scheduling.Characters;
 
 /// <summary>
@@ -98,27 +96,5 @@ internal sealed class FunctionProfile(ulong hash, ulong app)
         }
 
         return series;
-    }
-}
-
-internal static class FunctionProfileAttachment
-{
-    private static readonly Attachment<FunctionProfile> Slot = new();
-
-    extension(DeployedFunction function)
-    {
-        /// <summary>Recorded run times and data sizes. Null if nothing was recorded yet.</summary>
-        public FunctionProfile? Profile
-        {
-            get => Slot.Find(ref function.Attachments);
-            set => Slot.Set(ref function.Attachments, value);
-        }
-
-        /// <summary>Properties of the function that schedulers use to select a node.</summary>
-        public FunctionCharacter Character =>
-            (function.Profile?.Current.Means ?? default) with
-            {
-                IsStateless = function.IsStateless,
-            };
     }
 }

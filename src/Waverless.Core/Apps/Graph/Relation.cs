@@ -1,7 +1,7 @@
-using Waverless.Apps;
-using Waverless.Scheduling.Characters;
+using Waverless.Binary;
+using Waverless.Scheduling.Warming;
 
-namespace Waverless.Scheduling.Warming;
+namespace Waverless.Apps;
 
 /// <summary>
 /// Measures how often a function starts another function, and in which partitions. Concurrent calls
@@ -27,7 +27,7 @@ internal sealed class Relation(FunctionAddress target)
 
     public FunctionAddress Target => target;
 
-    public ulong Hash { get; } = FunctionStatisticsTable.HashOf(target);
+    public ulong Hash { get; } = FrozenHash.Of(target.App, target.Function);
 
     public WarmReason Kind { get; set; }
 

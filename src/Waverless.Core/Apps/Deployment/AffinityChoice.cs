@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Cluster;
 
-namespace Waverless.Scheduling;
+namespace Waverless.Apps;
 
 /// <summary>The nodes that match a function's affinity, or the reason why there are none.</summary>
 /// <param name="Cluster">The matching nodes. Null if there are none.</param>

@@ -1,7 +1,7 @@
-using Waverless.Apps;
-using Waverless.Scheduling.Characters;
+using Waverless.Binary;
+using Waverless.Scheduling.Warming;
 
-namespace Waverless.Scheduling.Warming;
+namespace Waverless.Apps;
 
 /// <summary>
 /// The functions that a function starts, and the calls that are announced for the function itself.
@@ -194,7 +194,7 @@ internal sealed class FunctionRelations(AppCatalog catalog)
     {
         lock (_lock)
         {
-            var relation = Find(FunctionStatisticsTable.HashOf(target));
+            var relation = Find(FrozenHash.Of(target.App, target.Function));
             if (
                 relation is null
                 && _all.Length < WarmLimits.RelationsMax
@@ -207,21 +207,6 @@ internal sealed class FunctionRelations(AppCatalog catalog)
             }
 
             return relation;
-        }
-    }
-}
-
-internal static class FunctionRelationsAttachment
-{
-    private static readonly Attachment<FunctionRelations> Slot = new();
-
-    extension(DeployedFunction function)
-    {
-        /// <summary>The function's relations. Null if the node has no app to warm.</summary>
-        public FunctionRelations? Relations
-        {
-            get => Slot.Find(ref function.Attachments);
-            set => Slot.Set(ref function.Attachments, value);
         }
     }
 }

@@ -1,5 +1,3 @@
-using Waverless.Apps;
-
 namespace Waverless.History;
 
 /// <summary>Selects which successful invocations of a function are stored in the history.</summary>
@@ -99,18 +97,5 @@ internal sealed class HistorySampler(long ticksPerSecond)
 
         _slow++;
         return true;
-    }
-}
-
-internal static class HistorySamplerAttachment
-{
-    private static readonly Attachment<HistorySampler> Slot = new();
-
-    extension(DeployedFunction function)
-    {
-        /// <summary>Selects the successful invocations that are stored in the history.</summary>
-        public HistorySampler Sampler =>
-            Slot.Find(ref function.Attachments)
-            ?? Slot.Add(ref function.Attachments, new(function.App.Time.TimestampFrequency));
     }
 }

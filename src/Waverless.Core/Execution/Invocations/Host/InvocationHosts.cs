@@ -1,0 +1,106 @@
+using System.Diagnostics;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Runtime;
+using Waverless.Runtime.Middleware;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>Creates the host of each run, and on first use the parts that most runs do not need.</summary>
+internal sealed class InvocationHosts(
+    CommitPipeline commits,
+    Contention contention,
+    InvocationListeners listeners,
+    ThreadWaiter waiter,
+    PayloadBudget budget,
+    BlobStore blobs,
+    JobRuns jobs,
+    Lazy<NestedCalls> calls,
+    MiddlewarePipeline? middleware,
+    Func<TimeSpan, IFunctionThreads>? watchThreads,
+    Func<InvocationRun, IWorkflowHost> openWorkflows
+)
+{
+    public InvocationHost Create(
+        DeployedFunction function,
+        in FunctionCall call,
+        Activity? activity,
+        bool isCold
+    )
+    {
+        call.Invocation.HasMiddleware = middleware is not null;
+        var run = new InvocationRun(
+            commits,
+            contention,
+            listeners,
+            waiter,
+            function,
+            call,
+            activity
+        );
+        return new InvocationHost(run, this, listeners, budget, isCold);
+    }
+
+    /// <summary>Runs the function of a host within the node's middleware.</summary>
+    public ValueTask<InvocationResult> InvokeAsync(InvocationHost host)
+    {
+        var run = host.Run;
+        return middleware is null
+            ? run.Function.App.Loaded.InvokeAsync(run.Call, host, run.Attempt.Cancellation)
+            : middleware.InvokeAsync(run.Function, run.Call, host, run.Attempt.Cancellation);
+    }
+
+    public InvocationBlobs OpenBlobs(InvocationRun run) => new(run, blobs);
+
+    public IWorkflowHost OpenWorkflows(InvocationRun run) => openWorkflows(run);
+
+    /// <summary>Returns the tracker of a function's threads. Null if the node uses no thread pool.</summary>
+    public IFunctionThreads? ThreadsOf(DeployedFunction function) =>
+        function.EnsureThreads(watchThreads);
+
+    public void ReportProgress(InvocationRun run, double value, string? text) =>
+        run.Job.ReportProgress(jobs, value, text);
+
+    /// <summary>Calls another function. The calls of an atomic function are recorded.</summary>
+    public ValueTask<InvocationResult> CallAsync(
+        InvocationRun run,
+        FunctionAddress function,
+        Payload payload,
+        string? idempotencyKey,
+        string? partitionKey,
+        CancellationToken ct
+    )
+    {
+        run.ThrowIfDeleted();
+        if (!run.IsAtomic)
+        {
+            return calls.Value.CallAsync(
+                Caller.Of(run.Call) with
+                {
+                    PartitionKey = partitionKey,
+                },
+                function,
+                payload,
+                idempotencyKey,
+                run.Trace.Named(run.ScopedKey),
+                null,
+                ct
+            );
+        }
+
+        run.Calls ??= new CallLog(run.Call);
+        var recorder = new CallRecorder(calls.Value, commits, budget, run.Call, run.Calls);
+        return recorder.CallAsync(
+            function,
+            payload,
+            idempotencyKey,
+            partitionKey,
+            run.Trace.Named(run.ScopedKey),
+            run,
+            ct
+        );
+    }
+}
