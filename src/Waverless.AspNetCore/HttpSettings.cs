@@ -31,6 +31,7 @@ internal static class HttpSettings
         Action<WaverlessHttpOptions>? configure
     )
     {
+        services.GetService<SettingsCheck>()?.MarkRead("Http");
         var behaviors = services.GetService<Behaviors>() ?? new();
         var options = new WaverlessHttpOptions { StrictBinding = behaviors.StrictBinding };
         var configuration = services.GetService<IConfiguration>();

@@ -124,7 +124,15 @@ internal static partial class Log
     )]
     public static partial void TemporaryMissing(ILogger logger, Exception exception, string path);
 
-    [LoggerMessage(EventId = 4013, Message = "{Problem}")]
+    [LoggerMessage(
+        4013,
+        LogLevel.Warning,
+        "The setting 'Waverless:{Found}' does not exist and has no effect. Did you mean "
+            + "'Waverless:{Meant}'?"
+    )]
+    public static partial void SettingMisspelled(ILogger logger, string found, string meant);
+
+    [LoggerMessage(EventId = 4014, Message = "{Problem}")]
     public static partial void SettingDoubtful(ILogger logger, LogLevel level, string problem);
 
     [LoggerMessage(

@@ -19,6 +19,7 @@ internal sealed class NodeLifetime(
     JoinCoordinator joins,
     DrainClock drain,
     WorkflowProblems workflows,
+    SettingsCheck settings,
     TimeProvider time,
     ILogger<NodeLifetime> logger,
     IServiceProvider services,
@@ -40,11 +41,18 @@ internal sealed class NodeLifetime(
         joins.Resume();
         if (lifetime is null)
         {
-            node.StartEvents();
+            OnStarted();
         }
         else
         {
-            _started = lifetime.ApplicationStarted.Register(node.StartEvents);
+            _started = lifetime.ApplicationStarted.Register(OnStarted);
+        }
+
+        // A host with a Startup class maps its endpoints after this service has started.
+        void OnStarted()
+        {
+            node.StartEvents();
+            settings.CheckFeatures();
         }
     }
 

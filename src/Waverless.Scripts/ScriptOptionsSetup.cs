@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.Hosting;
@@ -16,6 +17,7 @@ internal sealed class ScriptOptionsSetup(IServiceProvider services)
 
     public void Configure(ScriptOptions options)
     {
+        services.GetService<SettingsCheck>()?.MarkRead(Section.Name);
         foreach (var section in SettingsSection.All(services))
         {
             Section

@@ -90,6 +90,9 @@ internal static partial class PostgresLogMessages
     )]
     public static partial void DataSourceNotUsed(ILogger logger, string reason);
 
+    [LoggerMessage(4509, LogLevel.Warning, "'{Key}' is not a setting and has no effect. {Hint}")]
+    public static partial void UnknownSetting(ILogger logger, string key, string hint);
+
     [LoggerMessage(
         4510,
         LogLevel.Warning,

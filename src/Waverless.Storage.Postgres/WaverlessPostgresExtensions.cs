@@ -75,7 +75,17 @@ public static class WaverlessPostgresExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
-        services.AddSingleton(new PackageSection("Postgres", CreateShape));
+        services.AddSingleton(
+            new PackageSection("Postgres", CreateShape)
+            {
+                LogUnknown = (loggers, key, hint) =>
+                    PostgresLogMessages.UnknownSetting(
+                        loggers.CreateLogger("Waverless.Storage.Postgres"),
+                        key,
+                        hint
+                    ),
+            }
+        );
         services
             .AddOptions<PostgresOptions>()
             .Configure<IServiceProvider>(

@@ -18,6 +18,7 @@ internal sealed class HostTelemetry : IDisposable
 
     private HostTelemetry(IServiceProvider services, Action<TracerProviderBuilder>? trace)
     {
+        services.GetService<SettingsCheck>()?.MarkRead(Section.Name);
         var options = OptionsOf(services);
         var otlp = new OtlpExport(services, options);
         _parts.AddRange(otlp.Start(trace));

@@ -107,6 +107,7 @@ internal static class LogId
     public const int AuditFailed = 4011;
     public const int TemporaryFolderMissing = 4012;
     public const int SettingMisspelled = 4013;
+    public const int SettingDoubtful = 4014;
     public const int NoApps = 4030;
     public const int DataBelowRoot = 4031;
     public const int NoWebAssembly = 4032;
@@ -118,6 +119,7 @@ internal static class LogId
     public const int DatabaseUnencrypted = 4503;
     public const int DatabaseRestored = 4506;
     public const int PreparingThroughPooler = 4507;
+    public const int PostgresSettingUnknown = 4509;
     public const int PoolerExhausted = 4510;
     public const int ContextNotJoined = 4600;
     public const int ManagementRefused = 5000;

@@ -38,7 +38,7 @@ public sealed class SettingFormTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Durations))]
-    [ExpectsLog(LogId.SettingMisspelled)]
+    [ExpectsLog(LogId.SettingDoubtful)]
     public void Every_duration_accepts_all_forms_and_reports_an_ambiguous_one(string key)
     {
         var (prefix, _, read) = Classes.First(one =>
@@ -84,7 +84,7 @@ public sealed class SettingFormTests : IDisposable
     [InlineData("FairnessWeights:a:b=0", "The weight of 'a:b'")]
     [InlineData("Apps:0=apps", "passes to AddWaverless")]
     [InlineData("Greeting=sesame", "'Waverless:Greeting' does not exist", LogLevel.Information)]
-    [ExpectsLog(LogId.SettingMisspelled)]
+    [ExpectsLog(LogId.SettingDoubtful, LogId.SettingMisspelled)]
     public async Task A_doubtful_setting_is_logged_and_stops_only_a_strict_host(
         string settings,
         string expected,
@@ -110,7 +110,7 @@ public sealed class SettingFormTests : IDisposable
     [InlineData("Processes:Standby:0=Shop", "Did you mean 'shop'?")]
     [InlineData("Outbound:Credentials:pay:App=shops", "Did you mean 'shop'?")]
     [InlineData("Secrets:later:key=sesame", "'later', which is not deployed", LogLevel.Information)]
-    [ExpectsLog(LogId.SettingMisspelled)]
+    [ExpectsLog(LogId.SettingDoubtful)]
     public async Task A_name_that_matches_nothing_is_logged_and_shown_by_doctor(
         string settings,
         string expected,
@@ -132,6 +132,57 @@ public sealed class SettingFormTests : IDisposable
             finding => finding.Description == _log.Entries.Single().Text
         );
         await host.StopAsync(Ct);
+    }
+
+    [Theory]
+    [InlineData("Http:ApiKeys:0=sesame", "MapWaverless.", LogLevel.Information)]
+    [InlineData("Defaults=1.2 Http:ApiKeys:0=sesame", "MapWaverless.")]
+    [InlineData("Http:StrictBinding=true Telemetry:LokiTenant=a", "MapWaverless or AddTelemetry.")]
+    [InlineData("Defaults=1.2 Scripts:Any=1", "AddScripts.")]
+    [ExpectsLog(LogId.SettingDoubtful)]
+    public async Task A_setting_of_a_feature_that_the_host_lacks_is_logged(
+        string settings,
+        string method,
+        LogLevel level = LogLevel.Warning
+    )
+    {
+        using var host = Build(settings);
+        await host.StartAsync(Ct);
+
+        AssertLogged(level, $"this host does not call {method}");
+        await host.StopAsync(Ct);
+    }
+
+    [Fact]
+    public async Task The_settings_of_features_in_use_are_not_logged()
+    {
+        using var host = Build(
+            $"Telemetry:LokiTenant=a {DurationsOf(typeof(ScriptOptions), "Scripts:").First()}=1m",
+            waverless => waverless.AddTelemetry().AddScripts(scripts => scripts.AddJavaScript())
+        );
+        await host.StartAsync(Ct);
+
+        Assert.Empty(_log.Entries);
+        await host.StopAsync(Ct);
+    }
+
+    [Theory]
+    [InlineData("AttemptMax=3")]
+    [InlineData("Defaults=1.2 AttemptMax=")]
+    [ExpectsLog(LogId.SettingMisspelled)]
+    public void A_misspelled_setting_keeps_its_released_event_and_category(string settings)
+    {
+        using var host = Build(
+            settings,
+            waverless =>
+                waverless.Services.AddLogging(log =>
+                    log.AddFilter((category, _) => category == "Waverless.Hosting.NodeLifetime")
+                )
+        );
+
+        CheckKeys(host);
+
+        AssertLogged(LogLevel.Warning, "Did you mean 'Waverless:AttemptsMax'?");
     }
 
     [Fact]
@@ -259,7 +310,7 @@ public sealed class SettingFormTests : IDisposable
 
         protected override void Hear(LogLevel level, int id, string text, Exception? exception)
         {
-            if (id == LogId.SettingMisspelled)
+            if (id is LogId.SettingMisspelled or LogId.SettingDoubtful)
             {
                 Entries.Enqueue((level, text));
             }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Cluster;
 using Waverless.Hosting.Cluster;
@@ -53,7 +54,9 @@ internal sealed class NodeChecks(
         if (settingsCheck.List(node.Catalog).Take(NamedMax).ToList() is [_, ..] doubtful)
         {
             var found = string.Join(" ", doubtful.Select(setting => setting.Text));
-            yield return new Finding("settings", FindingStatus.Warning, found);
+            var status =
+                doubtful[0].Level == LogLevel.Warning ? FindingStatus.Warning : FindingStatus.Ok;
+            yield return new Finding("settings", status, found);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 using Waverless.Apps.Reading;
 
 namespace Waverless.Hosting;
@@ -124,4 +125,8 @@ internal sealed class SettingShape
 /// <summary>Declares a section that another package reads. That package registers it as a service.</summary>
 /// <param name="Name">Key of the section below <c>Waverless</c>.</param>
 /// <param name="CreateShape">Returns the form of the section.</param>
-internal sealed record PackageSection(string Name, Func<SettingShape> CreateShape);
+internal sealed record PackageSection(string Name, Func<SettingShape> CreateShape)
+{
+    /// <summary>Logs an unknown key and a hint. Null if the package has no event of its own.</summary>
+    public Action<ILoggerFactory, string, string>? LogUnknown { get; init; }
+}

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -18,6 +19,9 @@ internal sealed record SettingProblem(string Text, LogLevel Level = LogLevel.War
 {
     /// <summary>Whether the host starts even with <c>StrictStartup</c>.</summary>
     public bool IsTolerated { get; init; }
+
+    /// <summary>Logs the problem. Null if the problem has no event of its own.</summary>
+    public Action<ILoggerFactory>? OwnEvent { get; init; }
 }
 
 /// <summary>Finds the settings that the configuration binder ignores or could misread.</summary>
@@ -25,6 +29,14 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
 {
     /// <summary>Sections that are read only from the host's own configuration.</summary>
     private static readonly string[] HostSections = ["Http", "Postgres", "Telemetry"];
+
+    /// <summary>Sections that no code has read so far, with the methods that would read them.</summary>
+    private readonly ConcurrentDictionary<string, string> _unread = new()
+    {
+        ["Http"] = "MapWaverless",
+        ["Scripts"] = "AddScripts",
+        ["Telemetry"] = "MapWaverless or AddTelemetry",
+    };
 
     private List<SettingProblem> _problems = [];
 
@@ -78,7 +90,7 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
     /// <exception cref="OptionsValidationException"><c>StrictStartup</c> rejects a setting.</exception>
     public void CheckKeys()
     {
-        _problems = [.. options.Value.ListSections().SelectMany(Find).Distinct()];
+        _problems = [.. options.Value.ListSections().SelectMany(Find).DistinctBy(one => one.Text)];
         var rejected = _problems.FindAll(one => !one.IsTolerated).ConvertAll(one => one.Text);
         if (rejected.Count > 0 && services.GetRequiredService<Behaviors>().StrictStartup)
         {
@@ -96,19 +108,57 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
     public void CheckNames(AppCatalog catalog) =>
         Report(ConfiguredNames.FindUnmatched(options.Value, catalog));
 
-    /// <summary>Returns the problems of the start, and the names that match nothing now.</summary>
+    /// <summary>Records that the host uses the feature of a section.</summary>
+    public void MarkRead(string section) => _unread.TryRemove(section, out _);
+
+    /// <summary>
+    /// Logs the settings of features that the started host lacks. Hosts can share a file, so none stops the
+    /// host.
+    /// </summary>
+    public void CheckFeatures()
+    {
+        var isStrict = services.GetRequiredService<Behaviors>().StrictStartup;
+        var found = (
+            from section in options.Value.ListSections().OfType<IConfigurationSection>()
+            from feature in _unread
+            let key = section.GetSection(feature.Key).GetChildren().FirstOrDefault(NeedsFeature)
+            where key is not null
+            select new SettingProblem(
+                $"The setting '{key.Path}' has no effect, because this host does not call {feature.Value}.",
+                isStrict || feature.Key != "Http" ? LogLevel.Warning : LogLevel.Information
+            )
+        )
+            .Distinct()
+            .ToList();
+        _problems = [.. _problems, .. found];
+        Report(found);
+
+        // A host without endpoints also runs the requests and backups that other hosts receive.
+        static bool NeedsFeature(IConfigurationSection key) =>
+            ValuesOf(key).Any()
+            && key.Key.ToUpperInvariant() is not ("STRICTBINDING" or "BACKUPFOLDER");
+    }
+
+    /// <summary>Returns the problems of the start and the names that match nothing, worst first.</summary>
     public IEnumerable<SettingProblem> List(AppCatalog catalog) =>
-        _problems.Concat(ConfiguredNames.FindUnmatched(options.Value, catalog));
+        _problems
+            .Concat(ConfiguredNames.FindUnmatched(options.Value, catalog))
+            .OrderByDescending(one => one.Level);
 
     private void Report(IEnumerable<SettingProblem> problems)
     {
-        ILogger? logger = null;
-        foreach (var (text, level) in problems)
+        foreach (var problem in problems)
         {
-            logger ??= services
-                .GetRequiredService<NodeLoggers>()
-                .CreateLogger("Waverless.Defaults");
-            Log.SettingDoubtful(logger, level, text);
+            var loggers = services.GetRequiredService<NodeLoggers>();
+            if (problem.OwnEvent is { } log)
+            {
+                log(loggers);
+            }
+            else
+            {
+                var logger = loggers.CreateLogger("Waverless.Defaults");
+                Log.SettingDoubtful(logger, problem.Level, problem.Text);
+            }
         }
     }
 
@@ -126,14 +176,15 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
         foreach (var (key, shape, parent) in root.Walk(section))
         {
             var isOfHost = isShared && parent == root;
-            if (shape is null && ValuesOf(key).Any() && !LeadsToSection(key))
+            if (shape is null && !LeadsToSection(key))
             {
-                if (!isOfHost || Suggestion.For(key.Key, root.Members!.Keys) is not null)
+                var problem = DescribeUnknown(key, parent, root) with
                 {
-                    yield return DescribeUnknown(key, parent, root) with
-                    {
-                        IsTolerated = isOfHost,
-                    };
+                    IsTolerated = isOfHost || !ValuesOf(key).Any(),
+                };
+                if (!problem.IsTolerated || problem.OwnEvent is not null)
+                {
+                    yield return problem;
                 }
             }
             else if (
@@ -169,7 +220,7 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
                 $"{one.Path}:".StartsWith($"{key.Path}:", StringComparison.OrdinalIgnoreCase)
             );
 
-    private static SettingProblem DescribeUnknown(
+    private SettingProblem DescribeUnknown(
         IConfigurationSection key,
         SettingShape parent,
         SettingShape root
@@ -185,11 +236,26 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
         var meant = Suggest(key.Key, known.Keys);
         if (parent != root)
         {
-            return new(
-                meant is null
-                    ? $"{found} The settings are {string.Join(", ", known.Keys)}."
-                    : $"{found} Did you mean '{meant}'?"
-            );
+            var hint = meant is null
+                ? $"The settings are {string.Join(", ", known.Keys)}."
+                : $"Did you mean '{meant}'?";
+            var log = services
+                .GetServices<PackageSection>()
+                .FirstOrDefault(one => root.Members![one.Name] == parent)
+                ?.LogUnknown;
+            return new($"{found} {hint}")
+            {
+                OwnEvent = log is null ? null : loggers => log(loggers, key.Path, hint),
+            };
+        }
+
+        if (Suggestion.For(key.Key, known.Keys) is { } similar)
+        {
+            return new($"{found} Did you mean '{prefix}{similar}'?")
+            {
+                OwnEvent = loggers =>
+                    Log.SettingMisspelled(loggers.CreateLogger<NodeLifetime>(), key.Key, similar),
+            };
         }
 
         meant ??= known

@@ -287,7 +287,7 @@ public sealed class DataSourceTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.SettingMisspelled)]
+    [ExpectsLog(LogId.PostgresSettingUnknown)]
     public async Task Settings_are_read_from_configuration_and_an_unknown_key_is_logged()
     {
         var schema = SharedServer.NewName();
