@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Operations;
@@ -6,7 +7,7 @@ using Waverless.Generators.Reading;
 
 namespace Waverless.Generators;
 
-/// <summary>Reports the attributes of functions and steps that the host cannot see or apply.</summary>
+/// <summary>Reports the attributes of functions and steps that the host cannot apply.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class AttributeAnalyzer : DiagnosticAnalyzer
 {
@@ -17,57 +18,15 @@ internal sealed class AttributeAnalyzer : DiagnosticAnalyzer
     {
         context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
         context.EnableConcurrentExecution();
-        context.RegisterOperationAction(CheckCall, OperationKind.Invocation);
+        context.RegisterOperationAction(CheckFunction, OperationKind.MethodBody);
         context.RegisterOperationAction(CheckDelegate, OperationKind.DelegateCreation);
     }
 
-    /// <summary>Reports a function or step that calls a limited method, and lacks the limit.</summary>
-    private static void CheckCall(OperationAnalysisContext context)
+    private static void CheckFunction(OperationAnalysisContext context)
     {
-        var called = ((IInvocationOperation)context.Operation).TargetMethod;
-        var around = context.Operation;
-        while (around is not null && RegistrationOf(around) is null)
+        if (context.ContainingSymbol is IMethodSymbol method && IsFunction(method))
         {
-            around = around.Parent;
-        }
-
-        var caller = around is null ? context.ContainingSymbol as IMethodSymbol : MethodOf(around);
-        if (caller is null || (around is null && !IsFunction(caller)))
-        {
-            return;
-        }
-
-        // Options and builders name their limits. Those that are created elsewhere can name any limit.
-        var settings =
-            RegistrationOf(around)
-                ?.Arguments.Where(one => one.Parameter?.Name is "options" or "configure")
-                .ToList()
-            ?? [];
-        if (
-            settings.Exists(one =>
-                !one.Value.ConstantValue.HasValue
-                && !one.Descendants()
-                    .Any(part => part is IObjectCreationOperation or IAnonymousFunctionOperation)
-            )
-        )
-        {
-            return;
-        }
-
-        var named = settings
-            .SelectMany(one => one.Descendants())
-            .Select(one => one.ConstantValue.Value as string);
-        foreach (
-            var limit in LimitsOf(called)
-                .Where(one => !LimitsOf(caller).Contains(one) && !named.Contains(one))
-        )
-        {
-            Report(
-                context,
-                "Limit",
-                $"does not apply to this direct call of '{called.Name}'; add [Limit(\"{limit}\")] to the "
-                    + "function or step that makes the call"
-            );
+            CheckCalls(context, context.Operation, LimitsOf(method));
         }
     }
 
@@ -76,49 +35,98 @@ internal sealed class AttributeAnalyzer : DiagnosticAnalyzer
         if (
             RegistrationOf(context.Operation) is not { } registration
             || MethodOf(context.Operation) is not { } method
+            || (method.MethodKind == MethodKind.Ordinary && IsFunction(method))
         )
         {
             return;
         }
 
-        var own = SettingsReader.SettingsOf(method).ToList();
-        var isStep = !registration.TargetMethod.Name.StartsWith("Add", StringComparison.Ordinal);
-        if (isStep && (method.MethodKind != MethodKind.Ordinary || !IsFunction(method)))
+        if (registration.TargetMethod.Name == "Step")
         {
-            foreach (var attribute in own.Where(one => !one.Is(Names.Limit)))
+            foreach (
+                var attribute in SettingsReader
+                    .SettingsOf(method)
+                    .Where(one => !one.Is(Names.Limit))
+            )
             {
                 Report(
                     context,
-                    NameOf(attribute),
+                    context.Operation,
+                    SettingsReader.NameOf(attribute),
                     "does not apply to a step; use the step's options, or put the attribute on the workflow"
                 );
             }
         }
 
-        var options = context.Options.AnalyzerConfigOptionsProvider.GlobalOptions;
-        if (
-            options.TryGetValue("build_property.EnableTrimAnalyzer", out var text)
-            && bool.TryParse(text, out var isTrimmed)
-            && isTrimmed
-        )
+        // Options and builders name their limits. Those that are created elsewhere can name any limit.
+        var settings = registration
+            .Arguments.Where(one => one.Parameter?.Name is "options" or "configure")
+            .ToList();
+        var isInline = settings.TrueForAll(one =>
+            one.Value.ConstantValue.HasValue
+            || one.Descendants()
+                .Any(part => part is IObjectCreationOperation or IAnonymousFunctionOperation)
+        );
+        if (isInline && BodyOf(method, context) is { } body)
         {
-            var inherited = SettingsReader
-                .SourcesOf(method)
-                .OfType<IMethodSymbol>()
-                .SelectMany(SettingsReader.SettingsOf)
-                .Select(NameOf);
-            var kept = method.IsAbstract ? [] : own.Select(NameOf);
-            foreach (var name in inherited.Except(kept))
+            var named = settings
+                .SelectMany(one => one.Descendants())
+                .Select(one => one.ConstantValue.Value as string);
+            CheckCalls(context, body, LimitsOf(method).Concat(named));
+        }
+    }
+
+    /// <summary>Reports the calls of limited methods in a function or step that lacks their limit.</summary>
+    private static void CheckCalls(
+        OperationAnalysisContext context,
+        IOperation body,
+        IEnumerable<string?> held
+    )
+    {
+        var pending = new Stack<IOperation>(body.ChildOperations);
+        while (pending.Count > 0)
+        {
+            var operation = pending.Pop();
+            if (operation is ILocalFunctionOperation || RegistrationOf(operation) is not null)
+            {
+                continue;
+            }
+
+            foreach (var child in operation.ChildOperations)
+            {
+                pending.Push(child);
+            }
+
+            if (
+                operation is IInvocationOperation { TargetMethod: var called }
+                && LimitsOf(called).FirstOrDefault(one => !held.Contains(one)) is { } limit
+            )
             {
                 Report(
                     context,
-                    name,
-                    $"is inherited by '{method.Name}', and trimming can remove it; pass a lambda or an "
-                        + "implementation that has the attribute"
+                    operation,
+                    "Limit",
+                    $"does not apply to this direct call of '{called.Name}'; add [Limit(\"{limit}\")] to the "
+                        + "function or step that makes the call"
                 );
             }
         }
     }
+
+    /// <summary>Returns the code of a delegate's method. Null if another project contains it.</summary>
+    [SuppressMessage(
+        "MicrosoftCodeAnalysisCorrectness",
+        "RS1030",
+        Justification = "A method group can name a method in another file."
+    )]
+    private static IOperation? BodyOf(IMethodSymbol method, OperationAnalysisContext context) =>
+        method.MethodKind == MethodKind.AnonymousFunction ? context.Operation
+        : method.DeclaringSyntaxReferences is [var code, ..]
+        && context.Compilation.ContainsSyntaxTree(code.SyntaxTree)
+            ? context
+                .Compilation.GetSemanticModel(code.SyntaxTree)
+                .GetOperation(code.GetSyntax(context.CancellationToken), context.CancellationToken)
+        : null;
 
     /// <summary>Returns the call that takes a delegate as a function or step. Null for other code.</summary>
     private static IInvocationOperation? RegistrationOf(IOperation? operation) =>
@@ -160,14 +168,16 @@ internal sealed class AttributeAnalyzer : DiagnosticAnalyzer
             .Select(one => one.ConstructorArguments.FirstOrDefault().Value as string)
             .Distinct();
 
-    private static string NameOf(AttributeData attribute) =>
-        attribute.AttributeClass!.Name.Replace("Attribute", "");
-
-    private static void Report(OperationAnalysisContext context, string attribute, string reason) =>
+    private static void Report(
+        OperationAnalysisContext context,
+        IOperation place,
+        string attribute,
+        string reason
+    ) =>
         context.ReportDiagnostic(
             Diagnostic.Create(
                 Rules.IneffectiveAttribute,
-                context.Operation.Syntax.GetLocation(),
+                place.Syntax.GetLocation(),
                 attribute,
                 reason
             )

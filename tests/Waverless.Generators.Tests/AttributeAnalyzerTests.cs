@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace Waverless.Generators;
@@ -17,17 +18,14 @@ public sealed class AttributeAnalyzerTests
         "flow.Step(\"s\", [Retry] () => Task.Delay(1))",
         "[Retry] does not apply to a step"
     )]
-    [InlineData("flow.Step(\"s\", mail.Send)", "trimming can remove it", true)]
+    [InlineData("flow.Step(\"s\", F); Task F() => new Mail().Send()", "direct call of 'Send'")]
+    [InlineData("flow.Step(\"s\", F); [Limit(\"api\")] Task F() => new Mail().Send()", null)]
     [InlineData("flow.Step(\"s\", mail.Send)", null)]
-    [InlineData("flow.Step(\"s\", [Limit(\"api\")] () => mail.Send())", null, true)]
+    [InlineData("flow.Step(\"s\", [Limit(\"api\")] () => mail.Send())", null)]
     [InlineData("w.AddFunction(\"a/f\", () => mail.Send(), f => f.Limit(\"api\"))", null)]
     [InlineData("mail.Send()", null)]
     [InlineData("0; [QueueTrigger] Task F(Mail m) => m.Send()", "direct call of 'Send'")]
-    public async Task An_attribute_without_an_effect_is_reported(
-        string code,
-        string? message,
-        bool isTrimmed = false
-    )
+    public async Task An_attribute_without_an_effect_is_reported(string code, string? message)
     {
         var compilation = Compiled.Compile(
             $$"""
@@ -40,10 +38,7 @@ public sealed class AttributeAnalyzerTests
         );
 
         var found = await compilation
-            .WithAnalyzers(
-                [new AttributeAnalyzer()],
-                new AnalyzerOptions([], new Project(isTrimmed))
-            )
+            .WithAnalyzers([new AttributeAnalyzer()])
             .GetAllDiagnosticsAsync(TestContext.Current.CancellationToken);
 
         var warnings = found.Where(one =>
@@ -54,6 +49,35 @@ public sealed class AttributeAnalyzerTests
             warnings,
             one => Assert.Contains(message!, one.GetMessage(CultureInfo.InvariantCulture))
         );
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_trimmed_program_keeps_the_methods_that_pass_on_attributes(bool isTrimmed)
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var library = Compiled.Compile(
+            "public interface IMail { [Limit(\"a\")] void Send(); void Other(); }"
+        );
+        var program = Compiled
+            .Compile(
+                "namespace N; class C { abstract class B<T> { public abstract void F([Sensitive] T x); } }"
+            )
+            .AddReferences(library.WithAssemblyName("Library").ToMetadataReference());
+
+        var driver = CSharpGeneratorDriver
+            .Create(
+                [new TrimmingGenerator().AsSourceGenerator()],
+                optionsProvider: new Project(isTrimmed)
+            )
+            .RunGenerators(program, ct);
+
+        var kept = driver
+            .GetRunResult()
+            .GeneratedTrees.SelectMany(tree => tree.ToString().Split("DynamicDependency(").Skip(1))
+            .Select(text => text.Split(')')[0].Replace("\"", ""));
+        Assert.Equal(isTrimmed ? ["Send, IMail, Library", "F, N.C.B`1, Sample"] : [], kept);
     }
 
     private sealed class Project(bool isTrimmed) : AnalyzerConfigOptionsProvider

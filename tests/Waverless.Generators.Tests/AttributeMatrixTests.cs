@@ -159,6 +159,68 @@ public sealed class AttributeMatrixTests
         Assert.Contains("$payload", Declare(assembly.GetType("Cell")!, "Add"));
     }
 
+    [FullRunTheory]
+    [InlineData("[HttpTrigger]", "[FromHeader(Name = 'X-Tenant')] string tenant")]
+    [InlineData("[QueueTrigger]", "string tenant")]
+    [InlineData("[RpcTrigger]", "[FromHeader] int? tenant")]
+    public void The_key_of_an_interface_is_declared_like_the_key_of_the_method(
+        string trigger,
+        string parameters
+    )
+    {
+        const string Key = "[PartitionBy('tenant')]";
+
+        Assert.Equal(Generate("", Key), Generate(Key, ""));
+
+        string Generate(string inherited, string own)
+        {
+            var source =
+                "using Microsoft.AspNetCore.Mvc; namespace Microsoft.AspNetCore.Mvc "
+                + "{ class FromHeaderAttribute : Attribute { public string? Name { get; set; } } } "
+                + $"interface I {{ {inherited} void F({parameters}); }} "
+                + $"[Functions('a')] class C : I {{ {trigger} {own} public void F({parameters}) {{ }} }}";
+            var compiled = Compiled.Of(source.Replace('\'', '"'));
+            Assert.Empty(compiled.Findings);
+            return string.Concat(compiled.Files.Values)
+                .Replace(").DeclaresAttributes(global::System.AttributeTargets.Interface", "");
+        }
+    }
+
+    [FullRunFact]
+    [ExpectsLog(LogId.TrapMet)]
+    public void An_inherited_attribute_that_generated_code_cannot_create_is_refused_with_the_new_defaults()
+    {
+        var (assembly, _) = Compile([
+            "class B { [Writes<P>] public virtual void F() { } class P : Waverless.Entities.IEntity<P> ",
+            "{ public static Waverless.Entities.EntityType<P> Entity => null!; } }",
+            "[Functions('a')] class C : B { [RpcTrigger] public override void F() { } }",
+            "class Cell { public static void Add(IWaverlessBuilder w) => w.AddC(); }",
+        ]);
+
+        Assert.Equal(Refused, Declare(assembly.GetType("Cell")!, "Add"));
+        Assert.NotEqual(Refused, Declare(assembly.GetType("Cell")!, "Add", defaults: null));
+    }
+
+    [FullRunTheory]
+    [InlineData("AddC()")]
+    [InlineData("AddFunction('a/f', new D().F)")]
+    public void A_repeated_limit_of_a_generated_or_overridden_method_counts_once(
+        string registration
+    )
+    {
+        const string Twice = "[Limit('a'), Limit('a', Cost = 1)]";
+        var (assembly, _) = Compile([
+            $"[Functions('a')] class C {{ [Function] {Twice} public void F() {{ }} }}",
+            $"class B {{ {Twice} public virtual void F() {{ }} }}",
+            "class D : B { public override void F() { } }",
+            $"class Cell {{ public static void Add(IWaverlessBuilder w) => w.{registration};",
+            "public static void Once(IWaverlessBuilder w) => w.AddFunction('a/f', [Limit('a')] () => { }); }",
+        ]);
+
+        var cell = assembly.GetType("Cell")!;
+        Assert.Equal(Declare(cell, "Once"), Declare(cell, "Add", defaults: null));
+    }
+
     private static string NameOf(string example) => example.Split('(')[0];
 
     /// <summary>Also returns the lines whose trigger the generator refuses.</summary>
@@ -188,13 +250,15 @@ public sealed class AttributeMatrixTests
     }
 
     // This assembly cannot see the internals of both Core and the generator, which share source files.
-    private static string Declare(Type cell, string method)
+    private static string Declare(Type cell, string method, string? defaults = "1.2")
     {
         try
         {
             var add = cell.GetMethod(method)!.CreateDelegate<Action<IWaverlessBuilder>>();
             var services = new ServiceCollection();
-            services.AddLogging().AddWaverless(w => add(w.UseDefaults("1.2")));
+            services
+                .AddLogging()
+                .AddWaverless(w => add(w.Configure(options => options.Defaults = defaults)));
             using var provider = services.BuildServiceProvider();
             object Get(string name) =>
                 provider.GetRequiredService(

@@ -66,14 +66,14 @@ internal sealed class MethodReader(
         var reader = new ParametersReader(method, json, placeholders, findings);
         var parameters = reader.Read();
         var response = new ReturnValueReader(method, json).Read(findings);
-        var declared = SettingsReader.Read(method, findings);
+        SettingsReader.CheckPatterns(method, findings);
         if (findings.Skip(before).Any(found => found.Descriptor != Rules.UnboundPlaceholder))
         {
             return null;
         }
 
-        var settings = declared
-            .Concat(new PartitionReader(method, findings).Read(parameters.Arguments))
+        var settings = SettingsReader
+            .Read(method, new(method, parameters.Arguments, findings))
             .Concat(SensitiveMembers.Read(method, json))
             .Concat(method.IsStatic ? [] : needs)
             .Concat(parameters.RequiredServices)
@@ -100,12 +100,12 @@ internal sealed class MethodReader(
     {
         var reader = new WorkflowReader(method, json, placeholders, findings);
         var workflow = reader.Read();
+        SettingsReader.CheckPatterns(method, findings);
         var settings = SettingsReader
-            .Read(method, findings)
+            .Read(method, new(method, reader.Arguments, findings))
             .Concat(SensitiveMembers.Read(method, json))
             .Concat(method.IsStatic ? [] : needs)
             .Concat(reader.RequiredServices)
-            .Concat(new PartitionReader(method, findings).Read(reader.Arguments))
             .Concat(method.Find(Names.Http) is null ? [] : [DeclaredBy(method)])
             .Distinct();
         return new FunctionMethod(

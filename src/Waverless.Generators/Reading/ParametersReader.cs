@@ -221,7 +221,7 @@ internal sealed class ParametersReader
 
     private Argument OfRequest(Parameter parameter, ParameterFacts facts)
     {
-        var isDescribed = IsHttp || PartitionReader.Find(_method) is not null;
+        var isDescribed = IsHttp || PartitionReader.KeysOf(_method).Any();
         var value = RequestArgument.Read(
             parameter,
             _rules.PartOf(facts)!,

@@ -5,79 +5,73 @@ namespace Waverless.Generators.Reading;
 
 /// <summary>Reads the partition key of a method, and reports the mistakes that one method shows.</summary>
 /// <remarks>The host checks the rest when it starts, with the key patterns of the whole app.</remarks>
-internal sealed class PartitionReader(IMethodSymbol method, List<Finding> findings)
+internal sealed class PartitionReader(
+    IMethodSymbol method,
+    IEnumerable<Argument> arguments,
+    List<Finding> findings
+)
 {
+    private readonly List<(Parameter Parameter, string? Source)> _inputs = method
+        .Parameters.Select(Parameter.Of)
+        .Zip(
+            arguments,
+            (one, value) =>
+                one.IsGroup
+                    ? one.Members.Zip(
+                        value.Members,
+                        (member, part) => (Parameter: member, part.Source)
+                    )
+                    : [(Parameter: one, value.Source)]
+        )
+        .SelectMany(group => group)
+        .Where(one => one.Source is not (null or Argument.Form))
+        .ToList();
+
+    private IEnumerable<Parameter> Inputs => _inputs.Select(one => one.Parameter);
+
     private bool IsHttp =>
         method.Find(Names.Http) is not null
         || Names.TriggerAttributes.All(name => name == Names.Function || method.Find(name) is null);
 
-    /// <summary>Returns the attribute of a method, or else of its class. Null if both have none.</summary>
-    public static AttributeData? Find(IMethodSymbol method) =>
-        FindInherited(method, Names.PartitionBy)
-        ?? FindInherited(method.ContainingType, Names.PartitionBy);
-
-    /// <summary>Returns an attribute of a method or class, or else of its nearest base.</summary>
-    public static AttributeData? FindInherited(ISymbol? symbol, string name) =>
-        symbol switch
-        {
-            IMethodSymbol one => one.Find(name) ?? FindInherited(one.OverriddenMethod, name),
-            ITypeSymbol one => one.Find(name) ?? FindInherited(one.BaseType, name),
-            _ => null,
-        };
+    /// <summary>Returns the keys that a method has or inherits, nearest first.</summary>
+    public static IEnumerable<AttributeData> KeysOf(IMethodSymbol method) =>
+        SettingsReader
+            .SourcesOf(method)
+            .Select(one => one.Find(Names.PartitionBy))
+            .OfType<AttributeData>();
 
     /// <summary>Returns whether a placeholder has the name of a method's partition key.</summary>
     public static bool IsKey(IMethodSymbol method, string placeholder) =>
-        Find(method) is { } key && IsSame(NameOf(key).Split('.').Last(), placeholder);
+        KeysOf(method).Any(key => IsSame(NameOf(key).Split('.').Last(), placeholder));
 
-    /// <summary>Returns the builder calls that declare the key.</summary>
-    /// <param name="arguments">Arguments for the method's parameters.</param>
-    public IEnumerable<string> Read(IEnumerable<Argument> arguments)
+    /// <summary>Checks the key, and returns the builder calls that its attribute needs.</summary>
+    public IEnumerable<string> Read()
     {
-        if (Find(method) is not { } key)
+        var source = SettingsReader
+            .SourcesOf(method)
+            .Find(one => one.Find(Names.PartitionBy) is not null);
+        if (source?.Find(Names.PartitionBy) is not { } key)
         {
             CheckKeyless();
             return [];
         }
 
-        var inputs = method
-            .Parameters.Select(Parameter.Of)
-            .Zip(
-                arguments,
-                (one, value) =>
-                    one.IsGroup
-                        ? one.Members.Zip(
-                            value.Members,
-                            (member, part) => (Parameter: member, part.Source)
-                        )
-                        : [(Parameter: one, value.Source)]
-            )
-            .SelectMany(group => group)
-            .Where(one => one.Source is not (null or Argument.Form))
-            .ToList();
-        var payload = inputs.Find(one => one.Source == Argument.Payload).Parameter;
-        var isOfClass = FindInherited(method, Names.PartitionBy) is null;
-        var renamed = PlaceOfRenamed(key, inputs.Select(one => one.Parameter)).ToList();
-        if (!isOfClass || IsHttp)
+        // The host's options decide whether the key of an interface applies, so the host checks that key.
+        var payload = _inputs.Find(one => one.Source == Argument.Payload).Parameter;
+        if (source is ITypeSymbol ? IsHttp : source.ContainingType.TypeKind != TypeKind.Interface)
         {
-            Check(key, inputs.Select(one => one.Parameter), payload, isRenamed: renamed.Count > 0);
+            Check(key, payload);
         }
 
-        var values = key
-            .NamedArguments.Select(one => $"{one.Key} = {AppSettingsReader.CodeOf(one.Value)}")
-            .Concat(renamed);
-        return
-        [
-            $".DeclaresKey(new({Names.Literal(NameOf(key))}) {{ {string.Join(", ", values)} }}, "
-                + $"{(isOfClass ? "true" : "false")}, {Names.Literal(payload?.Name ?? "")})",
-        ];
+        return [$".NamesPayload({Names.Literal(payload?.Name ?? "")})"];
     }
 
     /// <summary>Returns the setting for a key whose parameter has another name in the request.</summary>
-    private IEnumerable<string> PlaceOfRenamed(AttributeData key, IEnumerable<Parameter> inputs) =>
+    public IEnumerable<string> PlaceOfRenamed(AttributeData key) =>
         key.NamedArguments.Any(one => one.Value.Value is string) || IsInRoute(NameOf(key))
             ? []
             : (
-                from input in inputs
+                from input in Inputs
                 let facts = RequestArgument.FactsOf(input)
                 where
                     facts.From is "Header" or "Query"
@@ -89,21 +83,16 @@ internal sealed class PartitionReader(IMethodSymbol method, List<Finding> findin
     private bool IsInRoute(string name) =>
         RequestArgument.Of(method, []).RouteNames?.Any(one => IsSame(one, name)) == true;
 
-    private void Check(
-        AttributeData key,
-        IEnumerable<Parameter> inputs,
-        Parameter? payload,
-        bool isRenamed
-    )
+    private void Check(AttributeData key, Parameter? payload)
     {
         var name = NameOf(key);
         var places = key.NamedArguments.Count(one => one.Value.Value is string);
         var isFound =
             places > 0
             || (!IsHttp && (method.Find(Names.Kv) ?? method.Find(Names.AllKeys)) is not null)
-            || isRenamed
+            || PlaceOfRenamed(key).Any()
             || IsInRoute(name)
-            || inputs.Any(one => IsSame(RequestArgument.FactsOf(one).ValueName, name))
+            || Inputs.Any(one => IsSame(RequestArgument.FactsOf(one).ValueName, name))
             || name.Split('.').Aggregate(payload?.Type, MemberOf) is not null;
         var reason =
             places > 1 ? "has several sources; set only one of Header, Claim, Query and Member"

@@ -53,7 +53,7 @@ internal sealed class SensitiveMembers
         return calls;
     }
 
-    private static bool IsMarked(ISymbol symbol) => symbol.Find(Attribute) is not null;
+    public static bool IsMarked(ISymbol symbol) => symbol.Find(Attribute) is not null;
 
     private static bool IsMarkedOrInherits(IParameterSymbol parameter) =>
         IsMarked(parameter)

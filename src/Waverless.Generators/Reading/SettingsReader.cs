@@ -6,14 +6,20 @@ namespace Waverless.Generators.Reading;
 /// <summary>Writes code that creates the attributes of a method, which then apply themselves.</summary>
 internal static class SettingsReader
 {
-    public static IEnumerable<string> Read(IMethodSymbol method, List<Finding> findings)
+    public static IEnumerable<string> Read(IMethodSymbol method, PartitionReader partition)
     {
-        CheckPatterns(method, findings);
         var calls =
             from source in SourcesOf(method)
             let attributes = SettingsOf(source)
-                .Where(one => IsVisible(one, method.ContainingAssembly))
-                .Select(CodeOf)
+                .Select(one =>
+                    SymbolEqualityComparer.Default.Equals(source, method)
+                    || IsVisible(one, method.ContainingAssembly)
+                        ? CodeOf(
+                            one,
+                            one.Is(Names.PartitionBy) ? partition.PlaceOfRenamed(one) : []
+                        )
+                        : Names.Literal(NameOf(one))
+                )
                 .Distinct()
                 .ToList()
             where attributes.Count > 0
@@ -22,7 +28,7 @@ internal static class SettingsReader
             : "Method"
             select $".DeclaresAttributes(global::System.AttributeTargets.{kind}, "
                 + $"{string.Join(", ", attributes)})";
-        return [string.Concat(calls)];
+        return [string.Concat(calls), .. partition.Read()];
     }
 
     /// <summary>Returns a method, its bases, its interface methods and its classes, nearest first.</summary>
@@ -65,6 +71,11 @@ internal static class SettingsReader
         where !attribute.Is(Names.Shares) || source.Find(Names.Functions) is null
         select attribute;
 
+    /// <summary>Returns the name of an attribute as users write it, with its type argument.</summary>
+    public static string NameOf(AttributeData attribute) =>
+        attribute.AttributeClass!.Name.Replace("Attribute", "")
+        + (attribute.AttributeClass.TypeArguments is [var type] ? $"<{type.Name}>" : "");
+
     /// <summary>Returns a number as C# code.</summary>
     public static string Number(object? value) =>
         Convert.ToString(value, CultureInfo.InvariantCulture) ?? "0";
@@ -88,7 +99,8 @@ internal static class SettingsReader
     private static bool IsVisible(ITypeSymbol? type, IAssemblySymbol from) =>
         type is null
         || (
-            IsVisible(type.ContainingType, from)
+            type is not INamedTypeSymbol { IsFileLocal: true }
+            && IsVisible(type.ContainingType, from)
             && type.DeclaredAccessibility switch
             {
                 Accessibility.Internal or Accessibility.ProtectedOrInternal =>
@@ -97,7 +109,7 @@ internal static class SettingsReader
             }
         );
 
-    private static string CodeOf(AttributeData attribute)
+    private static string CodeOf(AttributeData attribute, IEnumerable<string> further)
     {
         var arguments = attribute.ConstructorArguments.Zip(
             attribute.AttributeConstructor?.Parameters ?? [],
@@ -106,14 +118,15 @@ internal static class SettingsReader
                 : parameter.IsParams ? $"new {Names.Of(parameter.Type)} {{ }}"
                 : $"default({Names.Of(parameter.Type)})"
         );
-        var members = attribute.NamedArguments.Select(one =>
-            $"{one.Key} = {AppSettingsReader.CodeOf(one.Value)}"
-        );
+        var members = attribute
+            .NamedArguments.Select(one => $"{one.Key} = {AppSettingsReader.CodeOf(one.Value)}")
+            .Concat(further)
+            .ToList();
         return $"new {Names.Of(attribute.AttributeClass!)}({string.Join(", ", arguments)})"
-            + (attribute.NamedArguments.IsEmpty ? "" : $" {{ {string.Join(", ", members)} }}");
+            + (members.Count == 0 ? "" : $" {{ {string.Join(", ", members)} }}");
     }
 
-    private static void CheckPatterns(IMethodSymbol method, List<Finding> findings) =>
+    public static void CheckPatterns(IMethodSymbol method, List<Finding> findings) =>
         findings.AddRange(
             from attribute in method.GetAttributes()
             where

@@ -8,6 +8,7 @@ public sealed class DefaultBindingTests
     [Theory]
     [InlineData("generated")]
     [InlineData("code")]
+    [ExpectsLog(LogId.TrapMet)]
     public async Task A_type_with_TryParse_is_read_from_the_query_or_from_json(string app)
     {
         await using var host = await WebHost.StartAsync(w =>

@@ -27,6 +27,7 @@ public sealed class InputTests
     [InlineData("GET numbers?[1,2]", "200 [1|2]")]
     [InlineData("GET optional_texts?b=1&a=x&a=y", "200 1|[x|y]")]
     [InlineData("GET record?a=x", "200 x|1|null")]
+    [ExpectsLog(LogId.TrapMet)]
     public async Task Generated_functions_and_delegates_bind_the_same_values(
         string request,
         string expected

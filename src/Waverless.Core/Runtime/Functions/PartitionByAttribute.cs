@@ -51,11 +51,9 @@ public sealed class PartitionByAttribute(string name) : Attribute, IInheritedSet
 
     void IFunctionSetting.ApplyTo(SettingTarget target)
     {
-        // Generated code declares the key of the class first, with the names of its parameters.
-        var nearer = target.Nearer.Partition;
-        if (nearer is null || (nearer.IsOfClass && !target.IsOfClass))
+        if (target.Nearer.Partition is null)
         {
-            target.Function.DeclaresKey(this, target.IsOfClass, nearer?.PayloadName);
+            target.Function.DeclaresKey(this, target.IsOfClass, target.Nearer.PayloadName);
         }
     }
 }

@@ -144,10 +144,10 @@ internal sealed class DelegateBinding
             TriggerEntity = entity,
             CanDeferCall = true,
             Json = static () => WebJson.Options,
+            PayloadName = payloads.FirstOrDefault()?.Declaration.Name,
             Partition = _declaration.Partition is { } key
                 ? key with
                 {
-                    PayloadName = payloads.FirstOrDefault()?.Declaration.Name,
                     Key = WithRequestName(key.Key),
                 }
                 : null,

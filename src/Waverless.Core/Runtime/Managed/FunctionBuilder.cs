@@ -430,9 +430,7 @@ public sealed class FunctionBuilder
             }
         );
 
-    /// <summary>
-    /// Declares that the function does not read the body of HTTP requests. For generated code.
-    /// </summary>
+    /// <summary>Declares that the function does not read the request's body. For generated code.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public FunctionBuilder IgnoresPayload() => With(Declared with { IgnoresPayload = true });
 
@@ -445,10 +443,7 @@ public sealed class FunctionBuilder
         return this;
     }
 
-    /// <summary>
-    /// Reads the entity whose key started the invocation before the function is called. Used by generated
-    /// code.
-    /// </summary>
+    /// <summary>Reads the entity of the key event before the function runs. For generated code.</summary>
     /// <typeparam name="T">Type of the entity.</typeparam>
     /// <param name="isOptional">Whether the function is also called if the entity does not exist.</param>
     [EditorBrowsable(EditorBrowsableState.Never)]
@@ -461,14 +456,18 @@ public sealed class FunctionBuilder
     /// <summary>Declares the key and the name of the payload's parameter. For generated code.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public FunctionBuilder DeclaresKey(PartitionByAttribute key, bool isOfClass, string? payload) =>
-        With(Declared with { Partition = new(key, isOfClass, payload) });
+        With(Declared with { Partition = new(key, isOfClass), PayloadName = payload });
 
     /// <summary>Adds the attributes of one member, nearest member first. For generated code.</summary>
     /// <param name="source">Whether the member is a method, a method of an interface, or a class.</param>
-    /// <param name="all">The attributes that configure a function.</param>
+    /// <param name="all">The attributes. A string names an attribute that the code cannot create.</param>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public FunctionBuilder DeclaresAttributes(AttributeTargets source, params Attribute[] all) =>
-        With(Declared.Add(new(source, [.. all.Cast<IFunctionSetting>()])));
+    public FunctionBuilder DeclaresAttributes(AttributeTargets source, params object[] all) =>
+        With(Declared.Add(AttributeSource.OfGenerated(source, all)));
+
+    /// <summary>Declares the name of the payload's parameter. For generated code.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public FunctionBuilder NamesPayload(string name) => With(Declared with { PayloadName = name });
 
     private FunctionBuilder On(KeyTriggerKind kind, string pattern) =>
         With(Declared.On(kind, Editor.Parse(pattern)));

@@ -53,6 +53,9 @@ internal sealed record FunctionDeclaration(
     /// <summary>The declared partition key. Null if there is none.</summary>
     public PartitionDeclaration? Partition { get; init; }
 
+    /// <summary>Name of the payload's parameter, which a partition key can name. Null if unknown.</summary>
+    public string? PayloadName { get; init; }
+
     /// <summary>Patterns of the keys that the function may use, with their placeholder names.</summary>
     public ImmutableArray<KeyTemplate> Grants { get; init; } = [];
 

@@ -186,7 +186,7 @@ internal sealed class FunctionRegistration
     /// <exception cref="ArgumentException">One of these attributes is not valid.</exception>
     public FunctionRegistration For(Behaviors behaviors)
     {
-        if (_optIn is not var (attribute, all, without, refusal))
+        if (_optIn is not var (attributes, all, without, refusal))
         {
             return this;
         }
@@ -196,11 +196,14 @@ internal sealed class FunctionRegistration
             return all ?? throw refusal!;
         }
 
-        if (all?.ManifestHash() != without?.ManifestHash())
+        if (
+            behaviors.Traps.IsWatched(nameof(Behaviors.ApplyAllAttributes))
+            && all?.ManifestHash() != without?.ManifestHash()
+        )
         {
             behaviors.Traps.Report(
                 nameof(Behaviors.ApplyAllAttributes),
-                $"The function '{Address}' ignores attributes such as [{attribute}]."
+                $"The function '{Address}' ignores [{attributes}]."
             );
         }
 
@@ -273,13 +276,18 @@ internal sealed class FunctionRegistration
             )
             .ToList();
         var added = all.SelectMany(
-            (source, index) =>
-                source.Settings.Except<object>(
-                    some[index].Settings,
-                    ReferenceEqualityComparer.Instance
-                )
-        );
-        if (added.FirstOrDefault() is not { } attribute)
+                (source, index) =>
+                    source.Settings.Except<object>(
+                        some[index].Settings,
+                        ReferenceEqualityComparer.Instance
+                    )
+            )
+            .Select(one =>
+                (one as InaccessibleSetting)?.Name ?? one.GetType().Name.Split("Attribute")[0]
+            )
+            .Distinct()
+            .ToList();
+        if (added is [])
         {
             return create(builder.Declare(all));
         }
@@ -287,12 +295,7 @@ internal sealed class FunctionRegistration
         var complete = TryCreate(all, out var refusal);
         var without = TryCreate(some, out var shortage);
         var created = complete ?? without ?? throw refusal!;
-        created._optIn = new(
-            attribute.GetType().Name.Split("Attribute")[0],
-            complete,
-            without,
-            refusal ?? shortage
-        );
+        created._optIn = new(string.Join(", ", added), complete, without, refusal ?? shortage);
         return created;
 
         FunctionRegistration? TryCreate(
@@ -333,7 +336,7 @@ internal sealed class FunctionRegistration
 
     /// <summary>A function with and without some attributes. A refused form is null.</summary>
     private sealed record OptIn(
-        string Attribute,
+        string Attributes,
         FunctionRegistration? All,
         FunctionRegistration? Without,
         ArgumentException? Refusal

@@ -23,7 +23,10 @@ internal sealed record AttributeSource(AttributeTargets Kind, IFunctionSetting[]
 
         var sources = MethodAncestry
             .WithOverridden(method)
-            .ConvertAll(one => new AttributeSource(AttributeTargets.Method, Read(one)));
+            .ConvertAll(one => new AttributeSource(
+                AttributeTargets.Method,
+                Read(one, isBase: one != method)
+            ));
         var isLambda = method.Name.StartsWith('<');
         var type = isLambda ? declaring : MethodAncestry.ClassOf(code);
         foreach (
@@ -35,10 +38,13 @@ internal sealed record AttributeSource(AttributeTargets Kind, IFunctionSetting[]
             sources.Add(new(AttributeTargets.Interface, Read(member)));
         }
 
-        for (; type is not null && type != typeof(object); type = type.BaseType)
+        for (var own = type; type is not null && type != typeof(object); type = type.BaseType)
         {
             // The compiler decides which class contains a lambda, so only the placement of data applies.
-            var source = new AttributeSource(AttributeTargets.Class, Read(type))
+            var source = new AttributeSource(
+                AttributeTargets.Class,
+                Read(type, isBase: type != own)
+            )
             {
                 IsSubclass = declaring.IsInterface || type.IsSubclassOf(declaring),
             };
@@ -52,6 +58,18 @@ internal sealed record AttributeSource(AttributeTargets Kind, IFunctionSetting[]
 
         return sources;
     }
+
+    /// <summary>Returns a source that generated code has listed.</summary>
+    public static AttributeSource OfGenerated(AttributeTargets kind, object[] attributes) =>
+        new(
+            kind,
+            WithoutRepeatedLimits(
+                attributes.Select(one =>
+                    one is string name ? new InaccessibleSetting(name) : (IFunctionSetting)one
+                ),
+                limit => $"{limit.Name} {limit.Cost}"
+            )
+        );
 
     /// <summary>Returns the limits of a step. Duplicates on one member stay, to be rejected.</summary>
     public static List<LimitUse> LimitsOf(Delegate code)
@@ -99,12 +117,28 @@ internal sealed record AttributeSource(AttributeTargets Kind, IFunctionSetting[]
             }
         );
 
-    private static IFunctionSetting[] Read(MemberInfo member) =>
-        [
-            .. member
+    private static IFunctionSetting[] Read(MemberInfo member, bool isBase = false) =>
+        WithoutRepeatedLimits(
+            member
                 .GetCustomAttributes(typeof(IFunctionSetting), inherit: false)
                 .OfType<IFunctionSetting>(),
+            limit => isBase ? limit.Name : null
+        );
+
+    /// <summary>Keeps the first limit with each key, and all limits whose key is null.</summary>
+    private static IFunctionSetting[] WithoutRepeatedLimits(
+        IEnumerable<IFunctionSetting> settings,
+        Func<LimitAttribute, string?> keyOf
+    )
+    {
+        HashSet<string> seen = [];
+        return
+        [
+            .. settings.Where(one =>
+                one is not LimitAttribute limit || keyOf(limit) is not { } key || seen.Add(key)
+            ),
         ];
+    }
 
     private AttributeSource Where(Predicate<IFunctionSetting> isKept) =>
         this with

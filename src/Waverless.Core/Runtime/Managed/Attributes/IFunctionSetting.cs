@@ -13,6 +13,16 @@ internal interface IFunctionMark : IFunctionSetting;
 /// <summary>An attribute that one function also passes to another function that overrides it.</summary>
 internal interface IInheritedSetting : IFunctionSetting;
 
+/// <summary>An inherited attribute that names a type which generated code cannot access.</summary>
+internal sealed record InaccessibleSetting(string Name) : IFunctionSetting
+{
+    public void ApplyTo(SettingTarget target) =>
+        throw target.Invalid(
+            $"It inherits [{Name}], which names a type that generated code cannot access. Make that type "
+                + "public, or add the method with AddFunction."
+        );
+}
+
 /// <summary>The function to which the attributes of one method or class apply.</summary>
 /// <param name="Function">Receives the settings.</param>
 /// <param name="Nearer">The settings of the builder and of nearer members, which take precedence.</param>

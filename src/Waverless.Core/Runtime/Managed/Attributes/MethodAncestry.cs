@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 
 namespace Waverless.Runtime.Managed;
 
@@ -12,7 +11,7 @@ namespace Waverless.Runtime.Managed;
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimmed)]
 internal static class MethodAncestry
 {
-    private const string Trimmed = "WVL037 reports the attributes that trimming can remove.";
+    private const string Trimmed = "Generated code keeps the methods that pass on attributes.";
 
     private const BindingFlags Declared =
         BindingFlags.Instance
@@ -60,11 +59,12 @@ internal static class MethodAncestry
         foreach (var contract in type is { IsInterface: false } ? type.GetInterfaces() : [])
         {
             var wanted = Array.FindAll(contract.GetMethods(), isWanted);
-            if (!RuntimeFeature.IsDynamicCodeSupported)
+            if (wanted is [])
             {
-                found.AddRange(wanted.Where(one => HasSignatureOf(method, one)));
+                continue;
             }
-            else if (wanted is not [])
+
+            try
             {
                 var map = type!.GetInterfaceMap(contract);
                 found.AddRange(
@@ -75,13 +75,19 @@ internal static class MethodAncestry
                     )
                 );
             }
+            catch (NotSupportedException)
+            {
+                found.AddRange(
+                    wanted.Where(one => CanImplement(method, one) && HasSignatureOf(method, one))
+                );
+            }
         }
 
         return found;
     }
 
     /// <summary>
-    /// Compares signatures, because native hosts have no complete interface maps. The name of an explicit
+    /// Compares signatures, because a native host can lack an interface map. The name of an explicit
     /// implementation begins with the name of its interface.
     /// </summary>
     public static bool HasSignatureOf(MethodInfo method, MethodInfo declared) =>
@@ -90,4 +96,12 @@ internal static class MethodAncestry
             .GetParameters()
             .Select(one => one.ParameterType)
             .SequenceEqual(declared.GetParameters().Select(one => one.ParameterType));
+
+    private static bool CanImplement(MethodInfo method, MethodInfo declared)
+    {
+        var contract = declared.DeclaringType!.Name.Split('`');
+        var qualifier = contract is [var plain] ? $".{plain}.{declared.Name}" : $".{contract[0]}<";
+        return method.IsVirtual
+            && (method.IsPublic || $".{method.Name}".Contains(qualifier, StringComparison.Ordinal));
+    }
 }

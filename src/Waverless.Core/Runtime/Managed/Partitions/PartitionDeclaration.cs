@@ -7,12 +7,7 @@ namespace Waverless.Runtime.Managed;
 /// <summary>The partition key that a function or its class declares.</summary>
 /// <param name="Key">The declaration.</param>
 /// <param name="IsOfClass">Whether the function's class declares the key.</param>
-/// <param name="PayloadName">Name of the parameter that takes the payload. Null if unknown.</param>
-internal sealed record PartitionDeclaration(
-    PartitionByAttribute Key,
-    bool IsOfClass,
-    string? PayloadName
-)
+internal sealed record PartitionDeclaration(PartitionByAttribute Key, bool IsOfClass)
 {
     /// <summary>Adds the key to a function.</summary>
     /// <exception cref="ArgumentException">The declaration is not valid.</exception>
@@ -46,7 +41,7 @@ internal sealed record PartitionDeclaration(
         var payload = method?.GetParameters().FirstOrDefault(one => one.ParameterType == body);
         return function with
         {
-            Partition = this with { PayloadName = PayloadName ?? payload?.Name },
+            PayloadName = function.PayloadName ?? payload?.Name,
             Manifest = function.Manifest with { PartitionBy = source },
             Reads = function.Reads.With(
                 new(Key.Header is { } header ? [header] : [], Key.Claim is not null)

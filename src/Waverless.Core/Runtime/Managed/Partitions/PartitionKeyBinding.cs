@@ -100,7 +100,7 @@ internal sealed class PartitionKeyBinding(
     private IEnumerable<PartitionKeyPlace> FindByName()
     {
         var name = _key.Name;
-        var payload = IsSame(function.Partition!.PayloadName, name)
+        var payload = IsSame(function.PayloadName, name)
             ? OfMember(PartitionKeyPlace.WholePayload)
             : null;
         payload = FindMember(name) ?? payload;
@@ -135,7 +135,7 @@ internal sealed class PartitionKeyBinding(
     {
         if (path == PartitionKeyPlace.WholePayload)
         {
-            var type = Body ?? TypeOf(RequestPart.Query, function.Partition!.PayloadName);
+            var type = Body ?? TypeOf(RequestPart.Query, function.PayloadName);
             return new(
                 KeyInputPart.Payload,
                 path,
