@@ -14,6 +14,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Maintenance;
 using Waverless.Nodes;
+using Waverless.Runtime.Middleware;
 using Waverless.Timers;
 
 namespace Waverless.AspNetCore;
@@ -59,6 +60,8 @@ internal sealed class NodeAccess(IServiceProvider services)
     public AuditLog Audit => services.GetRequiredService<AuditLog>();
 
     public IClusterNodes Nodes => services.GetRequiredService<IClusterNodes>();
+
+    public bool HasMiddleware => services.GetService<MiddlewarePipeline>() is not null;
 
     public AppVersions Versions => services.GetRequiredService<AppVersions>();
 

@@ -64,7 +64,7 @@ public static class WaverlessEndpointRouteBuilderExtensions
             ?.UseMapped(new WebFramework(), options.StrictBinding, options.BackupFolder);
         var routes = endpoints.MapGroup("");
         var node = new NodeAccess(services);
-        FunctionRoutes.Map(routes, node, options);
+        FunctionRoutes.Map(endpoints, routes, node, options);
         if (options.MapManagement)
         {
             var managed = routes.MapGroup("").WithMetadata(SignIn.ApiKeyMetadata);

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Functions;
+using Waverless.AspNetCore.Users;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
 using Waverless.Runtime.Managed;
@@ -22,6 +23,13 @@ internal static class WebServices
     public static void Register(IServiceCollection services)
     {
         AccessResponse.Register(services);
+        services.AddSingleton(provider => new MappedRules(provider));
+        services.AddSingleton<IUserAuthorization>(provider =>
+            provider.GetRequiredService<MappedRules>()
+        );
+        services.AddSingleton(provider => new FunctionCatalog(
+            provider.GetRequiredService<MappedRules>()
+        ));
         services.AddSingleton(new PackageSection("Http", HttpSettings.CreateShape));
         services.AddSingleton(HostTelemetry.Section);
         services.AddSingleton<IWebFramework>(new WebFramework());

@@ -159,7 +159,9 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<NodeStart>();
         services.AddSingleton(NodeFactory.Create);
         services.AddSingleton<IFunctionInvoker>(provider =>
-            provider.GetRequiredService<Node>().Invoker
+            provider.GetRequiredService<Behaviors>().AuthorizeUsers
+                ? new AuthorizingInvoker(provider.GetRequiredService<Node>(), provider)
+                : provider.GetRequiredService<Node>().Invoker
         );
         services.AddSingleton(provider => provider.GetRequiredService<Node>().DeadLetters);
         services.AddSingleton<IJobs>(provider => provider.GetRequiredService<Node>().Jobs);

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Processes.Checkpoints;
 using Waverless.Processes.ControlGroups;
@@ -21,6 +22,7 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
 {
     private static readonly string[] _inherited = ["PATH", "HOME", "LANG", "TZ", "JAVA_HOME"];
 
+    private readonly StartupContext _startup = new();
     private readonly ProcessOptions _options;
     private readonly TimeProvider _time;
     private readonly ILoggerFactory _loggers;
@@ -116,7 +118,10 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
             var checkpointer = await GetCheckpointerAsync(package, plan.Program);
             var isOriginal = await Task.Run(() => IsOriginal(package, folder), ct);
             var source = CreateSource(plan, package, starts, checkpointer, isOriginal);
-            var instance = new SharedInstance(app, source, _options, _time, _log);
+            var instance = new SharedInstance(app, source, _options, _time, _log)
+            {
+                Startup = _startup,
+            };
             var loaded = new ProcessApp(Unload, instance, _deadlines, Overdue, _time);
             return isOriginal ? new OriginalApp(loaded, _time) : loaded;
         }

@@ -56,7 +56,7 @@ internal sealed class DirectCalls(NodeAccess node, CallerIdentity callers, TimeS
             context.Response.Clear();
             await FunctionResponder.WriteAsync(context, result);
         }
-        else if (result.IsCompleted && !exchange.IsForwarded)
+        else if (result.IsCompleted && !exchange.IsForwarded && node.HasMiddleware)
         {
             // A middleware has answered in place of the app.
             await FunctionResponder.WriteAsync(context, result);

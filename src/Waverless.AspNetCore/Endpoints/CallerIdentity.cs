@@ -72,9 +72,15 @@ internal sealed class CallerIdentity(IServiceProvider services, WaverlessHttpOpt
     }
 
     /// <summary>Finds the fairness key of a request. Returns the response if the key is invalid.</summary>
-    public Task? RejectFairnessKey(HttpContext context, out string? key)
+    public Task? RejectFairnessKey(
+        HttpContext context,
+        out string? key,
+        HttpContext? identity = null
+    )
     {
-        key = options.FairnessKeyOf?.Invoke(context) is { Length: > 0 } named ? named : null;
+        key = options.FairnessKeyOf?.Invoke(identity ?? context) is { Length: > 0 } named
+            ? named
+            : null;
         return FairnessKeys.FindError(key) is { } error
             ? FunctionResponder.RejectAsync(context, StatusTable.BadRequest, error)
             : null;

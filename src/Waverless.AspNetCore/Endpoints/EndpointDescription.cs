@@ -96,7 +96,7 @@ internal static class EndpointDescription
         "IL2075",
         Justification = "Only adds to the description."
     )]
-    private static IEnumerable<ParameterInfo> DeclarationsOf(MethodInfo? method) =>
+    public static IEnumerable<ParameterInfo> DeclarationsOf(MethodInfo? method) =>
         (method?.GetParameters() ?? []).SelectMany(one =>
             one.IsDefined(typeof(AsParametersAttribute))
                 ? one.ParameterType.GetConstructors().SelectMany(created => created.GetParameters())
@@ -162,7 +162,7 @@ internal static class EndpointDescription
             : typeof(string);
     }
 
-    private static bool Declares(ParameterInfo declared, EndpointParameter parameter) =>
+    public static bool Declares(ParameterInfo declared, EndpointParameter parameter) =>
         declared.ParameterType == parameter.Type
         && (
             parameter.Part is null

@@ -45,6 +45,13 @@ internal static class EndpointMetadata
         }
     }
 
+    /// <summary>Returns the attributes of a function, and the metadata from its builder.</summary>
+    public static IEnumerable<object> Of(EndpointDeclaration declared) =>
+        AttributesOf(declared).Concat(declared.Metadata.Select(Translate));
+
+    public static bool IsRequirement(object item) =>
+        item is IAuthorizeData or IAuthorizationRequirementData;
+
     private static IEnumerable<object> AttributesOf(EndpointDeclaration declared)
     {
         MemberInfo?[] members = [declared.Class, declared.Method];
@@ -65,9 +72,6 @@ internal static class EndpointMetadata
         var isProtected = own.Exists(IsRequirement) && !own.Exists(item => item is IAllowAnonymous);
         return all.Where(item => !(isProtected && item is IAllowAnonymous));
     }
-
-    private static bool IsRequirement(object item) =>
-        item is IAuthorizeData or IAuthorizationRequirementData;
 
     private static object Translate(object item) =>
         item switch
@@ -141,7 +145,7 @@ internal static class EndpointMetadata
     }
 
     /// <summary>Returns whether a filter for controllers authorizes requests.</summary>
-    private static bool IsGuard(object item)
+    public static bool IsGuard(object item)
     {
         var type =
             (item as TypeFilterAttribute)?.ImplementationType

@@ -61,6 +61,9 @@ internal sealed class OwnRoute(
     /// <summary>The complete metadata of the endpoint. Empty until the endpoint is built.</summary>
     public IList<object> Metadata { get; set; } = [];
 
+    /// <summary>Whether the endpoint has filters that run with the function.</summary>
+    public bool HasFilters { get; set; }
+
     /// <summary>Matches request paths against the route, ignoring parameter constraints.</summary>
     public TemplateMatcher Template =>
         field ??= new TemplateMatcher(TemplateParser.Parse(Path), new RouteValueDictionary());

@@ -102,6 +102,7 @@ internal static class OwnRoutes
         IEndpointRouteBuilder routes,
         IEnumerable<OwnRoute> own,
         FunctionEndpoint endpoint,
+        NodeAccess node,
         FailureDetails details,
         WaverlessHttpOptions options
     )
@@ -129,6 +130,7 @@ internal static class OwnRoutes
                 }
 
                 var number = ofFunction[one.Function].TakeWhile(other => other != one).Count() + 1;
+                mapped.Add(built => EndpointFilters.Capture(built, one, node));
                 mapped.Finally(built => one.Metadata = NumberName(built.Metadata, number));
             }
 

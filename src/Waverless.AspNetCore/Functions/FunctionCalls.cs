@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http.Timeouts;
 using Waverless.Apps;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Problems;
+using Waverless.AspNetCore.Users;
 using Waverless.Invocations;
 using Waverless.Runtime;
 
@@ -42,7 +43,16 @@ internal sealed class FunctionCalls(
             );
         }
 
-        wishes = wishes with { RespondAsync = wishes.RespondAsync && !trigger.IgnoresAsync };
+        var filters =
+            route is { HasFilters: true } && EndpointFilters.IsManaged(function)
+                ? context.GetEndpoint()!.Metadata.GetMetadata<EndpointFilters>()?.Chain
+                : null;
+
+        // A job has no request, so the header would let a caller avoid the filters.
+        wishes = wishes with
+        {
+            RespondAsync = wishes.RespondAsync && !trigger.IgnoresAsync && filters is null,
+        };
         if (wishes.RespondAsync && query.WaitForCascade)
         {
             return FunctionResponder.RejectAsync(
@@ -75,9 +85,56 @@ internal sealed class FunctionCalls(
             context.Features.Set(CgiResponse.Instance);
         }
 
-        var call = new Call(context, function, trigger, route, query, wishes, partition);
+        var call = new Call(context, function, trigger, route, query, wishes, partition, filters);
         return RequestChecks.MayBeForged(context) ? CheckAndRunAsync(call) : ReadAndRunAsync(call);
     }
+
+    /// <summary>Creates a call that host code makes for a user. Null if the request was rejected.</summary>
+    /// <param name="context">The request that the user would send.</param>
+    /// <param name="identity">The context that identifies the user.</param>
+    /// <param name="target">The function.</param>
+    /// <param name="wishes">Options of the call.</param>
+    /// <param name="payload">The body.</param>
+    public InvocationRequest? CreateRequest(
+        HttpContext context,
+        HttpContext identity,
+        FunctionTarget target,
+        RequestPreferences wishes,
+        Payload payload
+    )
+    {
+        if (
+            PartitionValue.RejectMissing(context, target.Function, out var partition) is not null
+            || callers.RejectFairnessKey(context, out var fairnessKey, identity) is not null
+        )
+        {
+            return null;
+        }
+
+        var query = new RequestQuery(
+            context.Request.QueryString.Value.AsMemory().TrimStart('?'),
+            false
+        );
+        var call = new Call(
+            context,
+            target.Function,
+            target.Trigger,
+            target.Route,
+            query,
+            wishes,
+            partition,
+            target.Filters?.Chain
+        );
+        return CreateRequest(call, payload, identity, fairnessKey, null, null);
+    }
+
+    public ValueTask<InvocationResult> InvokeAsync(
+        InvocationRequest request,
+        CancellationToken ct
+    ) =>
+        request.Filter is FilteredCall filters
+            ? filters.EndAsync(node.Invoker.InvokeAsync(request, ct))
+            : node.Invoker.InvokeAsync(request, ct);
 
     private async Task CheckAndRunAsync(Call call)
     {
@@ -194,10 +251,50 @@ internal sealed class FunctionCalls(
         var isPlain = !call.Query.WaitForCascade && wishes.IdempotencyKey is null;
         var isQuick = isPlain && function.Statistics.IsShort;
         var caller = CallCancellation.Rent(context, node.DrainOver);
+        var sink = isPlain ? SinkOf(call, payload) : null;
+        var request = CreateRequest(
+            call,
+            payload,
+            context,
+            fairnessKey,
+            isQuick ? caller : null,
+            sink
+        );
+        if (wishes.RespondAsync)
+        {
+            return EnqueueAsync(context, request);
+        }
+
+        if (!isQuick)
+        {
+            caller.StartMonitoring();
+        }
+
+        var running = InvokeAsync(request, caller.Token);
+        if (!running.IsCompletedSuccessfully)
+        {
+            caller.StartMonitoring();
+            return RespondLaterAsync(context, request, running, caller);
+        }
+
+        caller.Return();
+        return RespondAsync(context, request, running.Result);
+    }
+
+    private InvocationRequest CreateRequest(
+        in Call call,
+        in Payload payload,
+        HttpContext identity,
+        string? fairnessKey,
+        CallCancellation? caller,
+        IResponseSink? sink
+    )
+    {
+        var (context, function, wishes) = (call.Context, call.Function, call.Wishes);
         var (principal, former) = wishes.IdempotencyKey is null
             ? default
-            : callers.PrincipalsOf(context);
-        var request = new InvocationRequest(function.Address, payload)
+            : callers.PrincipalsOf(identity);
+        return new InvocationRequest(function.Address, payload)
         {
             Target = function,
             Sender = senders.IsUsed
@@ -211,7 +308,7 @@ internal sealed class FunctionCalls(
             Principal = principal,
             FormerPrincipal = former,
             Carried = carried?.Read(context.RequestServices),
-            JobUser = wishes.RespondAsync ? callers.OwnerOf(context) : null,
+            JobUser = wishes.RespondAsync ? callers.OwnerOf(identity) : null,
             Trace = TraceHeaders.Incoming(context),
             HttpMethod = context.Request.Method,
             HttpPath = context.Request.Path.Value,
@@ -220,30 +317,17 @@ internal sealed class FunctionCalls(
                 payload.Reader is null || context.Request.Headers.ContentEncoding.Count > 0
                     ? null
                     : context.Request.ContentLength,
-            QuickCaller = isQuick ? caller : null,
+            QuickCaller = caller,
             HttpHead = HeadOf(call, payload),
-            Values = RequestParts.Read(context, function, call.Trigger),
-            Sink = isPlain ? SinkOf(call, payload) : null,
+            Values = RequestParts.Read(
+                context,
+                function,
+                call.Trigger,
+                needsUser: wishes.RespondAsync && call.Filters is not null
+            ),
+            Sink = sink,
+            Filter = call.Filters is { } chain ? new FilteredCall(chain, context, carried) : null,
         };
-        if (wishes.RespondAsync)
-        {
-            return EnqueueAsync(context, request);
-        }
-
-        if (!isQuick)
-        {
-            caller.StartMonitoring();
-        }
-
-        var running = node.Invoker.InvokeAsync(request, caller.Token);
-        if (!running.IsCompletedSuccessfully)
-        {
-            caller.StartMonitoring();
-            return RespondLaterAsync(context, request, running, caller);
-        }
-
-        caller.Return();
-        return RespondAsync(context, request, running.Result);
     }
 
     /// <summary>
@@ -305,7 +389,10 @@ internal sealed class FunctionCalls(
             return guest.EndAsync(result);
         }
 
-        if (request.Sink is ResponseSink { HasStarted: true })
+        if (
+            request.Sink is ResponseSink { HasStarted: true }
+            || (request.Filter is not null && context.Response.HasStarted)
+        )
         {
             // The status has been sent. Only a broken connection shows that the function did not commit.
             if (!result.IsCompleted)
@@ -344,7 +431,8 @@ internal sealed class FunctionCalls(
         OwnRoute? Route,
         RequestQuery Query,
         RequestPreferences Wishes,
-        string? Partition
+        string? Partition,
+        EndpointFilterDelegate? Filters
     )
     {
         public bool IsHandler => Function.Uses(GuestHttp.Handler);

@@ -2,6 +2,7 @@ using System.Buffers;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Waverless.AspNetCore.Problems;
+using Waverless.AspNetCore.Users;
 using Waverless.Invocations;
 
 namespace Waverless.AspNetCore.Functions;
@@ -140,7 +141,8 @@ internal static class FunctionResponder
 
     /// <summary>Rejects a request before any function is invoked.</summary>
     public static Task RejectAsync(HttpContext context, ProblemKind kind, string? detail) =>
-        ProblemWriter.WriteAsync(context, kind, detail);
+        context.Features.Get<CallRefusal>()?.SetAsync(kind, detail)
+        ?? ProblemWriter.WriteAsync(context, kind, detail);
 
     private static async Task FlushAsync(
         Task starting,
@@ -163,9 +165,10 @@ internal static class FunctionResponder
 
         // The caller is still connected, so the node itself cancelled the call.
         var kind =
-            result.Status == InvocationStatus.Cancelled
-                ? StatusTable.Unavailable
-                : StatusTable.Of(result.Status);
+            result.Status == InvocationStatus.Cancelled ? StatusTable.Unavailable
+            : result is { Status: InvocationStatus.PermissionDenied, HttpStatus: 403 }
+                ? StatusTable.AccessDenied
+            : StatusTable.Of(result.Status);
         if (kind.Status >= StatusCodes.Status500InternalServerError)
         {
             return FailInternallyAsync(context, kind, result.Error);

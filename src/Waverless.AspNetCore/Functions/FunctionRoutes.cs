@@ -7,7 +7,7 @@ using Waverless.Apps;
 using Waverless.AspNetCore.Direct;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Problems;
-using Waverless.Invocations;
+using Waverless.AspNetCore.Users;
 
 namespace Waverless.AspNetCore.Functions;
 
@@ -21,6 +21,7 @@ internal static class FunctionRoutes
     private const string NamePrefix = "Waverless: ";
 
     public static void Map(
+        IEndpointRouteBuilder root,
         IEndpointRouteBuilder routes,
         NodeAccess node,
         WaverlessHttpOptions options
@@ -29,15 +30,12 @@ internal static class FunctionRoutes
         var own = OwnRoutes.Find(routes.ServiceProvider, options);
         var callers = new CallerIdentity(routes.ServiceProvider, options);
         own.ForEach(route => BindingRules.Check(route, callers.HasSignIn));
+        var access = new FunctionRules(routes.ServiceProvider, options, callers) { Routes = root };
+        routes.ServiceProvider.GetService<MappedRules>()?.Add(access);
         var endpoint = new FunctionEndpoint(
             node,
             new DirectCalls(node, callers, options.DirectSilenceMax),
-            new FunctionCalls(
-                node,
-                callers,
-                routes.ServiceProvider.GetService<CarriedServices>(),
-                routes.ServiceProvider.GetRequiredService<HttpSenders>()
-            ),
+            access.Calls,
             own
         );
         var known = new RouteValueDictionary();
@@ -46,7 +44,7 @@ internal static class FunctionRoutes
             known.Add(App, new KnownAppConstraint(node));
         }
 
-        var details = new FailureDetails(routes.ServiceProvider, options);
+        var details = access.Details;
         if (options.FunctionPolicy is { } policy)
         {
             routes = routes.MapGroup("").RequireAuthorization(policy);
@@ -56,8 +54,8 @@ internal static class FunctionRoutes
         MapShared(Pattern, known);
         MapShared($"/{{{App}}}", known);
         MapShared($"{Pattern}/{{**{Rest}}}", segmented);
-        OwnRoutes.Map(routes, own, endpoint, details, options);
-        new JobStatusRoute(node, callers, own).Map(routes, details);
+        OwnRoutes.Map(routes, own, endpoint, node, details, options);
+        new JobStatusRoute(node, access).Map(routes, details);
         if (options.OwnsRoot)
         {
             routes
@@ -77,7 +75,8 @@ internal static class FunctionRoutes
             routes
                 .Map(pattern, endpoint.InvokeAsync)
                 .WithDisplayName(NameOf(text))
-                .WithMetadata(details, new SharedRoute(node, pattern.PathSegments.Count));
+                .WithMetadata(details, new SharedRoute(node, pattern.PathSegments.Count))
+                .Add(built => EndpointFilters.Capture(built, null, node));
         }
     }
 

@@ -1,9 +1,9 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Management;
 using Waverless.AspNetCore.Problems;
+using Waverless.AspNetCore.Users;
 using Waverless.Hosting.Api;
 using Waverless.Hosting.Views;
 using Waverless.Jobs;
@@ -18,11 +18,7 @@ namespace Waverless.AspNetCore.Functions;
 /// The route applies the host's policies itself, because the scheme with which the owner has signed in is
 /// known only after the job was read.
 /// </remarks>
-internal sealed class JobStatusRoute(
-    NodeAccess node,
-    CallerIdentity callers,
-    IReadOnlyList<OwnRoute> own
-)
+internal sealed class JobStatusRoute(NodeAccess node, FunctionRules rules)
 {
     private const string Path = "/_waverless/jobs/";
     private static readonly string[] Get = [HttpMethods.Get];
@@ -31,6 +27,14 @@ internal sealed class JobStatusRoute(
     /// <summary>Returns the path at which the caller of a request can read a job.</summary>
     public static string LocationOf(HttpContext context, JobId id) =>
         $"{context.Request.PathBase}{Path}{id}";
+
+    /// <summary>Removes the texts of exceptions. The error of a successful job quotes none.</summary>
+    public static Job ForCaller(Job job, bool showsErrors) =>
+        job with
+        {
+            Error = showsErrors || job.State == JobState.Succeeded ? job.Error : null,
+            StackTrace = null,
+        };
 
     public void Map(IEndpointRouteBuilder routes, FailureDetails details)
     {
@@ -72,23 +76,22 @@ internal sealed class JobStatusRoute(
     {
         var id = (string)context.Request.RouteValues["id"]!;
         var job = await node.Jobs.FindAsync(id, context.RequestAborted);
-        var byDefault = context.User;
-        if (
-            job?.User is { } user
-            && await SignInAsForFunctionAsync(context, job)
-            && callers.Owns(context, user)
-        )
+        var (reader, isDenied) =
+            job is null || (job.User is null && !rules.Behaviors.AuthorizeUsers)
+                ? default
+                : await rules.AuthorizeReaderAsync(job, new(context.User, context), context);
+        if (reader is not null)
         {
+            context.User = reader;
             return job;
         }
 
-        context.User = byDefault;
         if (await SignIn.TryRejectAsync(context))
         {
             return null;
         }
 
-        if (job is not null && (job.User is null || callers.Owns(context, job.User)))
+        if (job is not null && !isDenied && rules.IsOwner(job, new(context.User, context)))
         {
             return job;
         }
@@ -97,19 +100,10 @@ internal sealed class JobStatusRoute(
         return null;
     }
 
-    /// <summary>
-    /// Signs the caller in with the schemes of the job's function. Returns whether the caller satisfies the
-    /// policy of that function, and false if it has none.
-    /// </summary>
-    private ValueTask<bool> SignInAsForFunctionAsync(HttpContext context, Job job) =>
-        own.FirstOrDefault(route => route.Function == job.Function) is { } route
-            ? SignIn.SatisfiesAsync(context, new EndpointMetadataCollection(route.Metadata))
-            : ValueTask.FromResult(false);
-
     private static async Task WriteAsync(HttpContext context, Job job)
     {
         var isShown = await FailureDetails.AreShownToAsync(context);
-        var shown = job with { Error = isShown ? job.Error : null, StackTrace = null };
+        var shown = ForCaller(job, isShown);
         await ViewResponses.WriteAsync(
             context,
             ApiJson.ResponseOf(JobDescriptions.DetailOf(shown))

@@ -16,12 +16,13 @@ internal static class RequestParts
     public static RequestValues? Read(
         HttpContext context,
         DeployedFunction function,
-        HttpTrigger trigger
+        HttpTrigger trigger,
+        bool needsUser
     )
     {
         var readers = function.App.Loaded.Traits.RequestReaders;
         var needs = readers.GetValueOrDefault(function.Address.Function, RequestNeeds.None);
-        var readsUser = needs.User || function.App.Loaded.Traits.ReadsUser;
+        var readsUser = needsUser || needs.User || function.App.Loaded.Traits.ReadsUser;
         if (trigger.Route is null && needs.IsEmpty && !readsUser)
         {
             return null;

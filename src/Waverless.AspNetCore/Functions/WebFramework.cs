@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Waverless.AspNetCore.Endpoints;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -76,6 +77,8 @@ internal sealed class WebFramework : IWebFramework
         services
             .GetService<IOptions<Microsoft.AspNetCore.Http.Json.JsonOptions>>()
             ?.Value.SerializerOptions;
+
+    public ManagedFunction AddFilters(ManagedFunction function) => EndpointFilters.AddTo(function);
 
     public bool CustomizesProblems(IServiceProvider services) =>
         services.GetService<IOptions<ProblemDetailsOptions>>()?.Value.CustomizeProblemDetails

@@ -13,7 +13,6 @@ namespace Waverless.AspNetCore.Problems;
 /// </summary>
 internal sealed class FailureDetails
 {
-    private readonly bool _areShownToAll;
     private readonly ApiKeys _keys;
 
     // This throttle is separate from the management API's throttle. A function request may carry the
@@ -24,13 +23,15 @@ internal sealed class FailureDetails
 
     public FailureDetails(IServiceProvider services, WaverlessHttpOptions options)
     {
-        _areShownToAll =
+        AreShownToAll =
             options.DetailedErrors
             ?? services.GetService<IWebHostEnvironment>()?.IsDevelopment() == true;
         _keys = new ApiKeys(options.ApiKeys, options.Keys);
         _throttle = new FailedKeyThrottle(services.GetRequiredService<TimeProvider>());
         _signIn = SignIn.ForManagement(services, options);
     }
+
+    public bool AreShownToAll { get; }
 
     /// <summary>
     /// Returns whether the caller may see the reason for a failure. Always true for callers with a
@@ -39,7 +40,7 @@ internal sealed class FailureDetails
     /// </summary>
     public static async ValueTask<bool> AreShownToAsync(HttpContext context) =>
         Of(context) is not { } details
-        || details._areShownToAll
+        || details.AreShownToAll
         || details.HasKey(context)
         || await details._signIn.FindAsync(context) is not null;
 

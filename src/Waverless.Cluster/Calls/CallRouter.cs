@@ -36,13 +36,18 @@ internal sealed class CallRouter(
             return PlaceOfExchange(function, route);
         }
 
+        if (route.IsFiltered)
+        {
+            return function.Affinity.IsUnrestricted || MayRunHere(function)
+                ? CallPlace.Local
+                : CallPlace.Nowhere(
+                    $"'{function.Address}' has endpoint filters, so its requests cannot be forwarded. Send "
+                        + "them to a node that its affinity allows."
+                );
+        }
+
         // A stream from this node needs no connection, but a database transaction is faster on the owner.
-        if (
-            route.IsStreamed
-            && !function.UsesTransaction
-            && picker.Allowed(function) is { HasNodes: true } nodes
-            && nodes.Cluster.IndexOf(picker.Self) >= 0
-        )
+        if (route.IsStreamed && !function.UsesTransaction && MayRunHere(function))
         {
             return CallPlace.Local;
         }
@@ -324,6 +329,10 @@ internal sealed class CallRouter(
             ? CallPlace.Local
             : Choose(function, route, choice.Cluster, isBound: true);
     }
+
+    private bool MayRunHere(DeployedFunction function) =>
+        picker.Allowed(function) is { HasNodes: true } nodes
+        && nodes.Cluster.IndexOf(picker.Self) >= 0;
 
     private CallPlace Choose(
         DeployedFunction function,

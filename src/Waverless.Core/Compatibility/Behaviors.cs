@@ -50,6 +50,17 @@ internal sealed record Behaviors
     /// <summary>Whether a job fails if its function responds with status 400 or higher.</summary>
     public bool FailJobsOnErrorStatus { get; init; }
 
+    /// <summary>Whether jobs keep results above 64 KiB, and report a result that is not kept.</summary>
+    public bool KeepLargeJobResults { get; init; }
+
+    /// <summary>
+    /// Whether a function's policy applies to calls with a user, and to jobs without an owner.
+    /// </summary>
+    public bool AuthorizeUsers { get; init; }
+
+    /// <summary>Whether endpoint filters run with their function, and see its arguments and result.</summary>
+    public bool RunFiltersInFunction { get; init; }
+
     /// <summary>Whether an event or step that exceeds a limit on sizes or reads fails at once.</summary>
     public bool FailFastOnTooLarge { get; init; }
 

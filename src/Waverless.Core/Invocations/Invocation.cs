@@ -165,7 +165,7 @@ public sealed class Invocation
     /// <summary>Whether the call came from another process. Used for tracing.</summary>
     internal bool IsFromOutside { get; init; }
 
-    /// <summary>Whether the node that runs the invocation has middleware.</summary>
+    /// <summary>Whether a run has begun with middleware or endpoint filters.</summary>
     internal bool HasMiddleware { get; set; }
 
     /// <summary>Whether the current run counts as load of its partition.</summary>

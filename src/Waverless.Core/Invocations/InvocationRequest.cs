@@ -104,7 +104,8 @@ public sealed class InvocationRequest
 
     /// <summary>
     /// User for whom host code calls the function. The function receives it in the same way as the
-    /// user of an HTTP request. The caller must check whether the user may call the function.
+    /// user of an HTTP request. With the defaults of 1.2, the user must satisfy the function's authorization
+    /// policy. Otherwise, the caller must check whether the user may call the function.
     /// </summary>
     /// <value>Default: null.</value>
     public ClaimsPrincipal? User
@@ -146,6 +147,13 @@ public sealed class InvocationRequest
     /// Route values, headers and user of the HTTP request. Null if the function reads none.
     /// </summary>
     internal RequestValues? Values { get; init; }
+
+    /// <summary>Filters that need the HTTP request, and keep the call on this node. Usually null.</summary>
+    internal IRunFilter? Filter
+    {
+        get => _rare?.Filter;
+        init => _rare = value is null ? _rare : (_rare ?? new()) with { Filter = value };
+    }
 
     /// <summary>Guest on this node that has sent the HTTP request. Null if there is none.</summary>
     internal HttpSender? Sender
@@ -256,6 +264,7 @@ public sealed class InvocationRequest
         string? FormerPrincipal = null,
         string? Carried = null,
         IResponseSink? Sink = null,
+        IRunFilter? Filter = null,
         long? StreamBytes = null,
         string? PathBase = null,
         HttpSender? Sender = null,

@@ -35,7 +35,7 @@ public sealed record Job
     /// <summary>Text that the function has reported with its progress. Null if there is none.</summary>
     public string? ProgressText { get; init; }
 
-    /// <summary>Error of the last failed attempt. Null if none has failed, or after a success.</summary>
+    /// <summary>Error of the last failed attempt, or why the result was not kept. Otherwise null.</summary>
     public string? Error { get; init; }
 
     /// <summary>
@@ -46,7 +46,7 @@ public sealed record Job
 
     /// <summary>
     /// Response of the function. Null if the function has not returned, or if the response is larger than
-    /// 64 KiB.
+    /// 512 KiB. In lists, and without the defaults of 1.2, that limit is 64 KiB.
     /// </summary>
     public InvocationResult? Result { get; init; }
 

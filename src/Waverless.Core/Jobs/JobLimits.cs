@@ -10,6 +10,9 @@ internal static class JobLimits
     /// </summary>
     public const int ResultBytesMax = IdempotencyLimits.ResponseBytesMax;
 
+    /// <summary>The same limit with <c>KeepLargeJobResults</c>. Lists omit the larger results.</summary>
+    public const int LargeResultBytesMax = 512 << 10;
+
     /// <summary>Maximum number of characters in an error message or a progress description.</summary>
     public const int TextCharsMax = 1_024;
 

@@ -18,12 +18,14 @@ namespace Waverless.Jobs;
 /// <param name="retention">Time for which the status is kept after the job has ended.</param>
 /// <param name="catalog">Deployed apps.</param>
 /// <param name="behaviors">Behaviors of the host.</param>
+/// <param name="limits">Limits of the store.</param>
 internal sealed class JobRecords(
     Random random,
     TimeProvider time,
     TimeSpan retention,
     AppCatalog catalog,
-    Behaviors behaviors
+    Behaviors behaviors,
+    KvLimits limits
 )
 {
     private readonly byte[] _secret = SecretOf(random);
@@ -249,7 +251,12 @@ internal sealed class JobRecords(
         }
 
         var now = Now;
-        var isKept = result.Body.Length <= JobLimits.ResultBytesMax;
+
+        // The status is one value, which contains the result as Base64.
+        var bytesMax = behaviors.KeepLargeJobResults
+            ? Math.Min(JobLimits.LargeResultBytesMax, limits.ValueBytesMax / 2)
+            : JobLimits.ResultBytesMax;
+        var isKept = result.Body.Length <= bytesMax;
         var isRefused = result.HttpStatus >= 400 && behaviors.FailJobsOnErrorStatus;
         if (result.HttpStatus >= 400 && !isRefused)
         {
@@ -268,9 +275,10 @@ internal sealed class JobRecords(
                 Attempts = record.Attempt + 1,
                 Progress = progress?.Value,
                 ProgressText = progress?.Text,
-                Error = isRefused
-                    ? $"The function responded with status {result.HttpStatus}."
-                    : null,
+                Error =
+                    isRefused ? $"The function responded with status {result.HttpStatus}."
+                    : isKept || !behaviors.KeepLargeJobResults ? null
+                    : $"The result of {result.Body.Length} bytes was not kept; expected at most {bytesMax}.",
                 StackTrace = null,
                 StartedAt = now - elapsed,
                 EndedAt = now,

@@ -90,7 +90,8 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
                 scanned++;
                 if (Read(partition, entry) is { } job && query.Matches(job))
                 {
-                    _found.Add((key, job));
+                    var isLarge = job.Result?.Body.Length > JobLimits.ResultBytesMax;
+                    _found.Add((key, isLarge ? job with { Result = null } : job));
                     found++;
                 }
 

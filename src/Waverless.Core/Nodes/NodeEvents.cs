@@ -16,7 +16,8 @@ internal sealed class NodeEvents
             parts.Time,
             settings.JobRetention,
             node.Catalog,
-            settings.Behaviors
+            settings.Behaviors,
+            settings.Kv
         );
         Retries = new RetryPolicy(
             settings.AttemptsMax,

@@ -19,6 +19,9 @@ internal sealed record FunctionMethod(
     /// <summary>Expression that finds the method by reflection.</summary>
     public string Lookup { get; init; } = "null";
 
+    /// <summary>Type of the value that the method or its task returns. Null if there is none.</summary>
+    public string? ValueType { get; init; }
+
     /// <summary>Input and result of a workflow. Null if the function is not a workflow.</summary>
     public WorkflowModel? Workflow { get; init; }
 

@@ -89,6 +89,7 @@ internal sealed class MethodReader(
         )
         {
             Lookup = LookupOf(method),
+            ValueType = ReturnValueReader.ValueOf(method) is { } value ? Names.Of(value) : null,
         };
     }
 

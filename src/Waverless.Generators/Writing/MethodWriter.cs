@@ -45,27 +45,28 @@ internal static class MethodWriter
             code.Line(ParameterRules.Throw);
         }
 
-        if (CanDefer(function))
+        var values = $"new object?[] {{ {string.Join(", ", names)} }}";
+        code.Open($"if ({Middleware}.IsUsed(context))")
+            .Line($"if ({Middleware}.TryDefer(context, {values}, Call, Respond)) return default;")
+            .Open($"static async {Names.ValueTask}<object?> Call({Context}, object?[] all)");
+        WriteCall(
+            code,
+            set,
+            function,
+            function.Arguments.Select((argument, i) => $"({argument.Type})all[{i}]!")
+        );
+        code.Line(function.ValueType is null ? "return null;" : "return answer;").Close();
+        code.Open($"{kind} {Task} Respond({Context}, object? value)");
+        if (function.ValueType is { } type)
         {
-            var values = $"new object?[] {{ {string.Join(", ", names)} }}";
-            code.Open($"if ({Middleware}.IsUsed(context))")
-                .Line($"if ({Middleware}.TryDefer(context, {values}, Call)) return default;")
-                .Open($"{kind} {Task} Call({Context}, object?[] all)");
-            WriteCall(
-                code,
-                set,
-                function,
-                function.Arguments.Select((argument, i) => $"({argument.Type})all[{i}]!")
-            );
-            code.Close();
+            code.Line($"var answer = ({type})value!;");
         }
 
+        WriteReturn(code, function);
+        code.Close();
         WriteCall(code, set, function, names);
+        WriteReturn(code, function);
     }
-
-    /// <summary>Returns whether the handler passes its arguments to middleware.</summary>
-    public static bool CanDefer(FunctionMethod function) =>
-        function.Workflow is null && function.Arguments.Any();
 
     private static void WriteCall(
         CodeText code,
@@ -77,10 +78,13 @@ internal static class MethodWriter
         var call =
             $"{Target(code, set, function, "context")}.@{function.Method}({string.Join(", ", names)})";
         call = function.Response.IsAwaited ? $"await {call}" : call;
+        code.Line(function.Response.Result is null ? $"{call};" : $"var answer = {call};");
+    }
+
+    private static void WriteReturn(CodeText code, FunctionMethod function)
+    {
         var result = function.Response.Result ?? $"{Result}.Completed()";
-        code.Line(function.Response.Result is null ? $"{call};" : $"var answer = {call};")
-            .Line(function.IsAsync ? $"return {result};" : $"return new {Task}({result});")
-            .Close();
+        code.Line(function.IsAsync ? $"return {result};" : $"return new {Task}({result});").Close();
     }
 
     private static void WriteWorkflow(

@@ -92,7 +92,7 @@ internal static class SetWriter
             settings += set.JsonContext is null
                 ? ""
                 : $".UsesJson(static () => {set.JsonContext}.Default.Options)";
-            var canDefer = MethodWriter.CanDefer(function) ? "true" : "false";
+            var canDefer = function.Workflow is null ? "true" : "false";
             var configure =
                 $"static f => {MethodWriter.Middleware}.Declare(f{settings}, "
                 + $"static () => {function.Lookup}, {canDefer})";

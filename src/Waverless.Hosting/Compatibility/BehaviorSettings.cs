@@ -29,6 +29,9 @@ internal static class BehaviorSettings
                 options.Compatibility.FailJobsOnErrorStatus,
                 isLatest
             ),
+            RunFiltersInFunction = options.Compatibility.RunFiltersInFunction ?? isLatest,
+            AuthorizeUsers = options.Compatibility.AuthorizeUsers ?? isLatest,
+            KeepLargeJobResults = options.Compatibility.KeepLargeJobResults ?? isLatest,
             FailFastOnTooLarge = Choose(
                 nameof(Behaviors.FailFastOnTooLarge),
                 options.Compatibility.FailFastOnTooLarge,

@@ -16,6 +16,20 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? FailJobsOnErrorStatus { get; set; }
 
+    /// <summary>Whether jobs keep results above 64 KiB, and report a result that is not kept.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? KeepLargeJobResults { get; set; }
+
+    /// <summary>
+    /// Whether a function's policy applies to calls with a user, and to jobs without an owner.
+    /// </summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? AuthorizeUsers { get; set; }
+
+    /// <summary>Whether endpoint filters run with their function, and see its arguments and result.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? RunFiltersInFunction { get; set; }
+
     /// <summary>Whether an event or step that exceeds a limit on sizes or reads fails at once.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? FailFastOnTooLarge { get; set; }

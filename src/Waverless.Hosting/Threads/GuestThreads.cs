@@ -39,6 +39,8 @@ internal sealed class GuestThreads(
     [ThreadStatic]
     private static GuestThreads? t_owner;
 
+    private readonly StartupContext _startup = new();
+
     [ThreadStatic]
     private static ThreadParker? t_parking;
 
@@ -327,11 +329,12 @@ internal sealed class GuestThreads(
 
         try
         {
-            new Thread(Run, StackBytes)
+            var thread = new Thread(Run, StackBytes)
             {
                 IsBackground = true,
                 Name = "waverless-guest",
-            }.UnsafeStart();
+            };
+            _startup.Run(thread.Start);
         }
         catch (OutOfMemoryException)
         {

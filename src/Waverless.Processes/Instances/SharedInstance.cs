@@ -39,6 +39,8 @@ internal sealed class SharedInstance(
     private Task<ProcessInstance>? _optimization;
     private bool _isClosed;
 
+    public StartupContext Startup { get; init; }
+
     /// <summary>The app's name.</summary>
     public string App => app;
 
@@ -198,10 +200,8 @@ internal sealed class SharedInstance(
     {
         // Read the token now, because its source may already be disposed when the task starts.
         var closing = _closing.Token;
-
-        // The process serves later calls, which must not see the AsyncLocal values of this one.
-        using var detached = ExecutionContext.SuppressFlow();
-        return _start = Task.Run(() => StartAsync(pause, start, tells, closing));
+        Startup.Run(() => _start = Task.Run(() => StartAsync(pause, start, tells, closing)));
+        return _start!;
     }
 
     private async Task<ProcessInstance> StartAsync(

@@ -1,9 +1,12 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Security.Claims;
 using System.Text;
+using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
+using Waverless.AspNetCore.Users;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -166,6 +169,7 @@ public sealed class MiddlewareRuntimeTests
         string input
     )
     {
+        _ambient.Value = "startup";
         await using var node = await StartAsync(
             runtime,
             (context, next) =>
@@ -190,6 +194,25 @@ public sealed class MiddlewareRuntimeTests
         }
 
         Assert.DoesNotContain("first", _seen);
+        Assert.DoesNotContain("", _seen);
+    }
+
+    [FullRunTheory]
+    [InlineData("wasm")]
+    [InlineData("process")]
+    [InlineData("script")]
+    public async Task The_call_for_a_user_reaches_an_uploaded_app(string runtime)
+    {
+        await using var node = await StartAsync(runtime, (context, next) => next(context));
+        var catalog = node.Services.GetRequiredService<FunctionCatalog>();
+        await node.Services.GetRequiredKeyedService<IKvStore>("app").SetTextAsync("1", "7");
+
+        var result = await catalog
+            .For(new ClaimsPrincipal())
+            .CallAsync("app/get", JsonElement.Parse("""{"body":1}"""));
+
+        Assert.Equal((await CallAsync(node)).Text, result.Error ?? result.Text);
+        Assert.True((await catalog.ListAsync())[0].CanStartJob);
     }
 
     [FullRunFact]

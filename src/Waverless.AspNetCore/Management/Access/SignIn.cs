@@ -97,18 +97,8 @@ internal sealed class SignIn
         return true;
     }
 
-    /// <summary>
-    /// Signs the caller in with the policy of another endpoint. Returns false if the caller does not satisfy
-    /// that policy, or if the endpoint has none.
-    /// </summary>
-    public static async ValueTask<bool> SatisfiesAsync(
-        HttpContext context,
-        EndpointMetadataCollection metadata
-    ) =>
-        await PolicyOfAsync(context, metadata) is { } policy
-        && (await EvaluateAsync(context, policy)).Succeeded;
-
-    private static async ValueTask<AuthorizationPolicy?> PolicyOfAsync(
+    /// <summary>Returns the policy of an endpoint. Null if the endpoint accepts all callers.</summary>
+    public static async ValueTask<AuthorizationPolicy?> PolicyOfAsync(
         HttpContext context,
         EndpointMetadataCollection? metadata
     )

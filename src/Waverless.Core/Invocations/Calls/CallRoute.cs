@@ -10,6 +10,7 @@ namespace Waverless.Invocations;
 /// <param name="IsExchange">Whether the app responds to the HTTP request itself.</param>
 /// <param name="IsStreamed">Whether the caller waits for the parts of the response.</param>
 /// <param name="PayloadBytes">Size of the payload. Null if it is unknown.</param>
+/// <param name="IsFiltered">Whether endpoint filters need the HTTP request during the run.</param>
 internal readonly record struct CallRoute(
     TriggerKind Trigger,
     string? PartitionKey,
@@ -17,7 +18,8 @@ internal readonly record struct CallRoute(
     int Hops,
     bool IsExchange = false,
     bool IsStreamed = false,
-    long? PayloadBytes = null
+    long? PayloadBytes = null,
+    bool IsFiltered = false
 )
 {
     public static CallRoute Of(InvocationRequest request) =>
@@ -30,6 +32,7 @@ internal readonly record struct CallRoute(
             request.Sink is { IsNeeded: true },
             request is { Payload.Reader: null, Exchange: null }
                 ? request.Payload.Bytes.Length
-                : request.StreamBytes
+                : request.StreamBytes,
+            request.Filter is not null
         );
 }

@@ -50,7 +50,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
 
     /// <summary>
     /// Returns a caller that calls functions on behalf of a user. The authorization rules of the
-    /// functions are not checked.
+    /// functions are checked only with the defaults of 1.2.
     /// </summary>
     /// <param name="user">User that the called functions receive.</param>
     /// <exception cref="InvalidOperationException">Called from a function instead of host code.</exception>

@@ -131,7 +131,10 @@ internal sealed class DelegateBinding
             Array.FindIndex(_declared, one => payloads.Contains(one.Parameter)),
             payloads,
             _response
-        );
+        )
+        {
+            CreateSteps = ResponseBinding.StepsFor,
+        };
         var described = _parameters
             .OrderBy(one => Bound(one).Source == ArgumentSource.Request ? 0 : 1)
             .SelectMany(one => Describe(one, Bound(one)));

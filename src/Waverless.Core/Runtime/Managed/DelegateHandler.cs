@@ -34,6 +34,10 @@ internal sealed class DelegateHandler
         _invoker = MethodInvoker.Create(function.GetType().GetMethod("Invoke")!);
     }
 
+    public required Func<Type, ResponseSteps> CreateSteps { get; init; }
+
+    private ResponseSteps Steps => field ??= CreateSteps(_function.Method.ReturnType);
+
     public ValueTask<InvocationResult> InvokeAsync(FunctionContext context) =>
         _needsBytes && context.Payload.Reader is not null
             ? InvokeBufferedAsync(context)
@@ -68,7 +72,13 @@ internal sealed class DelegateHandler
         }
 
         InputValidation.ThrowIfInvalid(context);
-        if (context.Middleware?.Deferred?.TryDefer(arguments.ToArray(), CallAsync) == true)
+        if (
+            context.Middleware?.Deferred?.TryDefer(
+                arguments.ToArray(),
+                CallAsync,
+                Steps.Write.Invoke
+            ) == true
+        )
         {
             return default;
         }
@@ -76,8 +86,8 @@ internal sealed class DelegateHandler
         return _response(context, _invoker.Invoke(_function, arguments));
     }
 
-    private ValueTask<InvocationResult> CallAsync(FunctionContext context, object?[] arguments) =>
-        _response(context, _invoker.Invoke(_function, arguments.AsSpan()));
+    private ValueTask<object?> CallAsync(FunctionContext context, object?[] arguments) =>
+        Steps.Await(context, _invoker.Invoke(_function, arguments.AsSpan()));
 
     [InlineArray(Count)]
     private struct FewArguments

@@ -125,6 +125,7 @@ internal sealed record FunctionDeclaration(
         };
         var endpoint = (code is null || http.IsEmpty ? Endpoint : Endpoint.For(code)) with
         {
+            Code = code,
             IsWorkflow = manifest.IsWorkflow,
             HasOnlyGet = http.All(one => one.Verb == HttpVerb.Get),
         };

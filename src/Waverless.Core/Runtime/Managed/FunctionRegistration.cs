@@ -110,7 +110,8 @@ internal sealed class FunctionRegistration
         return ForInput(
             address,
             input,
-            async (payload, context) => context.AnswerJson(await handler(payload, context), output),
+            handler,
+            (context, value) => context.AnswerJson(value, output),
             SensitiveMembers.Declare(WithCode(handler, configure), handler, input, output)
         );
     }
@@ -135,6 +136,7 @@ internal sealed class FunctionRegistration
             address,
             input,
             (payload, context) => FunctionResults.OfTaskAsync(handler(payload, context)),
+            static (_, result) => result,
             SensitiveMembers.Declare(WithCode(handler, configure), handler, input, null)
         );
     }
@@ -155,9 +157,11 @@ internal sealed class FunctionRegistration
     {
         ArgumentNullException.ThrowIfNull(handler);
         ArgumentNullException.ThrowIfNull(output);
-        return ForContext(
+        return ForInput<object, TOut>(
             address,
-            async context => context.AnswerJson(await handler(context), output),
+            null,
+            (_, context) => handler(context),
+            (context, value) => context.AnswerJson(value, output),
             SensitiveMembers.Declare(WithCode(handler, configure), handler, null, output)
         );
     }
@@ -244,21 +248,28 @@ internal sealed class FunctionRegistration
             configure?.Invoke(builder);
         };
 
-    private static FunctionRegistration ForInput<TIn>(
+    private static FunctionRegistration ForInput<TIn, TOut>(
         string address,
-        JsonTypeInfo<TIn> input,
-        Func<TIn, FunctionContext, ValueTask<InvocationResult>> handler,
+        JsonTypeInfo<TIn>? input,
+        Func<TIn, FunctionContext, ValueTask<TOut>> handler,
+        ResponseWriter<TOut> write,
         Action<FunctionBuilder>? configure
     ) =>
         Create(
             FunctionDeclaration.Begin(
                 address,
-                configure + (builder => builder.Binds(null, "", typeof(TIn), isOptional: false))
+                input is null
+                    ? configure
+                    : configure
+                        + (builder => builder.Binds(null, "", typeof(TIn), isOptional: false))
             ),
             declaration =>
-                declaration.Manifest.IsStartedByKeysOnly
+                input is not null && declaration.Manifest.IsStartedByKeysOnly
                     ? throw Invalid(declaration, KeyPayload.Explain(typeof(TIn)))
-                    : new(declaration, _ => MiddlewareBinding.Bind(declaration, input, handler))
+                    : new(
+                        declaration,
+                        _ => MiddlewareBinding.Bind(declaration, input, handler, write)
+                    )
         );
 
     /// <summary>Applies the attributes. The host's options are unknown yet, so both forms are kept.</summary>

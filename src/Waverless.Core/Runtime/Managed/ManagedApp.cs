@@ -66,6 +66,11 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             call.HasMiddleware && host is INodeHost { Middleware.IsForeign: true }
                 ? null
                 : functions[call.FunctionIndex];
+        if (function is not null && (call.Request?.Filter ?? function.Filter) is { } filter)
+        {
+            MiddlewarePipeline.AddFilter(filter, environment, call, (INodeHost)host, ct);
+        }
+
         var context = new FunctionContext(environment, call, host, ct)
         {
             Placeholders = function?.Placeholders ?? KeyPlaceholders.None,

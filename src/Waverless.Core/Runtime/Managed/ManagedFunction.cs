@@ -1,5 +1,6 @@
 using System.Reflection;
 using Waverless.Apps;
+using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
 
@@ -29,6 +30,9 @@ internal sealed record ManagedFunction(
 
     /// <summary>Finds the user's method. Only middleware needs it, so the host starts without it.</summary>
     public Func<MethodInfo?>? FindMethod { private get; init; }
+
+    /// <summary>The filters that the function declares. Null if there are none.</summary>
+    public IRunFilter? Filter { get; init; }
 
     public MethodInfo? Method => field ??= FindMethod?.Invoke();
 

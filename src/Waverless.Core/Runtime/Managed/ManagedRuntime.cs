@@ -13,6 +13,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
     private readonly FrozenSet<string> _apps;
     private readonly ManagedEnvironment _environment;
     private readonly IServiceProviderIsService? _knownServices;
+    private readonly IWebFramework? _filters;
 
     /// <summary>Creates the runtime of a host.</summary>
     /// <param name="registrations">Functions that the host has added.</param>
@@ -47,6 +48,9 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
             HasClients = _knownServices?.IsService(typeof(Invocations.FunctionCaller)) == true,
             HasTransactions = _knownServices?.IsService(typeof(ITransactionScope)) == true,
         };
+        _filters = _environment.Behaviors.RunFiltersInFunction
+            ? services.GetService<IWebFramework>()
+            : null;
     }
 
     /// <inheritdoc/>
@@ -85,6 +89,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
             try
             {
                 bound[i] = registration.Bind(_knownServices);
+                bound[i] = _filters?.AddFilters(bound[i]) ?? bound[i];
                 if (bound[i].Keyed is { } keyed && functions[i].PartitionBy is { } key)
                 {
                     var policy = _environment.Json.Options?.PropertyNamingPolicy;

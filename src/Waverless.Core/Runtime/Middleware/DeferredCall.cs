@@ -10,10 +10,23 @@ namespace Waverless.Runtime.Middleware;
 internal sealed class DeferredCall(ManagedFunction function, FunctionContext context)
 {
     private Task<InvocationResult>? _binding;
-    private Func<FunctionContext, object?[], ValueTask<InvocationResult>>? _call;
+    private Func<FunctionContext, object?[], ValueTask<object?>>? _call;
+    private Func<FunctionContext, object?, ValueTask<InvocationResult>>? _respond;
     private object?[] _arguments = [];
     private bool _hasStarted;
     private bool _isDeferred;
+
+    public ManagedFunction Function => function;
+
+    public FunctionContext Context => context;
+
+    public bool IsBound => _call is not null;
+
+    /// <summary>Calls the bound function, and returns its value. Undefined if it has none.</summary>
+    public ValueTask<object?> CallAsync() => _call!(context, _arguments);
+
+    /// <summary>Serializes a value of the function's return type.</summary>
+    public ValueTask<InvocationResult> RespondAsync(object? value) => _respond!(context, value);
 
     public async ValueTask<IList<object?>> GetArgumentsAsync()
     {
@@ -36,16 +49,17 @@ internal sealed class DeferredCall(ManagedFunction function, FunctionContext con
 
         // A handler can end without a call, for example if its entity was deleted.
         var result = await _binding;
-        return _call is null ? result : await _call(context, _arguments);
+        return IsBound ? await RespondAsync(await CallAsync()) : result;
     }
 
     /// <inheritdoc cref="MiddlewareBinding.TryDefer"/>
     public bool TryDefer(
         object?[] arguments,
-        Func<FunctionContext, object?[], ValueTask<InvocationResult>> call
+        Func<FunctionContext, object?[], ValueTask<object?>> call,
+        Func<FunctionContext, object?, ValueTask<InvocationResult>> respond
     )
     {
-        (_arguments, _call) = (arguments, call);
+        (_arguments, _call, _respond) = (arguments, call, respond);
         return _isDeferred;
     }
 
@@ -68,29 +82,36 @@ public static class MiddlewareBinding
         return builder;
     }
 
-    /// <summary>Returns whether the host has middleware.</summary>
+    /// <summary>Returns whether the run has middleware or endpoint filters.</summary>
     public static bool IsUsed(FunctionContext context) => context is { Call.HasMiddleware: true };
 
     /// <summary>Records the arguments. Returns true if the handler must return without its call.</summary>
     public static bool TryDefer(
         FunctionContext context,
         object?[] arguments,
-        Func<FunctionContext, object?[], ValueTask<InvocationResult>> call
-    ) => context?.Middleware?.Deferred?.TryDefer(arguments, call) == true;
+        Func<FunctionContext, object?[], ValueTask<object?>> call,
+        Func<FunctionContext, object?, ValueTask<InvocationResult>> respond
+    ) => context?.Middleware?.Deferred?.TryDefer(arguments, call, respond) == true;
 
-    /// <summary>Creates the handler of a function that takes its input and its context.</summary>
-    internal static ManagedFunction Bind<T>(
+    /// <summary>Creates the handler of a function that takes its context, and maybe an input.</summary>
+    internal static ManagedFunction Bind<TIn, TOut>(
         FunctionDeclaration declaration,
-        JsonTypeInfo<T> type,
-        Func<T, FunctionContext, ValueTask<InvocationResult>> handler
+        JsonTypeInfo<TIn>? type,
+        Func<TIn, FunctionContext, ValueTask<TOut>> handler,
+        ResponseWriter<TOut> write
     ) =>
         (declaration with { CanDeferCall = true }).Bind(async context =>
         {
-            var input = await context.ReadNeededJsonAsync(type);
+            var input = type is null ? default! : await context.ReadNeededJsonAsync(type);
             return
                 IsUsed(context)
-                && TryDefer(context, [input, context], (own, all) => handler((T)all[0]!, own))
+                && TryDefer(
+                    context,
+                    type is null ? [context] : [input, context],
+                    async (own, all) => await handler((TIn)all[0]!, own),
+                    (own, value) => new(write(own, (TOut)value!))
+                )
                 ? default
-                : await handler(input, context);
+                : write(context, await handler(input, context));
         });
 }

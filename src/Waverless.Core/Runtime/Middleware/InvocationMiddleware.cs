@@ -24,6 +24,8 @@ internal sealed class InvocationMiddleware(
     /// <summary>Null unless the function is a .NET function.</summary>
     public DeferredCall? Deferred { get; private set; }
 
+    public IRunFilter? Filter { get; set; }
+
     /// <summary>Whether the function belongs to another runtime than that of .NET functions.</summary>
     public bool IsForeign => _runtime is not null;
 
@@ -119,7 +121,7 @@ internal sealed class InvocationMiddleware(
 
         try
         {
-            var running = Deferred?.InvokeAsync() ?? RunForeignAsync();
+            var running = Filter?.RunAsync(host) ?? Deferred?.InvokeAsync() ?? RunForeignAsync();
             if (usesSql)
             {
                 function.ConnectsLate = !Owner.Resources.KeepConnectionIfUsed();

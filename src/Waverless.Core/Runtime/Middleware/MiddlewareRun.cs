@@ -47,7 +47,7 @@ internal abstract class MiddlewareRun(MiddlewarePipeline pipeline, Invocation ca
         }
         catch (Exception thrown)
         {
-            _failure = new(default, ExceptionDispatchInfo.Capture(thrown));
+            Fail(thrown);
             throw;
         }
         finally
@@ -55,6 +55,10 @@ internal abstract class MiddlewareRun(MiddlewarePipeline pipeline, Invocation ca
             ended?.SetResult();
         }
     }
+
+    /// <summary>Rolls the run back, whatever the middleware returns.</summary>
+    public void Fail(Exception thrown) =>
+        _failure = new(default, ExceptionDispatchInfo.Capture(thrown));
 
     public void AddCallback(Func<RunOutcome, Task> callback)
     {

@@ -20,7 +20,8 @@ internal sealed class AttemptFactory(InvocationIds ids, TimeProvider time)
         InvocationRequest request,
         Payload payload,
         Cascade? cascade,
-        Deadline deadline
+        Deadline deadline,
+        Replay? replay = null
     )
     {
         return new Invocation
@@ -36,6 +37,7 @@ internal sealed class AttemptFactory(InvocationIds ids, TimeProvider time)
             Payload = payload,
             Deadline = request.Exchange is null ? deadline : Deadline.After(time, ExchangeTimeout),
             Request = request,
+            Replay = replay,
             ResponseDeadline = deadline,
             Cascade = cascade?.Root ?? default,
             Trace = request.ToTrace(),

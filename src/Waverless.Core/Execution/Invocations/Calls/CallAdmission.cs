@@ -279,13 +279,29 @@ internal sealed class CallAdmission(
         var root = attempts.Root(function, request, payload, cascade, deadline);
         return request.IdempotencyKey is null
             ? starter.RunAsync(function, root, slot: null, now, ct)
-            : starter.RunOnceAsync(
-                function,
-                root,
-                IdempotencyRequest.Of(function, request, root.Home, payload),
-                deadline,
-                slot: null,
-                ct
-            );
+            : RunOnceAsync(function, request, root, deadline, ct);
+    }
+
+    private async ValueTask<InvocationResult> RunOnceAsync(
+        DeployedFunction function,
+        InvocationRequest request,
+        Invocation root,
+        Deadline deadline,
+        CancellationToken ct
+    )
+    {
+        var key = IdempotencyRequest.Of(function, request, root.Home, root.Payload);
+        var result = await starter.RunOnceAsync(function, root, key, deadline, null, ct);
+        if (request.Filter is not { } filter || root.HasMiddleware || !result.IsCompleted)
+        {
+            return result;
+        }
+
+        // Nothing has run. Filters can guard the function, so they must also guard its stored response.
+        var dry = new Replay(default, new(function.Address.App));
+        root = attempts.Root(function, request, root.Payload, null, deadline, dry);
+        var now = time.GetTimestamp();
+        var rejection = await starter.RunAsync(function, root, slot: null, now, ct);
+        return filter.HasAccepted ? result : rejection;
     }
 }

@@ -17,6 +17,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
     /// <summary>Whether the call would run again on a new owner of its partition.</summary>
     private bool CanMove =>
         run is { Calls: null, Attempt.Claim: null, Function.Affinity.IsUnrestricted: true }
+        && run.Call.Request?.Filter is null
         && run.Call
             is { CanRunAgain: true, Trigger: not TriggerKind.Rpc, Request.Payload.Reader: null };
 

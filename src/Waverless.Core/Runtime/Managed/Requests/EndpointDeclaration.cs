@@ -17,6 +17,9 @@ internal sealed record EndpointDeclaration
     /// <summary>Whether the method is that of a delegate, and was not named by generated code.</summary>
     public bool IsDelegate { get; init; }
 
+    /// <summary>The user's delegate, or a generated handler. Also set without an HTTP trigger.</summary>
+    public Delegate? Code { get; init; }
+
     /// <summary>Metadata from the function's builder.</summary>
     public ImmutableArray<object> Metadata { get; init; } = [];
 

@@ -19,6 +19,9 @@ internal interface IWebFramework
     /// <summary>Returns whether the host changes the problem details that results write.</summary>
     bool CustomizesProblems(IServiceProvider services);
 
+    /// <summary>Returns the function with the endpoint filters that it declares.</summary>
+    ManagedFunction AddFilters(ManagedFunction function);
+
     /// <summary>Runs an <c>IResult</c> with the services of the invocation.</summary>
     ValueTask<InvocationResult> RunAsync(FunctionContext context, object result);
 

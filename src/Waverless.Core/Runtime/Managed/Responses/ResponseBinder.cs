@@ -11,3 +11,9 @@ internal delegate ValueTask<InvocationResult> ResponseBinder(
     FunctionContext context,
     object? returned
 );
+
+/// <summary>A <see cref="ResponseBinder"/> in two steps: awaiting the value, and serializing it.</summary>
+internal sealed record ResponseSteps(
+    Func<FunctionContext, object?, ValueTask<object?>> Await,
+    ResponseBinder Write
+);

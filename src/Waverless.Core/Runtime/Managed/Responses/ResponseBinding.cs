@@ -63,6 +63,31 @@ internal static class ResponseBinding
         return Call<ResponseBinder>(shape, type, Call<object>(nameof(Writer), type));
     }
 
+    /// <summary>Divides the conversion, so that filters can replace the awaited value.</summary>
+    public static ResponseSteps StepsFor(Type returned)
+    {
+        var value =
+            ArgumentOf(returned, typeof(Task<>)) ?? ArgumentOf(returned, typeof(ValueTask<>));
+        if (value is not null)
+        {
+            return Call<ResponseSteps>(nameof(TaskSteps), value);
+        }
+
+        var whole = For(returned);
+        return returned == typeof(Task) || returned == typeof(ValueTask)
+            ? new(async (context, task) => await whole(context, task), For(typeof(void)))
+            : new(static (_, plain) => new(plain), whole);
+    }
+
+    private static ResponseSteps TaskSteps<T>() =>
+        new(
+            static async (_, task) =>
+                task is ValueTask<T> value
+                    ? await value
+                    : await ((Task<T>?)task ?? throw Null("a Task")),
+            For(typeof(T))
+        );
+
     private static ResponseBinder Value<T>(ResponseWriter<T> write) =>
         (context, value) => new ValueTask<InvocationResult>(write(context, (T)value!));
 

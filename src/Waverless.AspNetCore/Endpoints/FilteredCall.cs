@@ -1,0 +1,224 @@
+using Microsoft.AspNetCore.Http;
+using Waverless.Functions;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Runtime;
+using Waverless.Runtime.Middleware;
+
+namespace Waverless.AspNetCore.Endpoints;
+
+/// <summary>Runs endpoint filters between the binding of a function's arguments and its response.</summary>
+/// <param name="chain">The filters.</param>
+/// <param name="http">The request.</param>
+/// <param name="carried">Values that the call has copied from the request. Null if there are none.</param>
+internal sealed class FilteredCall(
+    EndpointFilterDelegate chain,
+    HttpContext http,
+    CarriedServices? carried
+) : IRunFilter
+{
+    private readonly Lock _lock = new();
+    private readonly TaskCompletionSource _ended = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private readonly string? _values = carried?.Read(http.RequestServices);
+    private TaskCompletionSource? _filtering;
+
+    public bool HasAccepted { get; private set; }
+
+    /// <summary>Waits for a call and its filters, because the server reuses the request's context.</summary>
+    public async ValueTask<InvocationResult> EndAsync(ValueTask<InvocationResult> running)
+    {
+        try
+        {
+            return await running;
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _ended.SetResult();
+            }
+
+            await (_filtering?.Task ?? Task.CompletedTask);
+        }
+    }
+
+    public async ValueTask<InvocationResult> RunAsync(IInvocationHost host)
+    {
+        var run = ((INodeHost)host).Middleware!;
+        var call = run.Deferred!;
+        var arguments = await BindAsync(call);
+        if (call is { Function.CanDeferCall: true, IsBound: false })
+        {
+            // The entity of the key event was deleted.
+            return await call.InvokeAsync();
+        }
+
+        var isCheck = run.Call is { IsDryRun: true, Request.Filter: not null };
+        Task<object?>? code = null;
+        object? value;
+        int status;
+        var filtering = Begin();
+        try
+        {
+            value = await chain(new FilterContext(http, arguments, NextAsync));
+            status = http.Response.StatusCode;
+            run.Call.CanRunAgain &= !http.Response.HasStarted;
+        }
+        catch (Exception) when (isCheck && HasAccepted)
+        {
+            // The filter expected the function's value. The caller receives the stored response.
+            return InvocationResult.Completed();
+        }
+        finally
+        {
+            filtering.SetResult();
+
+            // The run must not end, or commit, while the function is running.
+            await Task.WhenAny(code ?? Task.CompletedTask);
+        }
+
+        var result = await RespondAsync(call, value, code);
+        result =
+            result.HttpStatus == 200 && status != 200
+                ? result.WithHttp(status, result.HttpHeaders)
+                : result;
+        if (FailureOf(run.Call, code, result) is { } failure)
+        {
+            run.Fail(failure);
+        }
+
+        return result;
+
+        async ValueTask<object?> NextAsync(EndpointFilterInvocationContext _)
+        {
+            Accept(run.Call, code is not null || filtering.Task.IsCompleted);
+            code = isCheck ? Task.FromResult<object?>(Results.Empty) : CallAsync(run, call);
+            return await Task.WhenAny(code, _ended.Task) == code ? await code : throw Ended();
+        }
+    }
+
+    private static OperationCanceledException Ended() => new("The call has ended.");
+
+    private static async ValueTask<IList<object?>?> BindAsync(DeferredCall call) =>
+        call.Function.CanDeferCall
+            ? await call.GetArgumentsAsync()
+            : call.Function.Method?.GetParameters() switch
+            {
+                [] => [],
+                [var only] when only.ParameterType == typeof(FunctionContext) => [call.Context],
+                _ => null,
+            };
+
+    private static async Task<object?> CallAsync(InvocationMiddleware run, DeferredCall call)
+    {
+        try
+        {
+            if (!call.IsBound)
+            {
+                return await call.InvokeAsync();
+            }
+
+            var value = await call.CallAsync();
+            return ReturnTypes.ValueOf(call.Function.Method) == typeof(void)
+                ? Results.Empty
+                : value;
+        }
+        catch (Exception thrown)
+        {
+            run.Fail(thrown);
+            throw;
+        }
+    }
+
+    private static ValueTask<InvocationResult> RespondAsync(
+        DeferredCall call,
+        object? value,
+        Task<object?>? code
+    )
+    {
+        var (context, type) = (call.Context, ReturnTypes.ValueOf(call.Function.Method));
+        var isOwn = value is null
+            ? code is { IsCompletedSuccessfully: true, Result: null }
+            : type.IsInstanceOfType(value);
+        return value switch
+        {
+            _ when value == Results.Empty => new(InvocationResult.Completed()),
+            _ when isOwn && call.IsBound => call.RespondAsync(value),
+            InvocationResult result => new(result),
+            FunctionResponse response => new(
+                response.ToResult(context, item => context.HostJson!.GetTypeInfo(item))
+            ),
+            IResult => context.AnswerResultAsync(value),
+            string text => new(context.AnswerText(text)),
+            null => new(InvocationResult.Completed("null"u8.ToArray(), context.JsonMediaType)),
+            _ => context.AnswerResultAsync(TypedResults.Ok(value)),
+        };
+    }
+
+    /// <summary>Returns why a run that has a response must not commit. Null if it may commit.</summary>
+    private static InvocationRefusedException? FailureOf(
+        Invocation call,
+        Task<object?>? code,
+        in InvocationResult result
+    )
+    {
+        if (
+            code is
+            {
+                IsCompletedSuccessfully: true,
+                Result: InvocationResult { IsCompleted: false } failed
+            }
+        )
+        {
+            return new(failed.Status, failed.Error ?? $"{failed.Status}");
+        }
+
+        // A rejection must neither complete an event without a trace, nor use up an idempotency key.
+        var isFinal =
+            call.Idempotency is not null
+            || (call.IsEventTriggered && JobTag.Of(call.Event) is null);
+        return code is null && result.HttpStatus >= 400 && isFinal
+            ? new(
+                InvocationStatus.BadPayload,
+                $"A filter of '{call.Address}' responded with status {result.HttpStatus}."
+            )
+            : null;
+    }
+
+    private TaskCompletionSource Begin()
+    {
+        lock (_lock)
+        {
+            return _ended.Task.IsCompleted
+                ? throw Ended()
+                : _filtering = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        }
+    }
+
+    private void Accept(Invocation call, bool isRepeated)
+    {
+        if (_ended.Task.IsCompleted)
+        {
+            throw Ended();
+        }
+
+        if (isRepeated)
+        {
+            throw new InvalidOperationException(
+                $"A filter of '{call.Address}' called 'next' twice in one transaction, or after it returned."
+            );
+        }
+
+        if (carried?.Read(http.RequestServices) != _values)
+        {
+            throw new InvalidOperationException(
+                $"A filter of '{call.Address}' changed a value of CarryScoped() after it was copied. Set the "
+                    + "value in a middleware of ASP.NET Core."
+            );
+        }
+
+        HasAccepted = true;
+    }
+}

@@ -1,0 +1,41 @@
+using System.Security.Claims;
+using Microsoft.AspNetCore.Http;
+using Waverless.Concurrency;
+
+namespace Waverless.AspNetCore.Users;
+
+/// <summary>A service that lists functions, and calls them on behalf of users. Thread-safe.</summary>
+public sealed class FunctionCatalog
+{
+    private readonly MappedRules _rules;
+
+    internal FunctionCatalog(MappedRules rules) => _rules = rules;
+
+    /// <summary>Returns all deployed functions, ordered by address, without any authorization.</summary>
+    /// <param name="ct">Cancels the wait until the node is ready.</param>
+    public async ValueTask<IReadOnlyList<FunctionDescription>> ListAsync(
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        return [.. (await _rules.OpenAsync(ct)).List().Select(target => target.Description)];
+    }
+
+    /// <summary>Acts for the sender of a request, with the request's headers and scoped services.</summary>
+    /// <param name="request">The request. Use the result only until the request ends.</param>
+    public UserFunctions For(HttpContext request)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return new(_rules, new(request.User, request));
+    }
+
+    /// <summary>Acts for a user without a request.</summary>
+    /// <param name="user">
+    /// The user. If a policy names schemes, only identities with such an authentication type count.
+    /// </param>
+    public UserFunctions For(ClaimsPrincipal user)
+    {
+        ArgumentNullException.ThrowIfNull(user);
+        return new(_rules, new(user, null));
+    }
+}

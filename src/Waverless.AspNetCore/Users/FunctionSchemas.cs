@@ -1,0 +1,172 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Schema;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Metadata;
+using Waverless.AspNetCore.Endpoints;
+using Waverless.AspNetCore.Functions;
+using Waverless.Functions;
+using Waverless.Invocations;
+using Waverless.Runtime.Managed;
+
+namespace Waverless.AspNetCore.Users;
+
+/// <summary>Creates the JSON schemas of a function.</summary>
+/// <param name="options">The options that read and write its JSON. Null for the web defaults.</param>
+internal sealed class FunctionSchemas(JsonSerializerOptions? options)
+{
+    private static readonly JsonSchemaExporterOptions _exporter = new()
+    {
+        TreatNullObliviousAsNonNullable = true,
+        TransformSchemaNode = (context, schema) =>
+            Describe(
+                Describe(schema, context.PropertyInfo?.AssociatedParameter?.AttributeProvider),
+                context.PropertyInfo?.AttributeProvider
+            ),
+    };
+
+    [UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2026",
+        Justification = "Guarded by the feature switch."
+    )]
+    [UnconditionalSuppressMessage(
+        "AOT",
+        "IL3050",
+        Justification = "Guarded by the feature switch."
+    )]
+    private static JsonSerializerOptions? Defaults() =>
+        JsonSerializer.IsReflectionEnabledByDefault ? JsonSerializerOptions.Web : null;
+
+    public JsonElement InputOf(NamedArguments arguments)
+    {
+        var properties = new JsonObject();
+        foreach (var one in arguments.All)
+        {
+            var schema =
+                one.IsBinary
+                    ? new JsonObject { ["type"] = "string", ["contentEncoding"] = "base64" }
+                : one.IsList
+                    ? new JsonObject
+                    {
+                        ["type"] = "array",
+                        ["items"] = OfText(one.Type.GetElementType() ?? typeof(string)),
+                    }
+                : one.Parameter.IsJson ? OfJson(one.Type) ?? []
+                : OfText(one.Type);
+            MoveReferences(schema, $"#/properties/{one.Name}");
+            properties[one.Name] = Describe(schema, one.Declaration);
+        }
+
+        return ElementOf(
+            new()
+            {
+                ["type"] = "object",
+                ["properties"] = properties,
+                ["required"] = ArrayOf(
+                    arguments.All.Where(one => one.IsRequired).Select(one => one.Name)
+                ),
+                ["additionalProperties"] = false,
+            }
+        );
+    }
+
+    public JsonElement? OutputOf(OwnRoute? route, EndpointMetadataCollection metadata)
+    {
+        if (route is null || route.Declared.IsWorkflow)
+        {
+            return null;
+        }
+
+        var type = ReturnTypes.ValueOf(route.Declared.Method);
+        if (route.MayStream || type == typeof(FunctionResponse) || type == typeof(InvocationResult))
+        {
+            type =
+                metadata
+                    .OfType<IProducesResponseTypeMetadata>()
+                    .LastOrDefault(one =>
+                        one.StatusCode is >= 200 and < 300
+                        && one.ContentTypes.Contains(MediaType.Json)
+                    )
+                    ?.Type
+                ?? typeof(void);
+        }
+
+        return type != typeof(void) && !PayloadArgument.IsPlain(type) && OfJson(type) is { } schema
+            ? ElementOf(schema)
+            : null;
+    }
+
+    private static JsonElement ElementOf(JsonObject schema) =>
+        JsonElement.Parse(schema.ToJsonString());
+
+    private static JsonArray ArrayOf(IEnumerable<string> texts) =>
+        new(texts.Select(text => (JsonNode?)text).ToArray());
+
+    /// <summary>Returns the schema of a value that is parsed from text, not by the serializer.</summary>
+    private static JsonObject OfText(Type type) =>
+        type.IsEnum
+            ? new() { ["type"] = "string", ["enum"] = ArrayOf(Enum.GetNames(type)) }
+            : new()
+            {
+                ["type"] = Type.GetTypeCode(type) switch
+                {
+                    TypeCode.Boolean => "boolean",
+                    >= TypeCode.SByte and <= TypeCode.UInt64 => "integer",
+                    >= TypeCode.Single and <= TypeCode.Decimal => "number",
+                    _ => "string",
+                },
+            };
+
+    private static JsonNode Describe(JsonNode schema, ICustomAttributeProvider? member)
+    {
+        if (
+            schema is JsonObject
+            && member?.GetCustomAttributes(typeof(DescriptionAttribute), true)
+                is [DescriptionAttribute found, ..]
+        )
+        {
+            schema["description"] = found.Description;
+        }
+
+        return schema;
+    }
+
+    /// <summary>Corrects the references of a schema that becomes part of another schema.</summary>
+    private static void MoveReferences(JsonNode? schema, string root)
+    {
+        if (
+            schema is JsonObject
+            && schema["$ref"] is JsonValue reference
+            && reference.ToString() is ['#', .. var path]
+        )
+        {
+            schema["$ref"] = root + path;
+        }
+
+        foreach (
+            var child in (schema as JsonObject)?.Select(one => one.Value)
+                ?? schema as JsonArray
+                ?? []
+        )
+        {
+            MoveReferences(child, root);
+        }
+    }
+
+    /// <summary>Returns null if the type accepts any JSON, or if the serializer cannot describe it.</summary>
+    private JsonObject? OfJson(Type type)
+    {
+        try
+        {
+            return (options ?? Defaults())?.GetJsonSchemaAsNode(type, _exporter) as JsonObject;
+        }
+        catch (Exception e) when (e is NotSupportedException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+}
