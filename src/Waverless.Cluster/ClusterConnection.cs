@@ -30,6 +30,7 @@ namespace Waverless.Cluster;
 internal sealed class ClusterConnection : IClusterConnection
 {
     private readonly AppCatalog _catalog;
+    private readonly RemotePartitions _remote;
     private readonly NodeLossNotifier _nodeLoss = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly AppWarming _warming;
@@ -72,7 +73,7 @@ internal sealed class ClusterConnection : IClusterConnection
             ? TimeSpan.Zero
             : OwnerRequestLimits.TakeoverTimeout;
         var client = new OwnerClient(Peers, Owners, time) { TakeoverTimeout = takeoverMax };
-        var remote = new RemotePartitions(client);
+        var remote = _remote = new RemotePartitions(client);
         var deadlocks = new ClusterDeadlocks(Peers, () => View, cluster.Self, bootId, Stopping);
         Locks = new RemoteLocks(client, bootId, deadlocks);
         Cascades = new CascadeUpdates(Peers, bootId, tasks.Start, time);
@@ -209,6 +210,14 @@ internal sealed class ClusterConnection : IClusterConnection
     ICallRouter IClusterConnection.Router => Router;
 
     public bool IsLocal(PartitionId partition) => Owners.IsLocal(partition);
+
+    public bool HasOpened(PartitionId partition) => IsServed(partition);
+
+    public bool IsDown(PartitionId partition) =>
+        !HasFailover && Members.Current.Find(Owners.OwnerOf(partition)) is { IsPresent: false };
+
+    public ValueTask<bool> WaitForDeliveryAsync(PartitionId source, ulong revision) =>
+        _remote.WaitForDeliveryAsync(source, revision);
 
     public bool IsServed(PartitionId partition) => Owners.IsServed(partition);
 

@@ -51,6 +51,7 @@ internal static class LogGroups
             [
                 LogId.BookkeepingRefused,
                 LogId.BookkeepingFailed,
+                LogId.OrderNotKept,
                 LogId.EventReadFailed,
                 LogId.EventRunFailed,
                 LogId.SweepFailed,
@@ -75,6 +76,7 @@ internal static class LogGroups
                 LogId.MoveFailed,
                 LogId.BalancingFailed,
                 LogId.PartitionsNotOpened,
+                LogId.OrderNotKept,
                 LogId.BookkeepingRefused,
             ]
         ),

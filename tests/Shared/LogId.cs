@@ -25,6 +25,7 @@ internal static class LogId
     public const int EventParked = 1110;
     public const int FunctionSuspended = 1111;
     public const int FunctionAwaited = 1115;
+    public const int OrderNotKept = 1118;
     public const int FunctionOutput = 1200;
     public const int TrapMet = 1300;
     public const int FunctionThrew = 1400;

@@ -155,4 +155,7 @@ internal static class ClusterMessages
 
     /// <summary>Waits until the receiver has finished a <see cref="TransactionCommit"/>.</summary>
     public const ushort TransactionWait = 106;
+
+    /// <summary>Waits until the ordered messages of a commit have reached their partitions.</summary>
+    public const ushort DeliveryWait = 112;
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using System.Text;
 using Google.Protobuf;
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
@@ -42,6 +43,11 @@ internal sealed class PartitionRequests(
             ClusterMessages.TransactionWait,
             CommitRequest.Parser,
             WaitForTransactionAsync
+        );
+        requests.OnRequest(
+            ClusterMessages.DeliveryWait,
+            DeliveryRequest.Parser,
+            WaitForDeliveryAsync
         );
         requests.OnRequest(ClusterMessages.Snapshot, SnapshotRequest.Parser, SnapshotAsync);
         requests.OnPost(ClusterMessages.SnapshotClose, CloseAsync);
@@ -110,6 +116,12 @@ internal sealed class PartitionRequests(
                             request.Snapshot,
                             snapshot => snapshot.GetAsync(key, how.Area, into, ct)
                         );
+                if (read.Found && how.Area == KeyArea.System && request.Snapshot == 0)
+                {
+                    // The record can be the result of a job, a workflow or an idempotent call.
+                    await commits.Queues.WaitForDeliveryAsync(partition, read.Number);
+                }
+
                 return new GetReply
                 {
                     Found = read.Found,
@@ -206,6 +218,7 @@ internal sealed class PartitionRequests(
                     );
                 }
 
+                HoldOpenSends(request, commit);
                 commit.FollowsEvent = request.FollowsEvent;
                 commit.WriterGeneration = request.Target.Generation;
                 var within =
@@ -259,6 +272,41 @@ internal sealed class PartitionRequests(
                     (from, request.Transaction),
                     Task.CompletedTask
                 );
+                return new CommitReply();
+            }
+        );
+
+    private void HoldOpenSends(CommitRequest request, Commit commit)
+    {
+        var reader = commit.Read();
+        if (
+            request.OpenSends.Count > 0
+            && reader.TryRead(out var first)
+            && first.Tag == CommitTag.Accept
+        )
+        {
+            var source = new PartitionId(
+                Encoding.UTF8.GetString(first.PeerApp),
+                first.PeerPartition
+            );
+            foreach (var revision in request.OpenSends)
+            {
+                commits.Queues.Order.AddRemote(source, revision);
+            }
+        }
+    }
+
+    private ValueTask<TransportReply> WaitForDeliveryAsync(
+        NodeId from,
+        DeliveryRequest request,
+        TimeSpan? timeout,
+        CancellationToken ct
+    ) =>
+        HandleAsync(
+            request.Target,
+            async partition =>
+            {
+                await commits.Queues.Order.WhenDelivered(partition, request.Revision);
                 return new CommitReply();
             }
         );

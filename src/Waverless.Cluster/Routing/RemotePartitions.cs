@@ -169,6 +169,7 @@ internal sealed class RemotePartitions(OwnerClient client)
                 IsRoot = isRoot,
                 FollowsEvent = commit.FollowsEvent,
                 Transaction = transaction,
+                OpenSends = { commit.OpenSends ?? Enumerable.Empty<ulong>() },
             },
             CommitReply.Parser,
             ct,
@@ -204,6 +205,20 @@ internal sealed class RemotePartitions(OwnerClient client)
         return response.Failure is { } failure
             ? throw PartitionCodec.Failure(failure)
             : CommitResult.Rejected(CommitRejection.Unavailable, response.Reason!);
+    }
+
+    /// <inheritdoc cref="Waverless.Events.IOutboxPeers.WaitForDeliveryAsync"/>
+    public async ValueTask<bool> WaitForDeliveryAsync(PartitionId source, ulong revision)
+    {
+        var response = await client.RequestAsync(
+            source,
+            ClusterMessages.DeliveryWait,
+            target => new DeliveryRequest { Target = target, Revision = revision },
+            CommitReply.Parser,
+            CancellationToken.None,
+            mayRepeat: true
+        );
+        return response.Reply is not null || response.IsUnsupported;
     }
 
     /// <summary>

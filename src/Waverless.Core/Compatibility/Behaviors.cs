@@ -64,6 +64,9 @@ internal sealed record Behaviors
     /// <summary>Whether an event or step that exceeds a limit on sizes or reads fails at once.</summary>
     public bool FailFastOnTooLarge { get; init; }
 
+    /// <summary>Whether a message without a valid partition key leaves its host batch valid.</summary>
+    public bool DeadLetterUnreadableKeys { get; init; }
+
     /// <summary>Whether all messages and jobs pass their priority on to the work that they start.</summary>
     public bool InheritPriority { get; init; }
 

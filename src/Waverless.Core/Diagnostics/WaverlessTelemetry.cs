@@ -233,6 +233,9 @@ public static class WaverlessTelemetry
     /// <summary>Counter: events that a later event with the same debounce key has replaced.</summary>
     public const string EventsAbsorbed = "waverless.event.absorbed";
 
+    /// <summary>Counter: messages with an ordering key that later messages can overtake.</summary>
+    public const string EventsUnordered = "waverless.event.unordered";
+
     /// <summary>Gauge: dead letters, by app.</summary>
     public const string DeadLetterCount = "waverless.deadletter.count";
 

@@ -11,7 +11,7 @@ namespace Waverless.Nodes;
 /// Connects a node to the other nodes of its cluster. The connection is created before the node's
 /// services, because they use it. A single node has no connection.
 /// </summary>
-internal interface IClusterConnection : ILayoutPeers, IDisposable
+internal interface IClusterConnection : ILayoutPeers, IOutboxPeers, IDisposable
 {
     /// <summary>
     /// Store of the whole cluster. Forwards requests for partitions that other nodes own.

@@ -28,6 +28,7 @@ internal sealed class NodeEvents
         {
             Behaviors = settings.Behaviors,
         };
+        var metrics = new EventMetrics(parts.Meters, parts.Labels);
         Parts = new EventParts
         {
             Engine = engine,
@@ -54,7 +55,15 @@ internal sealed class NodeEvents
             Bounds = settings.Events,
             Deferred = settings.Deferred,
             DeadLetters = settings.DeadLetters,
-            Metrics = new EventMetrics(parts.Meters, parts.Labels),
+            Metrics = metrics,
+            Order = new SendOrder(
+                node.Tasks,
+                parts.DelayClock ?? parts.Time,
+                node.Connection,
+                metrics,
+                logger,
+                node.Stopping
+            ),
             AddJobStatus = Jobs.EnqueuedOnce,
             Logger = logger,
             Remote = node.Connection?.RemoteFunctions,

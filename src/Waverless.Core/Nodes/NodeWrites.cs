@@ -35,6 +35,7 @@ internal sealed class NodeWrites
             settings.Deferred
         )
         {
+            Binder = new(settings.Behaviors),
             Jobs = events.Jobs,
             Quotas = events.Quotas,
             Losses = settings.Behaviors.Losses,

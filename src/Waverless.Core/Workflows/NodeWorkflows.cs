@@ -156,7 +156,13 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CallerContext.Leave();
         var address = AddressOf(function);
         await commits.OpenAsync(ready, address.App, ct);
-        return (await LocationOf(address, id).ReadAsync(ct)).Status;
+        var location = await LocationOf(address, id).ReadAsync(ct);
+        if (location.Status is { HasEnded: true })
+        {
+            await commits.Queues.WaitForDeliveryAsync(location.Home, location.StatusRevision);
+        }
+
+        return location.Status;
     }
 
     public async ValueTask<Workflow?> WaitAsync(

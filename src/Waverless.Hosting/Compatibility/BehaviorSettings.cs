@@ -37,6 +37,11 @@ internal static class BehaviorSettings
                 options.Compatibility.FailFastOnTooLarge,
                 isLatest
             ),
+            DeadLetterUnreadableKeys = Choose(
+                nameof(Behaviors.DeadLetterUnreadableKeys),
+                options.Compatibility.DeadLetterUnreadableKeys,
+                isLatest
+            ),
             InheritPriority = Choose(
                 nameof(Behaviors.InheritPriority),
                 options.Compatibility.InheritPriority,

@@ -34,6 +34,13 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? FailFastOnTooLarge { get; set; }
 
+    /// <summary>
+    /// Whether a message in a batch of host code becomes a dead letter if its partition key cannot be read.
+    /// Otherwise, the whole batch is rejected.
+    /// </summary>
+    /// <value>Default: true with the defaults of 1.2.</value>
+    public bool? DeadLetterUnreadableKeys { get; set; }
+
     /// <summary>Whether all messages and jobs pass their priority on to the work that they start.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? InheritPriority { get; set; }

@@ -19,6 +19,8 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     private readonly ConcurrentDictionary<PartitionId, Outbox> _outboxes = new();
     private volatile bool _hasDebouncers;
 
+    public SendOrder Order => parts.Order;
+
     public IEnumerable<PartitionInbox> Inboxes => _inboxes.Values;
 
     /// <summary>Events that are parked until a user replays or drops them.</summary>
@@ -62,26 +64,27 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
 
         var inbox = Inbox(p);
         inbox.MarkLive(revision.Number);
-        var ordinal = -1;
-        var reader = commit.Read();
-        while (reader.TryRead(out var operation))
+        if (!commit.HasTransfers)
         {
-            if (operation.Tag is not (CommitTag.Event or CommitTag.Accept))
-            {
-                continue;
-            }
-
-            ordinal++;
-            if (skippedOrdinals.BinarySearch(ordinal) < 0)
-            {
-                Committed(inbox, revision.Number, ordinal, operation);
-            }
-            else if (operation is { Tag: CommitTag.Accept, When: EventCondition.RecordWasAbsent })
-            {
-                Dropped(operation);
-            }
+            Announce(inbox, revision.Number, commit, skippedOrdinals, outbox: null);
+            return;
         }
+
+        // Outgoing events come first, because the other events of the commit may have to wait for them.
+        var outbox = OutboxOf(inbox.Id);
+        Announce(inbox, revision.Number, commit, skippedOrdinals, outbox);
+        Announce(inbox, revision.Number, commit, skippedOrdinals, outbox: null);
+        outbox.Signal();
     }
+
+    /// <summary>
+    /// Waits for the ordered messages of the commit that wrote a record, such as the result of a job. In the
+    /// partition of another node, the read has already waited.
+    /// </summary>
+    public ValueTask WaitForDeliveryAsync(PartitionId partition, ulong revision) =>
+        revision > 0 && parts.IsLocal(partition)
+            ? OutboxOf(partition).WaitForDeliveryAsync(revision)
+            : default;
 
     public void WakeAhead(PartitionId partition, ReadOnlySpan<byte> function)
     {
@@ -174,10 +177,20 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     /// <summary>
     /// Returns the outbox of a partition, which sends events to other partitions.
     /// </summary>
-    public Outbox OutboxOf(PartitionId partition) =>
-        _outboxes.TryGetValue(partition, out var outbox)
-            ? outbox
-            : _outboxes.GetOrAdd(partition, id => new Outbox(id with { Epoch = 0 }, parts));
+    public Outbox OutboxOf(PartitionId partition)
+    {
+        if (_outboxes.TryGetValue(partition, out var outbox))
+        {
+            if (!outbox.IsClosed)
+            {
+                return outbox;
+            }
+
+            _outboxes.TryRemove(KeyValuePair.Create(partition, outbox));
+        }
+
+        return _outboxes.GetOrAdd(partition, id => new Outbox(id with { Epoch = 0 }, parts));
+    }
 
     private PartitionInbox Inbox(PartitionId partition) =>
         _inboxes.TryGetValue(partition, out var inbox)
@@ -213,11 +226,48 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
         }
     }
 
+    /// <summary>Processes the outgoing events of a commit, or without an outbox all others.</summary>
+    private void Announce(
+        PartitionInbox inbox,
+        ulong revision,
+        Commit commit,
+        ReadOnlySpan<int> skippedOrdinals,
+        Outbox? outbox
+    )
+    {
+        var ordinal = -1;
+        var reader = commit.Read();
+        while (reader.TryRead(out var operation))
+        {
+            if (operation.Tag is not (CommitTag.Event or CommitTag.Accept))
+            {
+                continue;
+            }
+
+            ordinal++;
+            var isTransfer = operation.Tag == CommitTag.Event && !operation.PeerApp.IsEmpty;
+            if (isTransfer == (outbox is null))
+            {
+                continue;
+            }
+
+            if (skippedOrdinals.BinarySearch(ordinal) < 0)
+            {
+                Committed(inbox, revision, ordinal, operation, outbox);
+            }
+            else if (operation is { Tag: CommitTag.Accept, When: EventCondition.RecordWasAbsent })
+            {
+                Dropped(operation);
+            }
+        }
+    }
+
     private void Committed(
         PartitionInbox inbox,
         ulong revision,
         int ordinal,
-        in CommitOperation operation
+        in CommitOperation operation,
+        Outbox? outbox
     )
     {
         if (EventRecord.Decode(operation.Value) is not { } record)
@@ -225,7 +275,6 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
             return;
         }
 
-        var isTransfer = operation.Tag == CommitTag.Event && !operation.PeerApp.IsEmpty;
         var position = new EventPosition(
             operation.Position.DueMs,
             operation.Position.Priority,
@@ -238,9 +287,10 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
             parts.Cascades.Created(record.Cascade, pending.Id);
         }
 
-        if (isTransfer)
+        if (outbox is not null)
         {
-            OutboxOf(inbox.Id).Signal();
+            var app = Encoding.UTF8.GetString(operation.PeerApp);
+            outbox.Track(new(revision, ordinal), new(app, operation.PeerPartition), record);
             return;
         }
 

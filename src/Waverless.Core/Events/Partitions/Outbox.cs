@@ -8,7 +8,7 @@ namespace Waverless.Events;
 /// <summary>
 /// Sends the events of a source partition to the partitions of their target functions, in order.
 /// The target partition stores each event once, and the event is then deleted from the source
-/// partition. Interrupted transfers are repeated.
+/// partition. Interrupted transfers are repeated. A slow or failing target does not block the others.
 /// </summary>
 internal sealed class Outbox(PartitionId source, EventParts parts)
 {
@@ -20,28 +20,95 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     /// </summary>
     private const int CommitBytesMax = 4 * 1024 * 1024;
 
+    /// <summary>Number of stored events that a new owner searches for ordered messages.</summary>
+    private const int RecoveredMax = 4096;
+
+    // All targets can lag at once, and each of them holds a page.
+    private const int LaggingPageBytes = 256 * 1024;
+
+    private const int ConcurrentStatusWrites = 16;
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
-    // Events that the target partition has accepted, but whose records still exist in this partition.
-    private readonly HashSet<EventPosition> _accepted = [];
+    // Time after which the other targets continue without a slow one.
+    private static readonly TimeSpan LagDelay = TimeSpan.FromMilliseconds(250);
+
+    private static readonly EventQuery Query = new(string.Empty, EventState.Outbox);
+
+    private readonly Lock _lock = new();
+
+    // Targets that have a loop of their own, with the last event that the shared loop has left to it.
+    private readonly Dictionary<PartitionId, EventPosition> _lagging = [];
 
     // 0: idle. 1: sending. 2: sending, and new events have been added.
     private int _state;
     private int _pageMax = PageMax;
 
-    // All records up to this position are deleted. Reads start after this position, so that they do
-    // not scan the tombstones of these records.
-    private EventPosition _sentThrough;
+    // Reads of the shared loop start after this position, so that they do not scan tombstones.
+    private EventPosition _readThrough;
 
-    private volatile bool _isStopped;
+    // A read can return an event before its commit is announced, so both report to SendOrder, once.
+    private CommitOrder _tracked;
 
-    // Why a commit for the current page failed. Null if none has failed.
-    private string? _failure;
+    private volatile bool _isClosed;
 
-    private bool IsStopped => _isStopped || parts.Tasks.IsStopping;
+    /// <summary>Whether <see cref="Stop"/> was called.</summary>
+    public bool IsClosed => _isClosed;
+
+    // The functions that a stopping node lets finish still wait for their messages.
+    private bool IsStopped => _isClosed || parts.Stopping.IsCancellationRequested;
 
     /// <summary>Stops sending events. Called when another node takes over the partition.</summary>
-    public void Stop() => _isStopped = true;
+    public void Stop() => _isClosed = true;
+
+    /// <summary>Reports an event of the outbox to <see cref="SendOrder"/>.</summary>
+    public void Track(CommitOrder place, PartitionId target, EventRecord record)
+    {
+        lock (_lock)
+        {
+            if (place <= _tracked)
+            {
+                return;
+            }
+
+            _tracked = place;
+            if (record.Source is null && SendOrder.IsOrdered(record))
+            {
+                parts.Order.Add(source, place, target);
+            }
+        }
+    }
+
+    /// <summary>Reports the stored events to <see cref="SendOrder"/>.</summary>
+    /// <exception cref="StorageException">The store is closed or failed.</exception>
+    public async ValueTask TrackStoredAsync(IStorageEngine engine)
+    {
+        var tracked = GetTracked();
+        var after = new EventPosition(0, 0, tracked.Revision, tracked.Ordinal);
+        Track(await engine.ReadEventsAsync(source, Query, after, RecoveredMax, default));
+    }
+
+    /// <summary>Waits for the ordered messages of a commit that may not have been announced yet.</summary>
+    public async ValueTask WaitForDeliveryAsync(ulong revision)
+    {
+        try
+        {
+            var before = new CommitOrder(revision, 0).Before(0);
+            if (
+                revision >= GetTracked().Revision
+                && await parts.Engine.ReadEventsAsync(source, Query, before, 1, default) is not []
+            )
+            {
+                await TrackStoredAsync(parts.Engine);
+            }
+        }
+        catch (StorageException)
+        {
+            // The sending loop reports the failure, and announced commits are still awaited.
+        }
+
+        await parts.Order.WhenDelivered(source, revision);
+    }
 
     /// <summary>Starts sending events. Called when new events have been added.</summary>
     public void Signal()
@@ -52,96 +119,218 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
         }
     }
 
+    private CommitOrder GetTracked()
+    {
+        lock (_lock)
+        {
+            return _tracked;
+        }
+    }
+
+    private void Track(IReadOnlyList<StoredEvent> page)
+    {
+        var tracked = GetTracked();
+        foreach (var item in page)
+        {
+            var place = CommitOrder.Of(item.Position);
+            if (
+                place > tracked
+                && item.Target is { } target
+                && EventRecord.Decode(item.Record.Span) is { } record
+            )
+            {
+                Track(place, target.Partition, record);
+            }
+        }
+    }
+
     private async Task SendAsync()
     {
         do
         {
             Interlocked.Exchange(ref _state, 1);
-            while (!IsStopped && await TrySendPageAsync())
+            while (await SendPageAsync())
             {
                 await Task.Yield();
             }
         } while (!IsStopped && Interlocked.CompareExchange(ref _state, 0, 1) != 1);
-
-        parts.Tasks.Health.Clear(WorkKind.Outbox, source);
-    }
-
-    /// <summary>Sends a page and reports the outcome. Returns whether to continue.</summary>
-    private async ValueTask<bool> TrySendPageAsync()
-    {
-        _failure = null;
-        try
-        {
-            var hasMore = await SendPageAsync();
-            parts.Tasks.Health.Report(WorkKind.Outbox, source, _failure);
-            return hasMore;
-        }
-        catch (StorageException failure)
-        {
-            parts.Tasks.Health.Fail(WorkKind.Outbox, source, failure.Message);
-            await parts.Tasks.DelayAsync(RetryDelay);
-            return parts.IsLocal(source);
-        }
-    }
-
-    private async ValueTask<bool> CommitAsync(PartitionId partition, Commit commit)
-    {
-        var failure = await parts.Records.CommitOrExplainAsync(partition, commit);
-        Interlocked.CompareExchange(ref _failure, failure, null);
-        return failure is null;
     }
 
     /// <summary>Sends one page of events. Returns whether there may be more.</summary>
     private async ValueTask<bool> SendPageAsync()
     {
-        var limit = _pageMax;
-        var query = new EventQuery(string.Empty, EventState.Outbox);
-        var page = await parts.Engine.ReadEventsAsync(
-            source,
-            query,
-            _sentThrough,
-            limit,
-            CancellationToken.None
-        );
+        var (after, limit) = (_readThrough, _pageMax);
+        var page = await ReadAsync(Query, after, limit);
         var bytes = page.Sum(item => (long)item.Record.Length);
         _pageMax = bytes > CommitBytesMax ? Math.Max(1, limit / 4) : Math.Min(PageMax, limit * 2);
+        Track(page);
 
         // The targets get their events at the same time, so that they share a flush.
-        var deliveries = page.Where(item =>
-                item.Target is not null && !_accepted.Contains(item.Position)
-            )
+        var deliveries = page.Where(item => item.Target is not null)
             .GroupBy(item => item.Target!.Value.Partition)
-            .Select(events => DeliverAsync(events.Key, events));
-        foreach (var accepted in await deliveries.AllEndedAsync())
+            .Where(events => !TryLeaveToLagging(events.Key, events.Last().Position))
+            .Select(events => (Events: events, Task: DeliverAsync(events.Key, events)))
+            .ToList();
+        var ended = deliveries
+            .Where(one => !parts.Order.IsLate(source, one.Events.Key))
+            .Select(one => one.Task)
+            .AllEndedAsync();
+        if (!ended.IsCompleted)
         {
-            _accepted.UnionWith(accepted);
+            await Task.WhenAny(ended, parts.Tasks.DelayAsync(LagDelay));
         }
 
-        var sent = new Commit();
-        foreach (var item in page.Where(item => _accepted.Contains(item.Position)))
+        var sent = new List<EventPosition>();
+        foreach (var (events, delivery) in deliveries)
         {
-            sent.Sent(item.Position);
+            if (delivery.IsCompleted && (await delivery).Count == events.Count())
+            {
+                sent.AddRange(await delivery);
+                continue;
+            }
+
+            var target = events.Key;
+            lock (_lock)
+            {
+                _lagging.Add(target, events.Last().Position);
+            }
+
+            parts.Tasks.Start(() => CatchUpAsync(target, after, delivery));
         }
 
-        var isSent = sent.OperationCount > 0 && await CommitAsync(source, sent);
-        if (isSent)
+        await DeleteAsync(sent);
+        ClearHealth();
+        _readThrough = page is [.., var last] ? last.Position : after;
+        return !Query.IsLast(page, limit);
+    }
+
+    private bool TryLeaveToLagging(PartitionId target, EventPosition last)
+    {
+        lock (_lock)
         {
-            Failpoints.Hit(Failpoint.OutboxSent);
-            _accepted.Clear();
+            if (!_lagging.ContainsKey(target))
+            {
+                return false;
+            }
+
+            _lagging[target] = last;
+            return true;
+        }
+    }
+
+    /// <summary>Sends the events of a slow or failing target until the shared loop can take over.</summary>
+    private async Task CatchUpAsync(
+        PartitionId target,
+        EventPosition after,
+        Task<List<EventPosition>> running
+    )
+    {
+        await DeleteAsync(await running);
+        var (query, limit) = (Query with { BytesMax = LaggingPageBytes }, PageMax);
+        while (!IsStopped && LastLeftTo(target, after) is { } last)
+        {
+            var page = await ReadAsync(query, after, limit);
+            var left = page.TakeWhile(item => CommitOrder.Of(item.Position) <= CommitOrder.Of(last))
+                .ToList();
+            var own = left.FindAll(item => item.Target?.Partition == target);
+            var accepted = await DeliverAsync(target, own);
+            await DeleteAsync(accepted);
+            if (accepted.Count < own.Count)
+            {
+                limit = 1;
+                await parts.Tasks.DelayAsync(RetryDelay);
+                continue;
+            }
+
+            after = left is [.., var end] ? end.Position : last;
+            limit = Math.Min(PageMax, limit * 4);
+            await Task.Yield();
         }
 
-        if (page.Count > 0 && (!isSent || sent.OperationCount < page.Count))
+        // The route is no longer late, even if its events were erased or have moved to another node.
+        parts.Order.Delivered(source, target, []);
+        ClearHealth();
+    }
+
+    /// <summary>Returns the last event of a lagging target, or null and ends the lag.</summary>
+    private EventPosition? LastLeftTo(PartitionId target, EventPosition sentThrough)
+    {
+        lock (_lock)
         {
+            if (_lagging[target] != sentThrough)
+            {
+                return _lagging[target];
+            }
+
+            _lagging.Remove(target);
+            return null;
+        }
+    }
+
+    private void ClearHealth()
+    {
+        lock (_lock)
+        {
+            if (_lagging.Count == 0 || IsStopped)
+            {
+                parts.Tasks.Health.Clear(WorkKind.Outbox, source);
+            }
+        }
+    }
+
+    /// <summary>Reads a page, and retries after failures. Empty if the outbox has stopped.</summary>
+    private async ValueTask<IReadOnlyList<StoredEvent>> ReadAsync(
+        EventQuery query,
+        EventPosition after,
+        int limit
+    )
+    {
+        while (!IsStopped)
+        {
+            try
+            {
+                return await parts.Engine.ReadEventsAsync(source, query, after, limit, default);
+            }
+            catch (StorageException failure)
+            {
+                parts.Tasks.Health.Fail(WorkKind.Outbox, source, failure.Message);
+                await parts.Tasks.DelayAsync(RetryDelay);
+                if (!parts.IsLocal(source))
+                {
+                    Stop();
+                }
+            }
+        }
+
+        return [];
+    }
+
+    /// <summary>Deletes events that their targets have stored, and retries after failures.</summary>
+    private async ValueTask DeleteAsync(List<EventPosition> accepted)
+    {
+        while (accepted.Count > 0 && !IsStopped)
+        {
+            var sent = new Commit();
+            accepted.ForEach(position => sent.Sent(position));
+            if (await CommitAsync(source, sent))
+            {
+                Failpoints.Hit(Failpoint.OutboxSent);
+                return;
+            }
+
             await parts.Tasks.DelayAsync(RetryDelay);
+        }
+    }
+
+    private async ValueTask<bool> CommitAsync(PartitionId partition, Commit commit)
+    {
+        if (await parts.Records.CommitOrExplainAsync(partition, commit) is not { } failure)
+        {
             return true;
         }
 
-        if (page.Count > 0)
-        {
-            _sentThrough = page[^1].Position;
-        }
-
-        return !query.IsLast(page, limit);
+        parts.Tasks.Health.Fail(WorkKind.Outbox, source, failure);
+        return false;
     }
 
     /// <summary>
@@ -154,13 +343,14 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     {
         var accept = new Commit();
         var (offered, accepted) = (new List<EventPosition>(), new List<EventPosition>());
+        var statuses = new List<Commit>();
         var isBounded = false;
         foreach (var item in events)
         {
             var isDelayed = false;
             if (EventRecord.Decode(item.Record.Span) is { } record)
             {
-                await WriteJobStatusAsync(target, record, item.Target!.Value);
+                AddJobStatus(statuses, record, item.Target!.Value);
                 isDelayed = Accept(accept, item.Position, record, item.Target.Value);
             }
 
@@ -194,12 +384,22 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
                 return true;
             }
 
+            foreach (var chunk in statuses.Chunk(ConcurrentStatusWrites))
+            {
+                await chunk
+                    .Select(status => parts.Records.TryCommitAsync(target, status).AsTask())
+                    .AllEndedAsync();
+            }
+
+            statuses.Clear();
+            accept.OpenSends = parts.Order.FindOpen(source, offered);
             if (!await CommitAsync(target, accept))
             {
                 return false;
             }
 
             Failpoints.Hit(Failpoint.OutboxAccepted);
+            parts.Order.Delivered(source, target, offered);
             accepted.AddRange(offered);
             parts.ShardMeter?.Sent(source, target, offered.Count);
             offered.Clear();
@@ -210,23 +410,16 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     }
 
     /// <summary>
-    /// If an event runs a job, writes the job's status to the target partition before the event is
-    /// sent there. Has no effect if the status already exists.
+    /// If an event runs a job, adds a commit that stores the job's status in the target partition. The commit
+    /// has no effect if the status already exists.
     /// </summary>
-    private async ValueTask WriteJobStatusAsync(
-        PartitionId home,
-        EventRecord record,
-        OutboxTarget target
-    )
+    private void AddJobStatus(List<Commit> statuses, EventRecord record, OutboxTarget target)
     {
-        if (JobTag.Of(record) is not { Caller: null } job)
+        if (JobTag.Of(record) is { Caller: null } job)
         {
-            return;
+            statuses.Add(new Commit());
+            parts.AddJobStatus(statuses[^1], target.Partition, target, record, job);
         }
-
-        var commit = new Commit();
-        parts.AddJobStatus(commit, home, target, record, job);
-        await parts.Records.TryCommitAsync(home, commit);
     }
 
     /// <summary>

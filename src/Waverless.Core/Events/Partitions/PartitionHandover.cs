@@ -52,6 +52,7 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
     )
     {
         Opening?.Invoke(partition);
+        await queues.OutboxOf(partition).TrackStoredAsync(engine);
         var ready = await engine.ReadEventFunctionsAsync(partition, EventState.Ready, ct);
         var due = await engine.ReadEventFunctionsAsync(partition, EventState.Due, ct);
         var delayed = await engine.ReadEventFunctionsAsync(partition, EventState.Delayed, ct);

@@ -13,6 +13,7 @@ internal sealed class EventMetrics
     private readonly Meter _meter;
     private readonly Counter<long> _failures;
     private readonly Counter<long> _absorbed;
+    private readonly Counter<long> _unordered;
     private readonly Counter<long> _deadLetters;
     private readonly Counter<long> _removed;
     private readonly Counter<long> _overQuota;
@@ -30,6 +31,11 @@ internal sealed class EventMetrics
             WaverlessTelemetry.EventsAbsorbed,
             "{event}",
             "Debounced events that a later event has replaced."
+        );
+        _unordered = _meter.CreateCounter<long>(
+            WaverlessTelemetry.EventsUnordered,
+            "{event}",
+            "Messages with an ordering key that later messages can overtake."
         );
         _deadLetters = _meter.CreateCounter<long>(
             WaverlessTelemetry.DeadLettersAdded,
@@ -215,6 +221,10 @@ internal sealed class EventMetrics
     /// <param name="count">Number of dead letters.</param>
     public void Dropped(string app, string how, int count) =>
         _removed.Add(count, new TagList { { "app", _labels.App(app) }, { "how", how } });
+
+    /// <summary>Counts an ordered message to an app that later messages can overtake.</summary>
+    public void Unordered(string app) =>
+        _unordered.Add(1, new TagList { { "app", _labels.App(app) } });
 
     private IEnumerable<Measurement<long>> InMemory(EventQueues queues)
     {

@@ -64,6 +64,8 @@ internal sealed record EventParts
 
     public required EventMetrics Metrics { get; init; }
 
+    public required SendOrder Order { get; init; }
+
     /// <summary>Makes a commit store the status of a job from the outbox, unless the status exists.</summary>
     public required Action<
         Commit,

@@ -152,6 +152,15 @@ internal static partial class Log
     [LoggerMessage(1113, LogLevel.Information, "Replayed {Count} dead letters of app {App}.")]
     public static partial void DeadLettersReplayed(ILogger logger, string app, int count);
 
+    [LoggerMessage(
+        1118,
+        LogLevel.Warning,
+        "Partition {Partition} has not confirmed the delivery of ordered messages in time. The messages "
+            + "stay stored, but later messages from other partitions can overtake them. Check that the "
+            + "partition is available and not full."
+    )]
+    public static partial void OrderNotKept(ILogger logger, PartitionId partition);
+
     [LoggerMessage(1114, LogLevel.Information, "Dropped {Count} dead letters of app {App}.")]
     public static partial void DeadLettersDropped(ILogger logger, string app, int count);
 

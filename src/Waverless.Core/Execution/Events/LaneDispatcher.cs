@@ -206,6 +206,20 @@ internal sealed class LaneDispatcher(
     }
 
     private ValueTask RunAsync(in EventRun run, ThreadWaiter? waiter) =>
+        parts.Order.MayWait(run.Event) ? RunAfterSendsAsync(run, waiter) : RunNowAsync(run, waiter);
+
+    private async ValueTask RunAfterSendsAsync(EventRun run, ThreadWaiter? waiter)
+    {
+        await waiter.On(
+            parts.Order.WaitAsync(run.Batch ?? [run.Event], run.Lane.Inbox.FirstLiveRevision)
+        );
+        if (!run.Lane.Inbox.Ownership.HasEnded)
+        {
+            await RunNowAsync(run, waiter);
+        }
+    }
+
+    private ValueTask RunNowAsync(in EventRun run, ThreadWaiter? waiter) =>
         run.Lane.Function == KeySet.Lane ? sets.RunAsync(run.Lane, run.Batch ?? [run.Event])
         : run.Batch is null ? runner.RunAsync(run.Lane, run.Event, waiter)
         : runner.RunBatchAsync(run.Lane, run.Batch, waiter);

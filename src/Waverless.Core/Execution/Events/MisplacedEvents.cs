@@ -1,6 +1,8 @@
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
 using Waverless.Repartitioning;
 using Waverless.Workflows;
@@ -25,6 +27,14 @@ internal static class MisplacedEvents
         PendingEvent pending
     )
     {
+        if (UnreadableKeys.FindError(app, lane.Function, pending.Record) is { } error)
+        {
+            return new FunctionOutcome(
+                InvocationResult.Fail(InvocationStatus.BadPayload, error),
+                false
+            );
+        }
+
         var (layout, at) = (app.Partitions, lane.Inbox.Id);
         try
         {
@@ -62,6 +72,14 @@ internal static class MisplacedEvents
             );
             if (result.IsCommitted || result.FailedCondition == 0)
             {
+                if (
+                    SendOrder.IsOrdered(pending.Record)
+                    && !WorkflowInput.IsIn(pending.Record.Key.Span)
+                )
+                {
+                    parts.Metrics.Unordered(at.App);
+                }
+
                 // The cascade ends when the event has run in its partition.
                 pending.Record = pending.Record with
                 {
@@ -100,7 +118,10 @@ internal static class MisplacedEvents
                 lane.Function,
                 pending.Record
             );
-            if (partition != lane.Inbox.Id.Number)
+            if (
+                partition != lane.Inbox.Id.Number
+                || UnreadableKeys.FindError(app, lane.Function, pending.Record) is not null
+            )
             {
                 return true;
             }

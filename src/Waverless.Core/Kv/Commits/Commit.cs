@@ -52,6 +52,14 @@ public sealed class Commit
     /// <summary>Whether the commit writes values that expire.</summary>
     internal bool HasDeadlines => _buffer.Mark.HasDeadlines;
 
+    /// <summary>Whether the commit has events for other partitions.</summary>
+    internal bool HasTransfers => _buffer.Mark.HasTransfers;
+
+    /// <summary>
+    /// Source revisions of accepted events that must wait for other messages, or null. Not encoded.
+    /// </summary>
+    internal List<ulong>? OpenSends { get; set; }
+
     /// <summary>Whether the store must read existing data to apply the commit.</summary>
     public bool ReadsBeforeWrite => _buffer.Mark.ReadsBeforeWrite;
 
@@ -159,7 +167,7 @@ public sealed class Commit
     {
         _buffer.Clear();
         (Ownership, Transaction, Early, GuestThreads) = (null, null, null, null);
-        (Basis, OnApplied, MovableFunction) = (null, null, null);
+        (Basis, OnApplied, MovableFunction, OpenSends) = (null, null, null, null);
         Generation = WriterGeneration = 0;
         IsRoot = FollowsEvent = MayBlock = IsAwaited = false;
     }

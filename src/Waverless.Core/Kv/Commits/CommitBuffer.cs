@@ -67,6 +67,7 @@ internal struct CommitBuffer
         while (reader.TryRead(out var operation))
         {
             mark.Count(operation.Tag, operation.Area, operation.When);
+            mark.HasTransfers |= operation is { Tag: CommitTag.Event, PeerApp.IsEmpty: false };
         }
 
         if (reader.Error is not null || claimed != (uint)mark.Operations)
@@ -131,6 +132,7 @@ internal struct CommitBuffer
             return ref Byte(0);
         }
 
+        _mark.HasTransfers |= tag == CommitTag.Event;
         var nameBytes = Encoding.UTF8.GetByteCount(partition.App);
         Encoding.UTF8.GetBytes(partition.App, Number((ulong)nameBytes).Advance(nameBytes));
         return ref Number((ulong)partition.Number);

@@ -24,6 +24,8 @@ internal struct CommitMark
 
     public bool HasDeadlines { get; private set; }
 
+    public bool HasTransfers { get; set; }
+
     public void Count(CommitTag tag, KeyArea area, EventCondition condition)
     {
         Operations++;
@@ -67,5 +69,6 @@ internal struct CommitMark
         SystemCount += other.SystemCount;
         ReadsBeforeWrite |= other.ReadsBeforeWrite;
         HasDeadlines |= other.HasDeadlines;
+        HasTransfers |= other.HasTransfers;
     }
 }

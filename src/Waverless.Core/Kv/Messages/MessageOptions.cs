@@ -32,7 +32,8 @@ public sealed record MessageOptions
 
     /// <summary>
     /// Messages of one function with the same ordering key run one after the other, in the order of
-    /// their commits. Messages without an ordering key run in parallel.
+    /// their sends. Such a send returns when the partition of the function has stored the message. Messages
+    /// without an ordering key run in parallel.
     /// </summary>
     /// <value>1 to <see cref="MessageLimits.KeyBytesMax"/> bytes in UTF-8. Default: null.</value>
     public string? OrderingKey { get; init; }

@@ -59,6 +59,7 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
             message is not { IsBound: true, TakesKey: true, ForwardedFromMs: null }
             || !catalog.TryFind(target.App, target.Function, out var found)
             || found.Manifest.PartitionBy is null
+            || UnreadableKeys.IsMarked(message)
         )
         {
             return null;

@@ -186,6 +186,11 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
                 {
                     if (await runs.ReadAsync(id with { Home = home }, ct) is ({ } job, var number))
                     {
+                        if (job.HasEnded)
+                        {
+                            await commits.Queues.WaitForDeliveryAsync(home, number);
+                        }
+
                         return (job with { Id = id.ToString() }, number, home);
                     }
                 }

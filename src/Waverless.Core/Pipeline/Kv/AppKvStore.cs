@@ -367,6 +367,7 @@ internal sealed class AppKvStore(
             Messages = batch.Messages,
             Timers = batch.Timers,
             NamedKeys = batch.NamedKeys,
+            IsHostBatch = !batch.IsSingleSend,
         };
         if (batch.IdempotencyKey is not null)
         {

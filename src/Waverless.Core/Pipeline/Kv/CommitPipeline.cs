@@ -4,7 +4,6 @@ using Waverless.Events;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv.Messages;
-using Waverless.Kv.Transfer;
 using Waverless.Timers;
 
 namespace Waverless.Kv;
@@ -21,7 +20,7 @@ internal sealed class CommitPipeline(
     IStorageEngine engine,
     AppCatalog catalog,
     Backlog backlog,
-    ICompletionSource completions,
+    EventQueues completions,
     CascadeRegistry cascades,
     KvLimits limits,
     TimeSpan retention,
@@ -34,7 +33,9 @@ internal sealed class CommitPipeline(
 {
     public KvLimits Limits => limits;
 
-    public MessageBinder Binder { get; } = new();
+    public EventQueues Queues => completions;
+
+    public required MessageBinder Binder { get; init; }
 
     /// <summary>Writes the status of jobs.</summary>
     public required JobRecords Jobs { get; init; }
@@ -144,7 +145,7 @@ internal sealed class CommitPipeline(
     {
         var snapshot = catalog.Current;
         commit.WriterGeneration = catalog.GenerationOf(app);
-        var invalid = Check(app, home, commit, origin, out var partition);
+        var invalid = CommitKeys.Check(this, app, home, commit, origin, out var partition);
         var mixed = home is null ? BatchKeys.RejectMixed(snapshot, app, commit) : null;
         var removed = KvRejection.IfRemoved(catalog, app, origin.Function, commit);
         if ((removed ?? mixed ?? invalid) is { } refused)
@@ -194,10 +195,16 @@ internal sealed class CommitPipeline(
         var committing = engine.CommitAsync(partition, commit, ct);
         if (delayed > 0 || touched is not null)
         {
-            return AfterCommitAsync(committing, finished, touched, origin.Cascade, delayed);
+            committing = AfterCommitAsync(committing, finished, touched, origin.Cascade, delayed);
+        }
+        else if (finished is not null)
+        {
+            committing = SettleAsync(committing, finished);
         }
 
-        return finished is null ? committing : SettleAsync(committing, finished);
+        return commit.HasTransfers
+            ? Queues.Order.AfterDeliveryAsync(partition, committing)
+            : committing;
     }
 
     /// <summary>Commits conditions and mutations that trigger no functions.</summary>
@@ -244,7 +251,10 @@ internal sealed class CommitPipeline(
         var touched = isTouched ? partition : default(PartitionId?);
         var committing = engine.CommitAsync(partition, commit, ct);
         var following = AfterCommitAsync(committing, finished, touched, default, delayed: 0);
-        return forwarded.AssignedBlob is { } named ? EndLeaseAsync(following, named) : following;
+        var ending = forwarded.AssignedBlob is { } named
+            ? EndLeaseAsync(following, named)
+            : following;
+        return commit.HasTransfers ? Queues.Order.AfterDeliveryAsync(partition, ending) : ending;
     }
 
     private async ValueTask<CommitResult> EndLeaseAsync(
@@ -334,75 +344,6 @@ internal sealed class CommitPipeline(
         return messages is [var first, ..] && timers is not { Count: > 0 }
             ? first.PartitionIn(catalog.Current, app)
             : Catalog.Apps.GetValueOrDefault(app)?.Partitions.IdOf(0) ?? new PartitionId(app, 0);
-    }
-
-    private CommitResult? Check(
-        string app,
-        PartitionId? home,
-        Commit commit,
-        in CommitOrigin origin,
-        out PartitionId partition
-    )
-    {
-        partition = home ?? default;
-        var known = home is not null;
-        var reader = commit.Read();
-        while (reader.TryRead(out var operation))
-        {
-            // System keys are exempt from these checks. So are deletions of expired keys: such a key
-            // was valid when it was written, but may exceed the current size limits.
-            var isPlatforms = operation.Area == KeyArea.System || operation.Tag == CommitTag.Expire;
-            if (!operation.Tag.HasArea() || isPlatforms)
-            {
-                continue;
-            }
-
-            if (CheckSizes(operation) is { } tooLarge)
-            {
-                return tooLarge;
-            }
-
-            // Skip range conditions: the start key of a range may map to a different partition than
-            // the one that was scanned.
-            if (
-                operation.Tag == CommitTag.RequireRangeUnchanged
-                || IndexKeys.IsPerPartition(operation.Key)
-            )
-            {
-                continue;
-            }
-
-            var owner = PartitionOf(app, operation.Key);
-            if (
-                known
-                && partition.Epoch != 0
-                && partition.Epoch < owner.Epoch
-                && owner.Epoch > PartitionId.PlainEpoch
-            )
-            {
-                return CommitResult.Rejected(
-                    CommitRejection.Unavailable,
-                    PartitionFence.ReasonFor(app)
-                );
-            }
-
-            if (known && owner != partition)
-            {
-                return KvRejection.CrossPartition(partition, owner);
-            }
-
-            (partition, known) = (owner, true);
-        }
-
-        if (!known)
-        {
-            partition = HomeOf(app, commit, origin.Messages, origin.Timers);
-        }
-
-        var operations = commit.ConditionCount + commit.MutationCount - commit.SystemCount;
-        return operations > limits.BatchOperationsMax || commit.EncodedBytes > limits.BatchBytesMax
-            ? KvRejection.BatchSize(commit, limits)
-            : null;
     }
 
     /// <summary>Returns a rejection if a key is empty or a key or value is too long, or null.</summary>

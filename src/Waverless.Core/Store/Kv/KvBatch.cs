@@ -28,6 +28,9 @@ public sealed class KvBatch
     /// <summary>The cascade of the events, if host code commits the batch and waits for them.</summary>
     internal CascadeRef Cascade { get; set; }
 
+    /// <summary>Whether the batch only carries the message of an <c>EnqueueAsync</c> call.</summary>
+    internal bool IsSingleSend { get; init; }
+
     /// <summary>The worst loss in the JSON of the values. Null if there is none.</summary>
     internal Loss? Loss { get; private set; }
 

@@ -82,6 +82,10 @@ internal sealed record WorkflowInput(
     public static bool IsStartIn(ReadOnlySpan<byte> key) =>
         key.StartsWith("flow\nStart\n"u8) || key.StartsWith("flow\nAnnounce\n"u8);
 
+    /// <summary>Returns whether an event's key describes the result or the failure of a call.</summary>
+    public static bool IsReplyIn(ReadOnlySpan<byte> key) =>
+        key.StartsWith("flow\nResult\n"u8) || key.StartsWith("flow\nFailure\n"u8);
+
     /// <summary>
     /// Parses a <see cref="WorkflowInput"/> from an event's key. Returns null if the event is not a
     /// message to a workflow.

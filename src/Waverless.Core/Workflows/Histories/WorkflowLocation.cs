@@ -38,6 +38,9 @@ internal sealed class WorkflowLocation(
     /// <summary>Whether <see cref="Home"/> has stored <see cref="Status"/>.</summary>
     public bool IsStored { get; private set; }
 
+    /// <summary>Revision number of the status record in <see cref="Home"/>. 0 if there is none.</summary>
+    public ulong StatusRevision => _atHome?.Number ?? 0;
+
     /// <summary>The pointer record. Null if there is none.</summary>
     public KvEntry? Pointer { get; private set; }
 

@@ -158,6 +158,7 @@ internal static class IdempotentBatch
             return null;
         }
 
+        await commits.Queues.WaitForDeliveryAsync(home, read.Number);
         return fingerprint.Matches(into.WrittenSpan)
             ? CommitResult.Committed(
                 new Revision(commits.Engine.Incarnation, home.Number, read.Number)

@@ -249,7 +249,13 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             into,
             CancellationToken.None
         );
-        return read.Found ? into.WrittenMemory : default(ReadOnlyMemory<byte>?);
+        if (!read.Found)
+        {
+            return null;
+        }
+
+        await commits.Queues.WaitForDeliveryAsync(home, read.Number);
+        return into.WrittenMemory;
     }
 
     /// <summary>

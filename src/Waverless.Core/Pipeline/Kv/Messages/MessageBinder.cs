@@ -1,10 +1,11 @@
 using System.Globalization;
 using Waverless.Apps;
+using Waverless.Compatibility;
 
 namespace Waverless.Kv.Messages;
 
 /// <summary>Gives the messages and timers of commits their partition keys. Thread-safe.</summary>
-internal sealed class MessageBinder
+internal sealed class MessageBinder(Behaviors behaviors)
 {
     private long _spread;
 
@@ -38,6 +39,22 @@ internal sealed class MessageBinder
         for (var index = 0; index < messages.Count; index++)
         {
             var bound = messages[index].Bind(catalog, app, key);
+            if (origin.IsHostBatch && UnreadableKeys.Mark(catalog, app, bound) is { } marked)
+            {
+                if (behaviors.DeadLetterUnreadableKeys)
+                {
+                    bound = marked;
+                }
+                else if (messages.Count > 1)
+                {
+                    behaviors.Traps.Report(
+                        nameof(Behaviors.DeadLetterUnreadableKeys),
+                        $"A whole batch was rejected, because a message to '{bound.Resolve(app)}' has no "
+                            + "valid partition key."
+                    );
+                }
+            }
+
             if (
                 bound is
                 { IsBound: true, PartitionKey: null, Spread: null, Options.OrderingKey: null }

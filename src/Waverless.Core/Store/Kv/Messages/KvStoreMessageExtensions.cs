@@ -31,7 +31,8 @@ public static class KvStoreMessageExtensions
     {
         ArgumentNullException.ThrowIfNull(store);
         var chosen = options ?? MessageOptions.Default;
-        return store.CommitAsync(new KvBatch().Enqueue(function, payload.Span, chosen), ct);
+        var batch = new KvBatch { IsSingleSend = true };
+        return store.CommitAsync(batch.Enqueue(function, payload.Span, chosen), ct);
     }
 
     /// <summary>Enqueues a text message for a function. The text is encoded as UTF-8.</summary>

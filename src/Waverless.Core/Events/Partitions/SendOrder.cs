@@ -1,0 +1,348 @@
+using Microsoft.Extensions.Logging;
+using Waverless.Concurrency;
+using Waverless.Jobs;
+using Waverless.Kv;
+
+namespace Waverless.Events;
+
+/// <summary>
+/// Tracks the commits whose ordered messages have not reached their partitions. The writer and the events of
+/// such a commit wait, so that their later messages cannot arrive first. Thread-safe.
+/// </summary>
+/// <remarks>A delivery runs no function and takes no lock, so these waits form no cycle.</remarks>
+/// <param name="tasks">Runs the checks.</param>
+/// <param name="delays">Clock of the timeout, which also runs in the test host.</param>
+/// <param name="peers">The other nodes. Null without a cluster.</param>
+/// <param name="metrics">Counts the messages that can be overtaken.</param>
+/// <param name="logger">Receives a warning for each late target.</param>
+/// <param name="stopping">Ends all waits.</param>
+internal sealed class SendOrder(
+    BackgroundTasks tasks,
+    TimeProvider delays,
+    IOutboxPeers? peers,
+    EventMetrics metrics,
+    ILogger logger,
+    CancellationToken stopping
+)
+{
+    /// <summary>Longest wait for a target. Shorter than the timeout of a forwarded commit.</summary>
+    public static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(PartitionId Source, ulong Revision), OpenSend> _open = [];
+
+    // Routes whose messages are not awaited until their next delivery. A null source stands for all.
+    private readonly HashSet<(PartitionId? Source, PartitionId Target)> _late = [];
+    private volatile bool _hasOpen;
+    private volatile bool _hasLate;
+    private ITimer? _timer;
+
+    /// <summary>Returns whether an event is an ordered message. Replies to workflows have no order.</summary>
+    public static bool IsOrdered(EventRecord record) =>
+        record is { Kind: EventKind.Message, OrderingKey.IsEmpty: false }
+        && !WorkflowInput.IsReplyIn(record.Key.Span);
+
+    /// <summary>Returns a task that completes when a commit has no awaited messages. Never fails.</summary>
+    public Task WhenDelivered(PartitionId source, ulong revision)
+    {
+        if (!_hasOpen)
+        {
+            return Task.CompletedTask;
+        }
+
+        lock (_lock)
+        {
+            return _open.GetValueOrDefault((source, revision))?.Task ?? Task.CompletedTask;
+        }
+    }
+
+    /// <summary>Returns the result of a commit when its ordered messages have arrived.</summary>
+    public async ValueTask<CommitResult> AfterDeliveryAsync(
+        PartitionId source,
+        ValueTask<CommitResult> committing
+    )
+    {
+        var result = await committing;
+        if (result.IsCommitted)
+        {
+            await WhenDelivered(source, result.Revision.Number);
+        }
+
+        return result;
+    }
+
+    /// <summary>Returns whether an event, or a batch that it begins, needs <see cref="WaitAsync"/>.</summary>
+    public bool MayWait(PendingEvent first) => _hasOpen || first.MayHaveDuplicate;
+
+    /// <summary>Waits for the ordered messages of the commits that have created events.</summary>
+    /// <param name="events">Events of one partition.</param>
+    /// <param name="firstLiveRevision">First commit with events that this owner has applied.</param>
+    public async ValueTask WaitAsync(IReadOnlyList<PendingEvent> events, ulong firstLiveRevision)
+    {
+        foreach (var pending in events)
+        {
+            // The former owner may have held the event. No event is held for longer than the timeout.
+            var id = pending.Id;
+            if (
+                pending.Position.Revision < firstLiveRevision
+                && pending.Record.Source is not null
+                && peers?.HasOpened(id.Source) == false
+                && Math.Abs(tasks.NowMs - pending.Record.CreatedMs)
+                    < DeliveryTimeout.TotalMilliseconds
+            )
+            {
+                lock (_lock)
+                {
+                    Ask(Open(id.Source, id.Revision, isKnown: false));
+                }
+            }
+
+            await WhenDelivered(id.Source, id.Revision);
+        }
+    }
+
+    /// <summary>Returns whether the messages of a route are not awaited.</summary>
+    public bool IsLate(PartitionId source, PartitionId target)
+    {
+        if (!_hasLate)
+        {
+            return false;
+        }
+
+        lock (_lock)
+        {
+            return _late.Contains((null, target)) || _late.Contains((source, target));
+        }
+    }
+
+    /// <summary>Adds an ordered message that is in the outbox of a partition.</summary>
+    public void Add(PartitionId source, CommitOrder place, PartitionId target)
+    {
+        lock (_lock)
+        {
+            if (!IsLate(source, target))
+            {
+                Open(source, place.Revision).Targets[place.Ordinal] = target;
+                return;
+            }
+        }
+
+        metrics.Unordered(target.App);
+    }
+
+    /// <summary>Returns the commits of events that wait for further messages. Null if none does.</summary>
+    public List<ulong>? FindOpen(PartitionId source, List<EventPosition> events)
+    {
+        if (!_hasOpen || peers is null)
+        {
+            return null;
+        }
+
+        List<ulong>? revisions = null;
+        lock (_lock)
+        {
+            foreach (var commit in events.GroupBy(position => position.Revision))
+            {
+                if (
+                    _open.GetValueOrDefault((source, commit.Key))?.Targets is { } targets
+                    && commit.Count(one => targets.ContainsKey(one.Ordinal)) < targets.Count
+                )
+                {
+                    (revisions ??= []).Add(commit.Key);
+                }
+            }
+        }
+
+        return revisions;
+    }
+
+    /// <summary>Holds the events of a commit until its owner, another node, reports the delivery.</summary>
+    public void AddRemote(PartitionId source, ulong revision)
+    {
+        lock (_lock)
+        {
+            Ask(Open(source, revision));
+        }
+    }
+
+    /// <summary>Records that a target has stored events.</summary>
+    public void Delivered(PartitionId source, PartitionId target, List<EventPosition> events)
+    {
+        if (!_hasOpen && !_hasLate)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            _late.Remove((null, target));
+            _late.Remove((source, target));
+            _hasLate = _late.Count > 0;
+            foreach (var position in events)
+            {
+                if (
+                    _open.TryGetValue((source, position.Revision), out var send)
+                    && send.Targets.Remove(position.Ordinal)
+                    && send.Targets.Count == 0
+                )
+                {
+                    End(send);
+                }
+            }
+        }
+    }
+
+    private OpenSend Open(PartitionId source, ulong revision, bool isKnown = true)
+    {
+        if (!_open.TryGetValue((source, revision), out var send))
+        {
+            _open.Add((source, revision), send = new(source, revision));
+            _hasOpen = true;
+            _timer ??= ScheduleCheck();
+        }
+
+        send.IsKnown |= isKnown;
+        return send;
+    }
+
+    private void End(OpenSend send)
+    {
+        if (send.TrySetResult())
+        {
+            _open.Remove((send.Source, send.Revision));
+            _hasOpen = _open.Count > 0;
+        }
+    }
+
+    private ITimer ScheduleCheck() =>
+        delays.CreateTimer(
+            _ => tasks.Start(CheckAsync),
+            null,
+            CheckInterval,
+            Timeout.InfiniteTimeSpan
+        );
+
+    private Task CheckAsync()
+    {
+        Check();
+        return Task.CompletedTask;
+    }
+
+    private void Check()
+    {
+        lock (_lock)
+        {
+            foreach (var send in _open.Values.ToList())
+            {
+                // The checks are counted, so that a pause of the process ends no wait.
+                send.Age += CheckInterval;
+                if (stopping.IsCancellationRequested)
+                {
+                    End(send);
+                }
+                else if (peers?.HasOpened(send.Source) != false)
+                {
+                    ReleaseLate(send);
+                }
+                else if (send.Age <= DeliveryTimeout)
+                {
+                    Ask(send);
+                }
+                else
+                {
+                    if (send.IsKnown)
+                    {
+                        Log.OrderNotKept(logger, send.Source);
+                    }
+
+                    End(send);
+                }
+            }
+
+            _timer!.Dispose();
+            _timer = _hasOpen ? ScheduleCheck() : null;
+        }
+    }
+
+    private void ReleaseLate(OpenSend send)
+    {
+        foreach (var (ordinal, target) in send.Targets)
+        {
+            if (send.Age > DeliveryTimeout || peers?.IsDown(target) == true)
+            {
+                _late.Add((send.Source, target));
+                if (_late.Add((null, target)))
+                {
+                    Log.OrderNotKept(logger, target);
+                }
+
+                _hasLate = true;
+                metrics.Unordered(target.App);
+                send.Targets.Remove(ordinal);
+            }
+        }
+
+        if (send.Targets.Count == 0)
+        {
+            End(send);
+        }
+    }
+
+    private void Ask(OpenSend send)
+    {
+        if (send.IsAsking)
+        {
+            return;
+        }
+
+        send.IsAsking = true;
+        tasks.Start(async () =>
+        {
+            var isDelivered = await peers!.WaitForDeliveryAsync(send.Source, send.Revision);
+            lock (_lock)
+            {
+                send.IsAsking = false;
+                if (isDelivered)
+                {
+                    End(send);
+                }
+            }
+        });
+    }
+
+    private sealed class OpenSend(PartitionId source, ulong revision)
+        : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public PartitionId Source => source;
+
+        public ulong Revision => revision;
+
+        /// <summary>Targets of the undelivered messages, by ordinal.</summary>
+        public Dictionary<int, PartitionId> Targets { get; } = [];
+
+        public TimeSpan Age { get; set; }
+
+        /// <summary>False if the commit may have no ordered messages.</summary>
+        public bool IsKnown { get; set; }
+
+        public bool IsAsking { get; set; }
+    }
+}
+
+/// <summary>The other nodes, as sources and targets of ordered messages.</summary>
+internal interface IOutboxPeers
+{
+    /// <summary>Returns whether this node owns a partition and has opened it.</summary>
+    bool HasOpened(PartitionId partition);
+
+    /// <summary>Returns whether the owner of a partition is down, and no node will take over.</summary>
+    bool IsDown(PartitionId partition);
+
+    /// <summary>
+    /// Awaits <see cref="SendOrder.WhenDelivered"/> on the owner of a partition. Returns false if no other
+    /// node has responded.
+    /// </summary>
+    ValueTask<bool> WaitForDeliveryAsync(PartitionId source, ulong revision);
+}

@@ -1,0 +1,80 @@
+using Waverless.Apps;
+using Waverless.Kv.Transfer;
+
+namespace Waverless.Kv;
+
+/// <summary>Checks the sizes in a commit, and that its keys are in one partition.</summary>
+internal static class CommitKeys
+{
+    /// <summary>Returns a rejection, or null and the partition of the commit.</summary>
+    public static CommitResult? Check(
+        CommitPipeline commits,
+        string app,
+        PartitionId? home,
+        Commit commit,
+        in CommitOrigin origin,
+        out PartitionId partition
+    )
+    {
+        partition = home ?? default;
+        var known = home is not null;
+        var reader = commit.Read();
+        while (reader.TryRead(out var operation))
+        {
+            // System keys are exempt from these checks. So are deletions of expired keys: such a key
+            // was valid when it was written, but may exceed the current size limits.
+            var isPlatforms = operation.Area == KeyArea.System || operation.Tag == CommitTag.Expire;
+            if (!operation.Tag.HasArea() || isPlatforms)
+            {
+                continue;
+            }
+
+            if (commits.CheckSizes(operation) is { } tooLarge)
+            {
+                return tooLarge;
+            }
+
+            // Skip range conditions: the start key of a range may map to a different partition than
+            // the one that was scanned.
+            if (
+                operation.Tag == CommitTag.RequireRangeUnchanged
+                || IndexKeys.IsPerPartition(operation.Key)
+            )
+            {
+                continue;
+            }
+
+            var owner = commits.PartitionOf(app, operation.Key);
+            if (
+                known
+                && partition.Epoch != 0
+                && partition.Epoch < owner.Epoch
+                && owner.Epoch > PartitionId.PlainEpoch
+            )
+            {
+                return CommitResult.Rejected(
+                    CommitRejection.Unavailable,
+                    PartitionFence.ReasonFor(app)
+                );
+            }
+
+            if (known && owner != partition)
+            {
+                return KvRejection.CrossPartition(partition, owner);
+            }
+
+            (partition, known) = (owner, true);
+        }
+
+        if (!known)
+        {
+            partition = commits.HomeOf(app, commit, origin.Messages, origin.Timers);
+        }
+
+        var limits = commits.Limits;
+        var operations = commit.ConditionCount + commit.MutationCount - commit.SystemCount;
+        return operations > limits.BatchOperationsMax || commit.EncodedBytes > limits.BatchBytesMax
+            ? KvRejection.BatchSize(commit, limits)
+            : null;
+    }
+}

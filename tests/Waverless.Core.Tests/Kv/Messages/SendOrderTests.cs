@@ -1,0 +1,220 @@
+using System.Text;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Events;
+using Waverless.Simulation;
+using Waverless.Simulation.Clusters;
+
+namespace Waverless.Kv.Messages;
+
+/// <summary>Ordered sends to partitions that are slow, paused, failing or down.</summary>
+public sealed class SendOrderTests
+{
+    private static readonly MessageOptions Ordered = new() { OrderingKey = "k" };
+    private static readonly CommitResult Full = CommitResult.Rejected(
+        CommitRejection.StorageFull,
+        "simulated"
+    );
+
+    private readonly Sim _sim = new();
+    private readonly Dictionary<string, List<int>> _received = new() { ["a"] = [], ["b"] = [] };
+
+    public SendOrderTests() => AddApps(_sim.App);
+
+    [Fact]
+    [ExpectsLog(LogId.BookkeepingRefused, LogId.OrderNotKept)]
+    public void A_failing_receiver_delays_one_send_and_other_receivers_keep_their_order() =>
+        _sim.Run(async () =>
+        {
+            var node = await _sim.BootAsync();
+            var (store, since) = (node.Store("from"), _sim.Time.GetTimestamp());
+            node.Engine.Fault = (p, _) => p.App == "a" ? Full : null;
+            for (var n = 0; n < 300; n++)
+            {
+                Assert.True((await store.CommitAsync(Indirect("a", n))).IsCommitted);
+                await store.CommitAsync(n % 2 == 0 ? Indirect("b", n) : Direct("b", n));
+            }
+
+            Assert.InRange(_sim.Time.GetElapsedTime(since) / SendOrder.DeliveryTimeout, 1, 1.1);
+            await AssertReceivedAsync("b", 300);
+            await _sim.UntilAsync(() =>
+                node.Node.Health.Failing.Any(work => work.Kind == WorkKind.Outbox)
+            );
+
+            node.Engine.Fault = null;
+            await AssertReceivedAsync("a", 300);
+            DelayDeliveries(node);
+            await store.CommitAsync(Indirect("a", 300));
+            await store.CommitAsync(Direct("a", 301));
+            await AssertReceivedAsync("a", 302);
+            Assert.Empty(node.Node.Health.Failing);
+        });
+
+    [Fact]
+    [ExpectsLog(LogId.BookkeepingRefused)]
+    public void Sends_wait_neither_for_a_paused_receiver_nor_without_an_ordering_key() =>
+        _sim.Run(async () =>
+        {
+            var node = await _sim.BootAsync();
+            var (store, since) = (node.Store("from"), _sim.Time.GetTimestamp());
+            node.Node.Events.Pause();
+            await store.CommitAsync(Indirect("a", 0));
+            DelayDeliveries(node);
+            _ = store.CommitAsync(Indirect("a", 1)).AsTask();
+            await store.CommitAsync(new KvBatch().Set("x", []).Enqueue("a/take", "2"u8));
+
+            Assert.Equal(TimeSpan.Zero, _sim.Time.GetElapsedTime(since));
+        });
+
+    [Fact]
+    [ExpectsLog(LogId.BookkeepingRefused)]
+    public void An_event_waits_for_the_messages_of_its_commit_after_a_crash() =>
+        _sim.Run(async () =>
+        {
+            await CrashAfterAsync(Indirect("a", 0).Enqueue("relay", "1"u8));
+
+            await AssertReceivedAsync("a", 2);
+        });
+
+    [Fact]
+    [ExpectsLog(LogId.BookkeepingRefused)]
+    public void A_repeated_batch_returns_when_its_first_attempt_is_delivered() =>
+        _sim.Run(async () =>
+        {
+            var (first, again) = (Indirect("a", 0), Indirect("a", 0));
+            first.IdempotencyKey = again.IdempotencyKey = "once";
+            var node = await CrashAfterAsync(first);
+            await node.Store("from").CommitAsync(again);
+            await node.Store("from").CommitAsync(Direct("a", 1));
+
+            await AssertReceivedAsync("a", 2);
+        });
+
+    [Fact]
+    [ExpectsLog(LogId.BookkeepingRefused)]
+    public void A_function_that_ends_during_a_shutdown_delivers_its_message() =>
+        _sim.Run(async () =>
+        {
+            var node = await _sim.BootAsync();
+            DelayDeliveries(node);
+            var call = node.CallAsync("from/send", "0").AsTask();
+            await _sim.DelayAsync(10);
+            await node.Node.StopAsync(default);
+            Assert.True((await call).IsCompleted);
+
+            node = await BootDelayedAsync();
+            await node.Store("from").CommitAsync(Direct("a", 1));
+            await AssertReceivedAsync("a", 2);
+        });
+
+    [FullRunFact]
+    [ExpectsLog(LogId.BookkeepingRefused, LogId.OrderNotKept)]
+    public void A_long_outbox_keeps_its_order_across_a_restart() =>
+        _sim.Run(async () =>
+        {
+            const int Count = 4_200;
+            var node = await _sim.BootAsync();
+            node.Engine.Fault = (p, _) => p.App == "a" ? Full : null;
+            for (var n = 0; n < Count; n++)
+            {
+                await node.Store("from").CommitAsync(Indirect("a", n));
+            }
+
+            node.Crash();
+            node = await BootDelayedAsync();
+            await node.Store("from").CommitAsync(Indirect("a", Count));
+            await node.Store("from").CommitAsync(Direct("a", Count + 1));
+            await AssertReceivedAsync("a", Count + 2);
+        });
+
+    [Fact]
+    [ExpectsLog(Faults.Peers | Faults.Store)]
+    public void Sends_do_not_wait_for_the_timeout_if_the_node_of_the_receiver_is_down()
+    {
+        var sim = new ClusterSim(nodes: 4);
+        AddApps(sim.App);
+        sim.Run(async () =>
+        {
+            await sim.ConvergedAsync();
+            var node = sim.Nodes[sim.OwnerOf("from")];
+            var app = _received.Keys.First(name => sim.OwnerOf(name) != node.Id);
+            var owner = sim.OwnerOf(app);
+            sim.Crash(owner, silently: true);
+            await sim.Loop.DelayAsync(30);
+            var since = sim.Loop.Clock.GetTimestamp();
+            for (var n = 0; n < 20; n++)
+            {
+                await node.On(async () => await node.Store("from").CommitAsync(Indirect(app, n)));
+            }
+
+            Assert.InRange(sim.Loop.Clock.GetElapsedTime(since).TotalSeconds, 0, 0.2);
+            await sim.BootAsync(owner);
+            await sim.UntilAsync(() => _received[app].Count == 20);
+            Assert.Equal(Enumerable.Range(0, 20), _received[app]);
+        });
+    }
+
+    // A batch without keys commits in the partition of its receiver.
+    private static KvBatch Direct(string app, int number) =>
+        new KvBatch().Enqueue($"{app}/take", Encoding.UTF8.GetBytes($"{number}"), Ordered);
+
+    private static KvBatch Indirect(string app, int number) => Direct(app, number).Set("x", []);
+
+    private static void DelayDeliveries(SimNode node)
+    {
+        var refusals = 0;
+        node.Engine.Fault = (_, commit) =>
+            commit.Read().TryRead(out var first) && first.Tag == CommitTag.Accept && ++refusals <= 5
+                ? Full
+                : null;
+    }
+
+    private void AddApps(Func<string, TestApp> add)
+    {
+        static Task SendAsync(ScriptCall call) =>
+            call.CommitAsync(Direct("a", int.Parse(call.Text)));
+        add("from")
+            .Function(
+                "relay",
+                f => f.OnMessage().Sends("a/take").Commit(CommitMode.Immediate),
+                SendAsync
+            )
+            .Function("send", f => f.Post().Sends("a/take").Commit(CommitMode.Atomic), SendAsync);
+        foreach (var (app, numbers) in _received)
+        {
+            add(app)
+                .Function(
+                    "take",
+                    f => f.OnMessage(),
+                    call =>
+                    {
+                        numbers.Add(int.Parse(call.Text));
+                        return Task.CompletedTask;
+                    }
+                );
+        }
+    }
+
+    private async Task<SimNode> CrashAfterAsync(KvBatch batch)
+    {
+        var node = await _sim.BootAsync();
+        node.Engine.CrashAfter = (_, commit) => commit.HasTransfers;
+        _ = node.Store("from").CommitAsync(batch).AsTask();
+        await _sim.UntilAsync(() => node.IsDead);
+        return await BootDelayedAsync();
+    }
+
+    private async Task<SimNode> BootDelayedAsync()
+    {
+        var node = _sim.Build();
+        DelayDeliveries(node);
+        await node.StartAsync();
+        return node;
+    }
+
+    private async Task AssertReceivedAsync(string app, int count)
+    {
+        await _sim.UntilAsync(() => _received[app].Count >= count);
+        Assert.Equal(Enumerable.Range(0, count), _received[app]);
+    }
+}
