@@ -154,7 +154,7 @@ internal sealed class ShardRelease(LeaseParts parts)
         // Remove the events and deadlines from memory. Then fence the shards, so that they reject
         // commits. Skip the metadata shard, which cannot be fenced. That shard rejects commits as
         // soon as the database records the new owner.
-        Drop(partitions);
+        Drop(partitions, holds: true);
         foreach (var shard in shards.Where(shard => shard != PartitionOwners.MetadataShard))
         {
             await _transfer.FenceAsync(shard);
@@ -162,14 +162,14 @@ internal sealed class ShardRelease(LeaseParts parts)
 
         // Remove events and deadlines from memory again, because commits may have added some while
         // the shards were being fenced.
-        Drop(partitions);
+        Drop(partitions, holds: false);
     }
 
-    private void Drop(List<PartitionId> partitions)
+    private void Drop(List<PartitionId> partitions, bool holds)
     {
         foreach (var partition in partitions)
         {
-            parts.Events.Drop(partition);
+            parts.Events.Drop(partition, holds);
             parts.Deadlines.Drop(partition);
         }
     }

@@ -94,7 +94,7 @@ internal sealed class ShardMove(
 
         // Close the shards so that ShardKeeper reopens them. The move may have paused the shards'
         // events, and only reopening resumes those events.
-        Close();
+        Close(holds: false);
     }
 
     public void Dispose()
@@ -116,21 +116,26 @@ internal sealed class ShardMove(
             await parts.Locks.RevokeAsync(partition);
         }
 
-        Close();
-        parts.OnStep(MoveStep.Closed);
-        foreach (var shard in shards)
+        Close(holds: true);
+        try
         {
-            await parts.Transfer.FenceAsync(shard);
+            parts.OnStep(MoveStep.Closed);
+            foreach (var shard in shards)
+            {
+                await parts.Transfer.FenceAsync(shard);
+            }
+
+            parts.OnStep(MoveStep.Fenced);
         }
-
-        parts.OnStep(MoveStep.Fenced);
-
-        // Remove the shards' events and deadlines from memory again, because commits may have added
-        // some while the shards were being closed.
-        Drop();
+        finally
+        {
+            // Remove the shards' events and deadlines from memory again, because commits may have added
+            // some while the shards were being closed.
+            Drop(holds: false);
+        }
     }
 
-    private void Close()
+    private void Close(bool holds)
     {
         if (!_isClosed)
         {
@@ -141,15 +146,15 @@ internal sealed class ShardMove(
                 parts.Owners.Close(shard);
             }
 
-            Drop();
+            Drop(holds);
         }
     }
 
-    private void Drop()
+    private void Drop(bool holds)
     {
         foreach (var partition in parts.PartitionsOf(shards))
         {
-            parts.Events.Drop(partition);
+            parts.Events.Drop(partition, holds);
             parts.Deadlines.Drop(partition);
         }
     }

@@ -161,14 +161,23 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     public PartitionInbox? Find(PartitionId partition) => _inboxes.GetValueOrDefault(partition);
 
     /// <summary>Removes the data of a partition from memory.</summary>
-    public void Remove(PartitionId partition)
+    /// <param name="partition">The partition.</param>
+    /// <param name="holds">Whether the events of later commits must not start until the next removal.</param>
+    public void Remove(PartitionId partition, bool holds = false)
     {
         if (_outboxes.TryRemove(partition, out var outbox))
         {
             outbox.Stop();
         }
 
-        if (_inboxes.TryRemove(partition, out var inbox))
+        if (holds)
+        {
+            var (former, held) = (Inbox(partition), new PartitionInbox(partition, parts));
+            held.Hold();
+            _inboxes[partition] = held;
+            former.Close();
+        }
+        else if (_inboxes.TryRemove(partition, out var inbox))
         {
             inbox.Close();
         }

@@ -118,9 +118,14 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
     /// <summary>
     /// Removes a partition from memory. Running events are cancelled and can no longer commit.
     /// </summary>
-    public void Drop(PartitionId partition)
+    /// <param name="partition">The partition.</param>
+    /// <param name="holds">
+    /// Whether commits can still arrive. Their events would overtake the dropped ones, so they are held. The
+    /// caller must drop the partition again.
+    /// </param>
+    public void Drop(PartitionId partition, bool holds = false)
     {
-        queues.Remove(partition);
+        queues.Remove(partition, holds);
         queues.Keeper.Index.RemoveAll(partition);
         queues.Keeper.Suspended.RemoveAll(partition);
         parts.Parked.RemoveAll(partition);
