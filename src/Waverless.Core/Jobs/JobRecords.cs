@@ -94,11 +94,17 @@ internal sealed class JobRecords(
         );
 
     /// <summary>Records in a commit that an attempt of a job has started.</summary>
-    public void Started(Commit commit, FunctionLane lane, PendingEvent pending, JobTag tag) =>
+    public void Started(
+        Commit commit,
+        PartitionId home,
+        string function,
+        PendingEvent pending,
+        JobTag tag
+    ) =>
         Put(
             commit,
             tag,
-            Describe(lane, pending.Record, tag) with
+            Describe(home, function, pending.Record, tag) with
             {
                 State = JobState.Running,
                 Attempts = pending.Record.Attempt + 1,
@@ -112,7 +118,8 @@ internal sealed class JobRecords(
     /// </summary>
     public void Retrying(
         Commit commit,
-        FunctionLane lane,
+        PartitionId home,
+        string function,
         EventRecord record,
         JobTag tag,
         long dueMs
@@ -121,12 +128,12 @@ internal sealed class JobRecords(
             commit,
             tag,
             (record.Flags & EventFlags.Parked) != 0
-                ? Describe(lane, record, tag) with
+                ? Describe(home, function, record, tag) with
                 {
                     State = JobState.Failed,
                     EndedAt = Now,
                 }
-                : Describe(lane, record, tag) with
+                : Describe(home, function, record, tag) with
                 {
                     State = JobState.Retrying,
                     DueAt = Time(dueMs),
@@ -139,7 +146,8 @@ internal sealed class JobRecords(
     /// </summary>
     public void Failed(
         Commit commit,
-        FunctionLane lane,
+        PartitionId home,
+        string function,
         PendingEvent pending,
         EventRecord record,
         JobTag tag,
@@ -150,22 +158,14 @@ internal sealed class JobRecords(
         {
             var error = Encoding.UTF8.GetBytes(record.LastError ?? "");
             Reachable(caller)
-                .Reply(
-                    commit,
-                    lane.Inbox.Id,
-                    hasSucceeded: false,
-                    record.StackTrace,
-                    error,
-                    record,
-                    NowMs
-                );
+                .Reply(commit, home, hasSucceeded: false, record.StackTrace, error, record, NowMs);
             return;
         }
 
         Put(
             commit,
             tag,
-            Describe(lane, record, tag) with
+            Describe(home, function, record, tag) with
             {
                 State = JobState.Failed,
                 Progress = pending.Run?.Progress?.Value,
@@ -175,7 +175,7 @@ internal sealed class JobRecords(
                 ContinuedBy = tag.OnFailure is { } next
                     ? Continue(
                         commit,
-                        lane.Inbox.Id,
+                        home,
                         next,
                         FollowUp.PlaceOf(
                             catalog.Current,
@@ -193,11 +193,17 @@ internal sealed class JobRecords(
     }
 
     /// <summary>Records in a commit that a running job was cancelled.</summary>
-    public void Cancelled(Commit commit, FunctionLane lane, PendingEvent pending, JobTag tag) =>
+    public void Cancelled(
+        Commit commit,
+        PartitionId home,
+        string function,
+        PendingEvent pending,
+        JobTag tag
+    ) =>
         Put(
             commit,
             tag,
-            Describe(lane, pending.Record, tag) with
+            Describe(home, function, pending.Record, tag) with
             {
                 State = JobState.Cancelled,
                 Attempts = pending.Record.Attempt + 1,
@@ -356,9 +362,6 @@ internal sealed class JobRecords(
                 Partition = layout.PartitionOfValue(caller.Id),
             }
             : caller;
-
-    private static Job Describe(FunctionLane lane, EventRecord record, JobTag tag) =>
-        Describe(lane.Inbox.Id, lane.Function, record, tag);
 
     private static Job Describe(
         PartitionId home,

@@ -39,10 +39,10 @@ internal sealed class JobRuns(
     /// </summary>
     public async ValueTask<JobRun> BeginAsync(FunctionLane lane, PendingEvent pending, JobTag tag)
     {
-        var id = new JobId(tag.Key, lane.Inbox.Id);
-        var run = new JobRun(records.Now, lane.Inbox.Ownership.Token);
+        var id = new JobId(tag.Key, lane.Partition.Id);
+        var run = new JobRun(records.Now, lane.Partition.Ownership.Token);
         _runs[id] = run;
-        while (!lane.Inbox.Ownership.HasEnded)
+        while (!lane.Partition.Ownership.HasEnded)
         {
             var (job, number) = await ReadAsync(id, CancellationToken.None);
             if (job is { State: JobState.Cancelled } or { IsCancelling: true })
@@ -68,7 +68,7 @@ internal sealed class JobRuns(
                 );
             }
 
-            records.Started(commit, lane, pending, tag);
+            records.Started(commit, lane.Partition.Id, lane.Function, pending, tag);
             var result = await system.CommitAsync(id.Home, commit, CancellationToken.None);
             if (result.Status != CommitStatus.ConditionFailed || result.FailedCondition > 0)
             {
@@ -84,7 +84,7 @@ internal sealed class JobRuns(
     /// <summary>Called when an attempt has ended.</summary>
     public void End(FunctionLane lane, JobTag tag, JobRun run)
     {
-        _runs.TryRemove(new JobId(tag.Key, lane.Inbox.Id), out _);
+        _runs.TryRemove(new JobId(tag.Key, lane.Partition.Id), out _);
         run.Dispose();
     }
 

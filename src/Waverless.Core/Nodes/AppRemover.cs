@@ -115,7 +115,7 @@ internal sealed class AppRemover(
 
         foreach (var inbox in InboxesOf(app))
         {
-            await inbox.FlushAllAsync();
+            await inbox.Completions.FlushAllAsync();
         }
     }
 

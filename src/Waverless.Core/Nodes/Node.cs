@@ -47,7 +47,7 @@ internal sealed class Node : IAsyncDisposable
         );
         _timers = new NodeTimers(_node, _events, _writes);
         Layouts = CreateLayouts(_node, _events, _writes, _timers);
-        _events.Parts.Metrics.Observe(
+        _events.Gauges.Observe(
             _node.Backlog,
             _events.Queues,
             Execution.Dispatcher.LongDrains,
@@ -142,7 +142,7 @@ internal sealed class Node : IAsyncDisposable
 
     public Limiter Limiter => _node.Limiter;
 
-    public FunctionQueues FunctionQueues => _events.Parts.Functions;
+    public FunctionQueues FunctionQueues => _events.Functions;
 
     public TriggerSwitch Triggers { get; }
 
@@ -240,7 +240,7 @@ internal sealed class Node : IAsyncDisposable
         await Clock.OpenAsync(ct);
         _node.Parts.History?.Open();
         History?.Shared?.Start();
-        _events.Parts.Metrics.ObserveDeferred(_node.Parts.Engine);
+        _events.Gauges.ObserveDeferred(_node.Parts.Engine);
         await Triggers.RecoverAsync(ct);
         if (Triggers.ArePaused)
         {
@@ -274,7 +274,7 @@ internal sealed class Node : IAsyncDisposable
         using var outside = CallerContext.Suspend();
         if (Volatile.Read(ref _stops) == 0)
         {
-            Events.Begin(Execution.Dispatcher);
+            Events.Begin(Execution.Dispatcher.Start);
             _timers.Deadlines.Start();
             Clock.Start();
             DueWarmer? due = null;

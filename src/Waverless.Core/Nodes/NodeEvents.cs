@@ -50,8 +50,6 @@ internal sealed class NodeEvents
             Activity = parts.Activity,
             Committed = parts.Observer is { } observer ? observer.Committed : null,
             Switch = new LaneSwitch(node.Tasks),
-            Due = new DueQueue(parts.Time),
-            Parked = new ParkedEvents(settings.Events.ParkedMax),
             Bounds = settings.Events,
             Deferred = settings.Deferred,
             DeadLetters = settings.DeadLetters,
@@ -72,14 +70,20 @@ internal sealed class NodeEvents
             IsLocal = node.IsLocal,
             Stopping = node.Stopping,
         };
-        node.Rules.Changed += Parts.Functions.Reconsider;
-        node.Catalog.Changed += _ => Parts.Functions.Reconsider();
-        Queues = new EventQueues(Parts, new DeadLetterKeeper(Parts));
-        Quotas = new BacklogQuotas(Parts, settings.BacklogPerKeyMax ?? settings.BacklogSoftMax);
+        Functions = new FunctionQueues(Parts);
+        Gauges = new EventGauges(parts.Meters, parts.Labels);
+        node.Rules.Changed += Functions.Reconsider;
+        node.Catalog.Changed += _ => Functions.Reconsider();
+        Queues = new EventQueues(Parts, Functions, new DeadLetterKeeper(Parts));
+        Quotas = new BacklogQuotas(
+            Parts,
+            Functions,
+            settings.BacklogPerKeyMax ?? settings.BacklogSoftMax
+        );
         node.Backlog.CountShared = settings.Behaviors.SharedBacklog ? null : Quotas.CountShared;
-        new QueueMetrics(Parts, parts.Labels).Observe(parts.Meters);
-        Handover = new PartitionHandover(Parts, Queues);
-        DeadLetters = new DeadLetters(Parts, Queues.Keeper, node.Readiness);
+        new QueueMetrics(Parts, Functions, parts.Labels).Observe(parts.Meters);
+        Handover = new PartitionHandover(Parts, Queues, Functions.Steps);
+        DeadLetters = new DeadLetters(Parts, Functions.Parked, Queues.Keeper, node.Readiness);
     }
 
     public JobRecords Jobs { get; }
@@ -87,6 +91,10 @@ internal sealed class NodeEvents
     public RetryPolicy Retries { get; }
 
     public EventParts Parts { get; }
+
+    public FunctionQueues Functions { get; }
+
+    public EventGauges Gauges { get; }
 
     public EventQueues Queues { get; }
 

@@ -75,6 +75,7 @@ internal sealed class NodeExecution
         var settlement = new EventSettlement(
             events.Parts,
             events.Queues.Keeper,
+            events.Functions.Parked,
             events.Retries,
             events.Jobs
         );
@@ -118,7 +119,7 @@ internal sealed class NodeExecution
     {
         var parts = node.Parts;
         var steps = new Lazy<StepQueues>(() =>
-            new(node.Limiter, node.Limits, node.Rules, node.Tasks, events.Parts.Functions.Steps)
+            new(node.Limiter, node.Limits, node.Rules, node.Tasks, events.Functions.Steps)
         );
 
         // Functions call functions, so the calls are created after the hosts.

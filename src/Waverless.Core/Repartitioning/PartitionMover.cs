@@ -55,7 +55,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
                         ),
                     DrainTimeout
                 );
-                await (parts.Queues.Find(Id)?.FlushAllAsync() ?? default);
+                await (parts.Queues.Find(Id)?.Completions.FlushAllAsync() ?? default);
                 break;
             case LayoutStep.Freeze:
                 report = await FreezeAsync(plan, revision);

@@ -40,7 +40,7 @@ public sealed class BusyQueueTests
         Assert.Empty(violations);
         Assert.All(done, count => Assert.Equal(PerTenant / OrderingKeys, count));
         var queue = node.Node.Events.Lane(new PartitionId("app", 0), "work").Queue;
-        await Eventually.HoldsAsync(() => queue is { Running: 0, Schedule.ShareCount: 0 });
+        await Eventually.HoldsAsync(() => queue.Running == 0 && queue.Counts().Shares == 0);
 
         async Task SendAsync(int tenant)
         {
@@ -136,7 +136,9 @@ public sealed class BusyQueueTests
                 );
             }
 
-            Assert.NotEmpty(node.Node.Events.Lane(new PartitionId("app", 0), "flow").Spill.Ranges);
+            Assert.NotEmpty(
+                node.Node.Events.Lane(new PartitionId("app", 0), "flow").State.Index.Ranges
+            );
             await flows.TerminateAsync("app/flow", id, "wrong");
             await Eventually.HoldsAsync(() => started == 2);
         }

@@ -13,7 +13,7 @@ namespace Waverless.Events;
 /// Senders only append events, and one loop makes all other changes, so no commits conflict. The loop avoids
 /// reads that find nothing, because such reads scan the tombstones of the absorbed events.
 /// </remarks>
-internal sealed class Debouncer(PartitionInbox inbox, string function, EventParts parts)
+internal sealed class Debouncer(OwnedPartition partition, string function, EventParts parts)
     : IDisposable
 {
     private const int ArrivalsPerCommit = 4_096;
@@ -23,8 +23,8 @@ internal sealed class Debouncer(PartitionInbox inbox, string function, EventPart
     private static readonly TimeSpan OwnershipPollInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
-    private readonly DebounceStore _store = new(parts.Engine, inbox.Id, function);
-    private readonly string _subject = $"'{function}' in {inbox.Id}";
+    private readonly DebounceStore _store = new(parts.Engine, partition.Id, function);
+    private readonly string _subject = $"'{function}' in {partition.Id}";
 
     // Events that run with a replacement, which stays stored for a run after a crash.
     private readonly HashSet<EventPosition> _running = [];
@@ -47,7 +47,7 @@ internal sealed class Debouncer(PartitionInbox inbox, string function, EventPart
     private EventPosition _mergedThrough = new(HeldEvent.ArrivalMs, 0, 0, 0);
     private bool _isRecovered;
 
-    private bool IsStopped => parts.Tasks.IsStopping || inbox.Ownership.HasEnded;
+    private bool IsStopped => partition.IsStopped;
 
     /// <summary>Called when a held event has been committed.</summary>
     public void Committed(EventPosition position)
@@ -127,7 +127,7 @@ internal sealed class Debouncer(PartitionInbox inbox, string function, EventPart
             string? failure = null;
             try
             {
-                if (!IsStopped && !inbox.IsHeld)
+                if (!IsStopped && !partition.IsHeld)
                 {
                     await RunRoundAsync(claims);
                 }
@@ -135,7 +135,7 @@ internal sealed class Debouncer(PartitionInbox inbox, string function, EventPart
             catch (Exception error) when (error is not OutOfMemoryException)
             {
                 _isRecovered = false;
-                failure = !IsStopped && parts.IsLocal(inbox.Id) ? error.Message : null;
+                failure = !IsStopped && parts.IsLocal(partition.Id) ? error.Message : null;
                 WakeIn(OwnershipPollInterval);
             }
 
@@ -181,9 +181,9 @@ internal sealed class Debouncer(PartitionInbox inbox, string function, EventPart
         if (parts.Engine is IEarlyEvents { AnnouncesEarly: true } early)
         {
             await early.ConfirmAsync(
-                inbox.Id,
+                partition.Id,
                 Volatile.Read(ref _lastRevision),
-                inbox.Ownership.Token
+                partition.Ownership.Token
             );
         }
 
@@ -226,7 +226,7 @@ internal sealed class Debouncer(PartitionInbox inbox, string function, EventPart
             }
 
             await CommitAsync(commit);
-            parts.Metrics.Absorbed(new FunctionAddress(inbox.Id.App, function), absorbed);
+            parts.Metrics.Absorbed(new FunctionAddress(partition.Id.App, function), absorbed);
             _mergedThrough = page[^1].Position;
             arrivals -= page.Count;
             lock (_lock)
@@ -326,7 +326,7 @@ internal sealed class Debouncer(PartitionInbox inbox, string function, EventPart
 
     private async ValueTask CommitAsync(Commit commit)
     {
-        commit.Ownership = inbox.Ownership;
+        commit.Ownership = partition.Ownership;
         if (commit.OperationCount == 0)
         {
             return;
@@ -334,7 +334,7 @@ internal sealed class Debouncer(PartitionInbox inbox, string function, EventPart
 
         commit.Stamp(default, parts.NowMs, parts.Catalog.Current.Version);
         if (
-            await parts.Engine.CommitAsync(inbox.Id, commit, default) is
+            await parts.Engine.CommitAsync(partition.Id, commit, default) is
             { IsCommitted: false } result
         )
         {

@@ -4,7 +4,7 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>The debouncers of one partition, which are created on first use. Thread-safe.</summary>
-internal sealed class PartitionDebouncers(PartitionInbox inbox, EventParts parts) : IDisposable
+internal sealed class PartitionDebouncers(OwnedPartition partition, EventParts parts) : IDisposable
 {
     private ImmutableSortedDictionary<string, Debouncer> _all = ImmutableSortedDictionary.Create<
         string,
@@ -18,7 +18,9 @@ internal sealed class PartitionDebouncers(PartitionInbox inbox, EventParts parts
             ImmutableInterlocked.Update(
                 ref _all,
                 all =>
-                    all.ContainsKey(function) ? all : all.Add(function, new(inbox, function, parts))
+                    all.ContainsKey(function)
+                        ? all
+                        : all.Add(function, new(partition, function, parts))
             );
         }
 

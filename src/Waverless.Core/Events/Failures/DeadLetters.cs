@@ -5,8 +5,12 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>Lists, replays and drops the dead letters and parked events of this node.</summary>
-internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, NodeReadiness ready)
-    : IDeadLetters
+internal sealed class DeadLetters(
+    EventParts parts,
+    ParkedEvents parking,
+    DeadLetterKeeper keeper,
+    NodeReadiness ready
+) : IDeadLetters
 {
     private const int PerCommitMax = 64;
 
@@ -38,7 +42,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
     {
         CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        if (parts.Parked.TryFind(id, out _, out var parked))
+        if (parking.TryFind(id, out _, out var parked))
         {
             return new DeadLetter(id, parked.Record, IsParked: true);
         }
@@ -217,8 +221,8 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
     {
         var state = EventState.Dead;
         var dead = await parts.Engine.ReadEventFunctionsAsync(partition, state, ct);
-        var parked = parts
-            .Parked.All.Where(item => item.Id.Partition == partition)
+        var parked = parking
+            .All.Where(item => item.Id.Partition == partition)
             .Select(item => item.Id.Function);
         return
         [
@@ -249,8 +253,8 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
         var isWithin = after is { } id && id.Partition == partition && id.Function == function;
         var from = isWithin ? after!.Value.Position : default;
         var parked = new Queue<DeadLetter>(
-            parts
-                .Parked.All.Where(item =>
+            parking
+                .All.Where(item =>
                     item.Id.Partition == partition
                     && item.Id.Function == function
                     && (!isWithin || item.Id.CompareTo(after!.Value) > 0)
@@ -286,7 +290,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
         var stored = await ReadAsync(ids, ct);
         foreach (var id in ids)
         {
-            if (parts.Parked.TryFind(id, out var lane, out var parked))
+            if (parking.TryFind(id, out var lane, out var parked))
             {
                 replayed += await ResumeAsync(id, lane, parked) ? 1 : 0;
             }
@@ -365,7 +369,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
             throw CommitRejected(id.Partition);
         }
 
-        parts.Parked.Remove(id);
+        parking.Remove(id);
         var position = parked.Position with { DueMs = nowMs };
         var later = new PendingEvent(id.Partition, position, EventState.Due, record)
         {
@@ -388,7 +392,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
             var stored = await ReadAsync(chunk, ct);
             foreach (var id in chunk)
             {
-                if (parts.Parked.TryFind(id, out var lane, out var parked))
+                if (parking.TryFind(id, out var lane, out var parked))
                 {
                     dropped += await DropParkedAsync(id, lane, parked) ? 1 : 0;
                 }
@@ -433,9 +437,8 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
             throw CommitRejected(id.Partition);
         }
 
-        parts.Parked.Remove(id);
-        lane.Inbox.Failed(lane, parked);
-        lane.Release(parked);
+        parking.Remove(id);
+        lane.Finish(parked, failed: true);
         return true;
     }
 }

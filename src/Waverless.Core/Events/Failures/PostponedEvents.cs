@@ -2,9 +2,9 @@ namespace Waverless.Events;
 
 /// <summary>
 /// Tracks a lane's postponed events until they finish, so that an event is not queued twice when it
-/// is read from disk again. Not thread-safe: callers must hold the queue's lock.
+/// is read from disk again. Not thread-safe.
 /// </summary>
-internal sealed class PostponedEvents(int countMax, int bytesMax)
+internal sealed class PostponedEvents(LaneQueue queue, int countMax, int bytesMax)
 {
     /// <summary>Number of retries that a fairness key can have when half of the room is used.</summary>
     private const int ReservedPerKey = 16;
@@ -41,7 +41,7 @@ internal sealed class PostponedEvents(int countMax, int bytesMax)
         !IsHalfFull
         || share.HasReadyRetry
         // Otherwise, a retry and the event ahead of it would wait for each other.
-        || share.Lane.Events.BlockedRetryCount > 0
+        || queue.BlockedRetryCount > 0
         || (!IsFull && (share.Account.Key is null || share.PostponedCount < ReservedPerKey));
 
     /// <summary>Returns false if an event from disk is already in memory or has ended.</summary>

@@ -30,7 +30,7 @@ internal sealed class SuspendedLanes(Backlog backlog)
             return false;
         }
 
-        backlog.SetSuspended(lane.Inbox.Id.App, isSuspended: true);
+        backlog.SetSuspended(lane.Partition.Id.App, isSuspended: true);
         lane.IsSuspended = true;
         return true;
     }
@@ -44,7 +44,7 @@ internal sealed class SuspendedLanes(Backlog backlog)
         }
 
         backlog.SetSuspended(app, isSuspended: false);
-        foreach (var lane in _lanes.Keys.Where(lane => lane.Inbox.Id.App == app))
+        foreach (var lane in _lanes.Keys.Where(lane => lane.Partition.Id.App == app))
         {
             _lanes.TryRemove(lane, out _);
             lane.IsSuspended = false;
@@ -55,12 +55,12 @@ internal sealed class SuspendedLanes(Backlog backlog)
     /// <summary>Removes the lanes of a partition that this node no longer owns.</summary>
     public void RemoveAll(PartitionId partition)
     {
-        foreach (var lane in _lanes.Keys.Where(lane => lane.Inbox.Id == partition))
+        foreach (var lane in _lanes.Keys.Where(lane => lane.Partition.Id == partition))
         {
             _lanes.TryRemove(lane, out _);
         }
 
-        if (!_lanes.Keys.Any(lane => lane.Inbox.Id.App == partition.App))
+        if (!_lanes.Keys.Any(lane => lane.Partition.Id.App == partition.App))
         {
             backlog.SetSuspended(partition.App, isSuspended: false);
         }

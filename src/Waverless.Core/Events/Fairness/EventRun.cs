@@ -3,20 +3,19 @@ using Waverless.Flow;
 namespace Waverless.Events;
 
 /// <summary>An event or batch that has left its queue and holds a concurrency slot.</summary>
-/// <param name="Share">Origin of the event.</param>
+/// <param name="Lane">Origin of the event.</param>
+/// <param name="Account">Fairness key that is charged for the run.</param>
 /// <param name="Event">The event, or the first event of the batch.</param>
 /// <param name="Batch">The batch. Null if the function has no batches.</param>
 /// <param name="Permit">Permit of the named limits. Null if none applies.</param>
 /// <param name="Weight">Weight of the fairness key.</param>
 /// <param name="Charge">Weighted run time that was charged in advance.</param>
 internal readonly record struct EventRun(
-    LaneShare Share,
+    FunctionLane Lane,
+    KeyAccount Account,
     PendingEvent Event,
     List<PendingEvent>? Batch,
     LimitPermit? Permit,
     double Weight,
     double Charge
-)
-{
-    public FunctionLane Lane => Share.Lane;
-}
+);

@@ -5,14 +5,15 @@ namespace Waverless.Events;
 
 /// <summary>
 /// Selects the fairness key that starts the next event of a function: among those with the highest priority,
-/// the key with the least weighted run time. Callers must hold the queue's lock.
+/// the key with the least weighted run time. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// This is start-time fair queuing. A key that begins to wait starts at the schedule's virtual time, so it
 /// runs next but has no credit for its idle time. A run is charged an estimate when it starts, so that one
 /// key does not take all free slots, and the difference when it ends.
 /// </remarks>
-internal sealed class FairSchedule(FunctionQueue queue)
+/// <param name="wake">Called without a lock when a named limit offers a permit to a key.</param>
+internal sealed class FairSchedule(Action<KeyAccount> wake)
 {
     // Keys take turns by count if the clock does not advance.
     private const double RunTimeMin = 1e-6;
@@ -48,7 +49,7 @@ internal sealed class FairSchedule(FunctionQueue queue)
             key ?? "",
             out _
         );
-        account ??= new KeyAccount(queue, key);
+        account ??= new KeyAccount(wake, key);
         account.ShareCount++;
         ShareCount++;
         return account;

@@ -1,26 +1,26 @@
-using System.Collections.Immutable;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Flow;
+using Waverless.Kv;
 
 namespace Waverless.Events;
 
-/// <summary>Starts the events of one function from all of its lanes on a node. Thread-safe.</summary>
+/// <summary>
+/// Starts the events of one function from all of its lanes on a node. Its lock protects the
+/// <see cref="FairSchedule"/>, the <see cref="StartPolicy"/> and each <see cref="LaneState"/>.
+/// </summary>
 /// <remarks>
-/// Loops (drains) on the <see cref="ILaneDispatcher"/> take events until none can start. A drain that
-/// takes an event starts further drains, so their number grows only as fast as threads are available.
+/// Loops (drains) take events until none can start. A drain that takes an event starts further drains, so
+/// their number grows only as fast as threads are available.
 /// </remarks>
 internal sealed class FunctionQueue : ILimitWaiter
 {
-    /// <summary>Number of polls for an event whose commit is being written, about 0.1 ms in total.</summary>
-    private const int PollsMax = 100;
-
-    /// <summary>Idle time after which the worker threads are assumed to be asleep.</summary>
-    private static readonly TimeSpan IdleThreshold = TimeSpan.FromMilliseconds(0.5);
-
-    /// <summary>Runs of one key that wait for a connection before its further events stay queued.</summary>
-    private const int ConnectionWaitsPerKey = 8;
-
+    private readonly Lock _lock = new();
+    private readonly FairSchedule _schedule;
+    private readonly StartPolicy _policy;
+    private readonly FreeDrains _free;
+    private readonly Action<FunctionQueue> _startDrain;
+    private readonly Dictionary<int, FunctionLane> _lanes = [];
     private readonly EventParts _parts;
 
     // Runs that have got their permit and wait for a drain.
@@ -28,126 +28,246 @@ internal sealed class FunctionQueue : ILimitWaiter
 
     // Lanes that still had ready events when a run ended, and whose completions may not be stored yet.
     private readonly HashSet<FunctionLane> _unflushed = [];
-
-    // A reference to the function would keep a removed app in memory.
-    private ulong _catalogVersion;
-    private ImmutableArray<LimitUse> _limits = [];
-    private int _concurrency = FunctionLimits.ConcurrencyDefault;
-    private Dictionary<string, (int Count, IFunctionThreads? Threads)>? _connectionWaits;
-    private FlowWait? _wait;
-    private int _freeDrains;
-    private int _remoteRuns;
-    private int _nodes = 1;
+    private int _lastLane;
     private bool _hadRoomForKeys = true;
-    private long _idleSince;
-    private volatile bool _isPolling;
 
-    public FunctionQueue(FunctionAddress address, EventParts parts)
+    public FunctionQueue(FunctionAddress address, Action<FunctionQueue> start, EventParts parts)
     {
-        (Address, _parts, Schedule) = (address, parts, new FairSchedule(this));
+        (Address, _startDrain, _parts, _schedule) = (address, start, parts, new(Wake));
+        (_policy, _free) = (new(address, _schedule, parts), new(parts));
         (GuestDrains, ScheduledDrains) = (new(this), new(this));
     }
 
     public FunctionAddress Address { get; }
 
-    /// <summary>Protects the queue and all of its lanes.</summary>
-    public Lock Lock { get; } = new();
-
-    public FairSchedule Schedule { get; }
-
     public DrainGroup GuestDrains { get; }
 
     public DrainGroup ScheduledDrains { get; }
 
-    public List<FunctionLane> Lanes { get; } = [];
+    public int Running => _policy.Running;
 
-    /// <summary>Number of running invocations.</summary>
-    public int Running { get; private set; }
+    public long Count => _schedule.Count;
 
-    /// <summary>The part of <see cref="FairSchedule.SharedCount"/> that a pause has left.</summary>
-    public long PausedBacklog { get; private set; }
+    public bool IsSaturated => _policy.IsSaturated;
 
-    public bool HasLimits => !_limits.IsEmpty;
+    public bool IsPaused(string? key) => _policy.IsPaused || _policy.IsKeyPaused(key);
 
-    /// <summary>Whether several events wait only because all slots of this node are taken.</summary>
-    public bool IsSaturated =>
-        !HasLimits && Running - _remoteRuns >= _concurrency && Schedule.ReadyCount > 1;
+    public LaneState CreateState(FunctionLane lane)
+    {
+        var number = Interlocked.Increment(ref _lastLane);
+        return new(number, lane.Partition, Address, _schedule, _policy, EndWindow, _parts);
 
-    public bool IsPaused => _parts.Rules.IsPaused(Address);
+        void EndWindow()
+        {
+            using var change = Change(lane);
+            change.State?.Batch.EndWindow();
+        }
+    }
 
-    private bool IsHeld => _parts.Switch.IsHeld || !_parts.Rules.IsLoaded || IsPaused;
+    public void AddLane(FunctionLane lane)
+    {
+        using var locked = _lock.EnterScope();
+        _lanes.Add(lane.State.Number, lane);
+    }
 
-    public bool IsKeyPaused(string? key) => key is not null && _parts.Rules.IsPaused(Address, key);
+    public void Close(FunctionLane lane)
+    {
+        using var change = Change(lane);
+        change.State?.Dispose();
+    }
 
-    /// <summary>Returns the pause or limit that holds back a key, or null. Requires the lock.</summary>
-    public FlowWait? WaitOf(string? key) =>
-        _parts.Switch.IsPaused || IsPaused ? new(WaitReason.Paused)
-        : IsKeyPaused(key) ? new(WaitReason.Paused, IsForKey: true)
-        : IsHeld ? new(WaitReason.Partition)
-        : Schedule.Find(key)?.Wait ?? _wait;
+    /// <summary>Removes a closed lane. Returns whether it was the last one.</summary>
+    public bool RemoveLane(FunctionLane lane)
+    {
+        using var locked = _lock.EnterScope();
+        return _lanes.Remove(lane.State.Number) && _lanes.Count == 0;
+    }
+
+    public bool Add(FunctionLane lane, PendingEvent pending)
+    {
+        using var change = Change(lane);
+        return change.State?.Add(pending) == true;
+    }
+
+    public void EnqueueDelayed(FunctionLane lane, List<PendingEvent> due)
+    {
+        using var change = Change(lane);
+        change.State?.EnqueueDelayed(due);
+    }
+
+    public void EnqueueDue(FunctionLane lane, PendingEvent pending)
+    {
+        using var change = Change(lane);
+        change.State?.EnqueueDue(pending);
+    }
+
+    public bool TryPostpone(FunctionLane lane, PendingEvent former, PendingEvent pending)
+    {
+        using var change = Change(lane);
+        return change.State?.TryPostpone(former, pending) == true;
+    }
+
+    public void Release(FunctionLane lane, PendingEvent pending)
+    {
+        using var change = Change(lane, isByDrain: pending.Stage == EventStage.Running);
+        change.State?.Events.Release(pending);
+    }
+
+    public void Release(FunctionLane lane, IReadOnlyList<PendingEvent> batch)
+    {
+        using var change = Change(lane, isByDrain: true);
+        change.State?.Release(batch);
+    }
+
+    public void Return(FunctionLane lane, PendingEvent? first, ReadOnlySpan<PendingEvent> rest)
+    {
+        using var change = Change(lane);
+        change.State?.Return(first, rest);
+    }
+
+    public bool Untrack(FunctionLane lane, IReadOnlyList<PendingEvent> events)
+    {
+        using var change = Change(lane);
+        return change.State?.Untrack(events) == true;
+    }
+
+    public List<PendingEvent> Watch(FunctionLane lane, PendingEvent running, Action arrived)
+    {
+        using var locked = _lock.EnterScope();
+        return running.Chain is { } chain ? lane.State.Watch(chain, arrived) : [];
+    }
+
+    public void Unwatch(PendingEvent running)
+    {
+        using var locked = _lock.EnterScope();
+        running.Chain?.Watcher = null;
+    }
+
+    public void Erase(FunctionLane lane, Erasure erasure)
+    {
+        using var locked = _lock.EnterScope();
+        lane.State.Erase(erasure);
+    }
+
+    public void AddCursors(FunctionLane lane, Commit commit)
+    {
+        using var locked = _lock.EnterScope();
+        lane.State.Spill.AddCursors(commit, lane.Utf8Function);
+    }
+
+    public void BeginRecovery(FunctionLane lane)
+    {
+        using var locked = _lock.EnterScope();
+        lane.State.BeginRecovery();
+    }
+
+    public void AddBands(FunctionLane lane, List<byte> priorities)
+    {
+        using var locked = _lock.EnterScope();
+        lane.State.AddBands(priorities);
+    }
+
+    public LaneScan.Read? PlanRead(FunctionLane lane)
+    {
+        using var locked = _lock.EnterScope();
+        return lane.State.PlanRead();
+    }
+
+    public void ApplyRead(FunctionLane lane, LaneScan.Read read, EventPage page)
+    {
+        using var change = Change(lane);
+        change.State?.Scan.Apply(read, page);
+    }
+
+    public LaneReadLimit? PlanRetryRead(FunctionLane lane)
+    {
+        using var locked = _lock.EnterScope();
+        return lane.State.PlanRetryRead();
+    }
+
+    public List<PendingEvent> AddRetries(FunctionLane lane, EventPage page)
+    {
+        using var change = Change(lane);
+        return change.State?.AddRetries(page) ?? [];
+    }
+
+    public bool IsIdle(FunctionLane lane)
+    {
+        using var locked = _lock.EnterScope();
+        return lane.State.Running == 0;
+    }
+
+    public bool HasBacklog(FunctionLane lane)
+    {
+        using var locked = _lock.EnterScope();
+        return lane.State.HasBacklog;
+    }
+
+    public LaneCounts CountsOf(FunctionLane lane)
+    {
+        using var locked = _lock.EnterScope();
+        return lane.State.Counts();
+    }
+
+    public long CountOf(string? key)
+    {
+        using var locked = _lock.EnterScope();
+        return _schedule.Find(key)?.Count ?? 0;
+    }
+
+    public QueueCounts Counts()
+    {
+        using var locked = _lock.EnterScope();
+        return new(Count, _schedule.ReadyCount, _schedule.ShareCount, _policy.SharedCount);
+    }
+
+    /// <summary>Creates a report while the queue does not change.</summary>
+    public T Survey<T>(Func<QueueSurvey, T> report)
+    {
+        using var locked = _lock.EnterScope();
+        return report(new(Address, _schedule, _policy, _lanes.Values.Select(lane => lane.State)));
+    }
 
     /// <summary>Wakes a thread while the commit of an event is being written, if the queue is idle.</summary>
     public void ExpectEvent(FunctionLane lane)
     {
-        if (Running + _freeDrains > 0)
+        if (Running + _free.Count > 0)
         {
             return;
         }
 
-        lock (Lock)
+        lock (_lock)
         {
             if (
-                Running + _freeDrains > 0
-                || _parts.Tasks.Elapsed(_idleSince) < IdleThreshold
-                || IsHeld
-                || _wait is not null
-                || !lane.IsOpen
+                Running + _free.Count > 0
+                || !_free.AreAsleep
+                || !_policy.IsOpen
+                || !lane.State.IsOpen
             )
             {
                 return;
             }
 
-            AddDrain();
-            _isPolling = true;
+            _free.Add();
+            _free.BeginPolling();
         }
 
-        StartDrain();
+        _startDrain(this);
     }
-
-    /// <summary>Returns whether the caller must call <see cref="StartDrain"/>. Requires the lock.</summary>
-    public bool NeedsDrain()
-    {
-        _isPolling = false;
-        var free = _freeDrains - _granted.Count;
-        if (free > Running / 4 || free >= Schedule.ReadyCount || FindNext(free) is null)
-        {
-            return false;
-        }
-
-        AddDrain();
-        return true;
-    }
-
-    public void StartDrain() => _parts.Switch.Start(this);
 
     /// <summary>Takes the next run for a drain. If there is none, the drain must end.</summary>
     public bool TryTake(out EventRun run)
     {
-        var spin = default(SpinWait);
-        for (var i = 0; i < PollsMax && _isPolling; i++)
-        {
-            spin.SpinOnce(sleep1Threshold: -1);
-        }
-
+        _free.Poll();
         var (drains, read) = (0, false);
         FunctionLane[]? unflushed = null;
-        lock (Lock)
+        lock (_lock)
         {
-            _isPolling = false;
-            _freeDrains--;
+            _free.EndPolling();
+            _free.Count--;
             if (_granted.TryDequeue(out run) || TrySelect(out run))
             {
-                read = run.Lane.Reader.TryBegin();
+                read = run.Lane.State.TryBeginReads();
                 drains =
                     !NeedsDrain() ? 0
                     : NeedsDrain() ? 2
@@ -155,7 +275,7 @@ internal sealed class FunctionQueue : ILimitWaiter
             }
             else
             {
-                _idleSince = _parts.Tasks.Timestamp;
+                _free.MarkIdle();
                 unflushed = [.. _unflushed];
                 _unflushed.Clear();
             }
@@ -163,14 +283,14 @@ internal sealed class FunctionQueue : ILimitWaiter
 
         if (unflushed is not null)
         {
-            Array.ForEach(unflushed, lane => lane.Inbox.OnLaneEmpty());
+            Array.ForEach(unflushed, lane => lane.Completions.OnLaneEmpty());
             _parts.Activity?.Exit();
             return false;
         }
 
         while (drains-- > 0)
         {
-            StartDrain();
+            _startDrain(this);
         }
 
         if (read)
@@ -187,13 +307,13 @@ internal sealed class FunctionQueue : ILimitWaiter
         var lane = run.Lane;
         _parts.Activity?.Progress();
         bool isEmpty;
-        lock (Lock)
+        lock (_lock)
         {
-            Running--;
-            lane.Running--;
-            _freeDrains++;
-            Schedule.End(run.Share.Account, run.Charge, elapsed, run.Weight);
-            isEmpty = lane.Events.AvailableCount == 0;
+            _policy.Running--;
+            lane.State.Running--;
+            _free.Count++;
+            _schedule.End(run.Account, run.Charge, elapsed, run.Weight);
+            isEmpty = lane.State.Events.AvailableCount == 0;
             if (!isEmpty)
             {
                 _unflushed.Add(lane);
@@ -202,62 +322,124 @@ internal sealed class FunctionQueue : ILimitWaiter
 
         if (isEmpty)
         {
-            lane.Inbox.OnLaneEmpty();
+            lane.Completions.OnLaneEmpty();
         }
-        else if (Lanes.Count > 1)
+        else if (_lanes.Count > 1)
         {
-            lane.Inbox.FlushSoon();
+            lane.Completions.FlushSoon();
         }
     }
 
-    /// <summary>
-    /// Checks the waiting events again, after a change of the rules or of the deployed apps.
-    /// </summary>
+    /// <summary>Checks the waiting events again, after a change of the rules or apps.</summary>
     public void Reconsider()
     {
-        lock (Lock)
-        {
-            _wait = null;
-            Schedule.ClearWaits();
-            if (!NeedsDrain())
-            {
-                return;
-            }
-        }
-
-        StartDrain();
+        using var change = Change(lane: null);
+        _policy.SetWait(account: null, wait: null);
+        _schedule.ClearWaits();
     }
 
-    /// <summary>Frees this node's slot of a run that another node executes.</summary>
-    /// <param name="nodes">Number of nodes that may run the function.</param>
+    public void Reconsider(FunctionLane lane) => Change(lane).Dispose();
+
     public void BeginRemoteRun(int nodes)
     {
-        lock (Lock)
-        {
-            // A run with a permit must not wait in another node's queue.
-            _nodes = HasLimits ? 1 : Math.Max(1, nodes);
-            _remoteRuns++;
-            if (!NeedsDrain())
-            {
-                return;
-            }
-        }
-
-        StartDrain();
+        using var change = Change(lane: null);
+        _policy.BeginRemoteRun(nodes);
     }
 
     public void EndRemoteRun()
     {
-        using var locked = Lock.EnterScope();
-        _remoteRuns--;
+        using var locked = _lock.EnterScope();
+        _policy.EndRemoteRun();
     }
 
-    /// <summary>Resumes the reads that the keys of other lanes have stopped. Requires the lock.</summary>
-    public void SetRoomForKeys(bool hasRoom)
+    public void CountConnectionWait(string key, int change, IFunctionThreads? threads)
+    {
+        lock (_lock)
+        {
+            if (!_policy.CountConnectionWait(key, change, threads) || !NeedsDrain())
+            {
+                return;
+            }
+        }
+
+        _startDrain(this);
+    }
+
+    public void Wake() => Wake(null);
+
+    /// <summary>Takes a permit that a limit offers to a key, or with null to the whole function.</summary>
+    private void Wake(KeyAccount? account)
+    {
+        lock (_lock)
+        {
+            _policy.SetWait(account, null);
+            if (!TrySelect(out var run))
+            {
+                return;
+            }
+
+            _granted.Enqueue(run);
+            _free.Add();
+        }
+
+        _startDrain(this);
+    }
+
+    /// <summary>Returns whether the caller must start a drain after it has released the lock.</summary>
+    private bool NeedsDrain()
+    {
+        _free.EndPolling();
+        var free = _free.Count - _granted.Count;
+        if (free > Running / 4 || free >= _schedule.ReadyCount || FindNext(free) is null)
+        {
+            return false;
+        }
+
+        _free.Add();
+        return true;
+    }
+
+    private bool TrySelect(out EventRun run)
+    {
+        while (FindNext(reserved: 0) is { } share)
+        {
+            if (_policy.TryAcquire(share, this, out var permit))
+            {
+                var (lane, weight) = (_lanes[share.Lane], _policy.WeightOf(share.Account.Key));
+                var pending = lane.State.Take(share, permit, out var batch);
+                var charge = _schedule.Begin(share, weight);
+                run = new(lane, share.Account, pending, batch, permit, weight, charge);
+                _policy.Running++;
+                lane.State.Running++;
+                return true;
+            }
+        }
+
+        run = default;
+        return false;
+    }
+
+    /// <summary>Returns the next share if a slot is free. Sets aside the shares that cannot start.</summary>
+    private LaneShare? FindNext(int reserved)
+    {
+        _policy.Refresh();
+        while (_policy.IsOpen && _schedule.First is { } share)
+        {
+            if (_policy.Admits(share.Account) && _lanes[share.Lane].State.KeepsEligible(share))
+            {
+                return _policy.HasSlot(reserved) ? share : null;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Resumes the reads that the keys of other lanes have stopped.</summary>
+    private void SetRoomForKeys(bool hasRoom)
     {
         if (hasRoom && !_hadRoomForKeys)
         {
-            foreach (var lane in Lanes.Where(lane => lane.Reader.TryBegin()))
+            foreach (var lane in _lanes.Values.Where(lane => lane.State.TryBeginReads()))
             {
                 lane.Reader.Start();
             }
@@ -266,176 +448,46 @@ internal sealed class FunctionQueue : ILimitWaiter
         _hadRoomForKeys = hasRoom;
     }
 
-    /// <summary>Counts the start (1) or end (-1) of a wait for a connection.</summary>
-    /// <remarks>The waits of a key hold back only its own events, and count once for the function.</remarks>
-    public void CountConnectionWait(string key, int change, IFunctionThreads? threads)
+    /// <summary>Takes the lock. When it is released, the drains and reads that are needed start.</summary>
+    private Scope Change(FunctionLane? lane, bool isByDrain = false)
     {
-        lock (Lock)
-        {
-            _connectionWaits ??= [];
-            if (!_connectionWaits.Remove(key, out var waits))
-            {
-                (waits.Threads = threads)?.BeginConnectionWait();
-            }
-
-            if ((waits.Count += change) > 0)
-            {
-                _connectionWaits[key] = waits;
-            }
-            else
-            {
-                waits.Threads?.EndConnectionWait();
-            }
-
-            if (
-                waits.Count >= ConnectionWaitsPerKey
-                || Schedule.Find(key) is not { Wait.Reason: WaitReason.Concurrency } account
-            )
-            {
-                return;
-            }
-
-            Schedule.SetWait(account, null);
-            if (!NeedsDrain())
-            {
-                return;
-            }
-        }
-
-        StartDrain();
+        _lock.Enter();
+        return new Scope(this, lane, isByDrain);
     }
 
-    public void Wake() => Wake(null);
-
-    /// <summary>Takes a permit that a limit offers to a key, or with null to the whole function.</summary>
-    public void Wake(KeyAccount? account)
+    private readonly ref struct Scope(FunctionQueue queue, FunctionLane? lane, bool isByDrain)
     {
-        lock (Lock)
+        /// <summary>Null if the lane is closed and must not change.</summary>
+        public LaneState? State => lane?.State is { IsDisposed: false } state ? state : null;
+
+        public void Dispose()
         {
-            if (account is null)
+            bool drain,
+                read;
+            try
             {
-                _wait = null;
-            }
-            else
-            {
-                Schedule.SetWait(account, null);
-            }
-
-            if (!TrySelect(out var run))
-            {
-                return;
-            }
-
-            _granted.Enqueue(run);
-            AddDrain();
-        }
-
-        StartDrain();
-    }
-
-    private void AddDrain()
-    {
-        _freeDrains++;
-        _parts.Activity?.Enter();
-    }
-
-    private bool TrySelect(out EventRun run)
-    {
-        while (FindNext(reserved: 0) is { } share)
-        {
-            var account = share.Account;
-            LimitPermit? permit = null;
-            if (
-                HasLimits
-                && !share.First.IsConsumed
-                && !_parts.Limiter.TryAcquire(
-                    _limits,
-                    account.Key,
-                    this,
-                    account,
-                    out permit,
-                    out var wait
-                )
-            )
-            {
-                if (wait.IsForKey)
+                State?.Reopen();
+                if (lane is not null)
                 {
-                    Schedule.SetWait(account, wait);
-                }
-                else
-                {
-                    _wait = wait;
+                    queue.SetRoomForKeys(lane.State.Index.Room.HasRoomForManyKeys);
                 }
 
-                continue;
+                (drain, read) = (!isByDrain && queue.NeedsDrain(), State?.TryBeginReads() == true);
+            }
+            finally
+            {
+                queue._lock.Exit();
             }
 
-            var pending = share.Lane.Take(share, permit, out var batch);
-            var weight = account.Key is { } key ? _parts.Rules.WeightOf(Address, key) : 1;
-            run = new EventRun(
-                share,
-                pending,
-                batch,
-                permit,
-                weight,
-                Schedule.Begin(share, weight)
-            );
-            Running++;
-            share.Lane.Running++;
-            return true;
-        }
-
-        run = default;
-        return false;
-    }
-
-    /// <summary>
-    /// Returns the next share if a slot is free, and sets aside the shares that cannot start.
-    /// </summary>
-    private LaneShare? FindNext(int reserved)
-    {
-        if (_parts.Catalog.Current is var catalog && catalog.Version != _catalogVersion)
-        {
-            _catalogVersion = catalog.Version;
-            if (catalog.TryFind(Address.App, Address.Function, out var function))
+            if (drain)
             {
-                (_concurrency, _limits) = (function.Gate.Concurrency, function.Manifest.LimitedBy);
+                queue._startDrain(queue);
             }
-            else
+
+            if (read)
             {
-                (_concurrency, _limits) = (FunctionLimits.ConcurrencyDefault, []);
+                lane!.Reader.Start();
             }
         }
-
-        PausedBacklog =
-            IsPaused ? long.MaxValue
-            : PausedBacklog > 0 ? Math.Min(PausedBacklog, Schedule.SharedCount)
-            : 0;
-        if (_wait is not null || IsHeld)
-        {
-            return null;
-        }
-
-        while (Schedule.First is { } share)
-        {
-            if (IsKeyPaused(share.Account.Key))
-            {
-                Schedule.SetWait(share.Account, new(WaitReason.Paused, IsForKey: true));
-            }
-            else if (
-                share.Account.Key is { } key
-                && _connectionWaits?.GetValueOrDefault(key).Count >= ConnectionWaitsPerKey
-            )
-            {
-                Schedule.SetWait(share.Account, new(WaitReason.Concurrency, IsForKey: true));
-            }
-            else if (share.Lane.KeepsEligible(share))
-            {
-                var elsewhere = Math.Min(_remoteRuns, (_nodes - 1L) * _concurrency);
-                return Running + reserved - elsewhere < _concurrency ? share : null;
-            }
-        }
-
-        return null;
     }
 }

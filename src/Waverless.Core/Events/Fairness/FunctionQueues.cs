@@ -6,93 +6,111 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>The queues of all functions on a node. Thread-safe.</summary>
-internal sealed class FunctionQueues
+internal sealed class FunctionQueues(EventParts parts)
 {
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<FunctionAddress, FunctionQueue> _queues = new();
 
     // The order of the dictionary differs between processes, and a simulation must be repeatable.
     private readonly List<FunctionQueue> _inOrder = [];
+    private Action<FunctionQueue>? _startDrain;
 
     public StepBacklog Steps { get; } = new();
 
-    /// <summary>Creates a lane in the queue of its function.</summary>
-    public FunctionLane AddLane(PartitionInbox inbox, string function, EventParts parts)
+    /// <summary>Events that wait for a retry.</summary>
+    public DueQueue Due { get; } = new(parts.Time);
+
+    public ParkedEvents Parked { get; } = new(parts.Bounds.ParkedMax);
+
+    /// <summary>Allows events to start.</summary>
+    /// <remarks>Commits need the queues, and functions need commits, so the queues exist first.</remarks>
+    public void Begin(Action<FunctionQueue> startDrain)
     {
-        var address = new FunctionAddress(inbox.Id.App, function);
+        _startDrain = startDrain;
+        parts.Switch.Begin();
+    }
+
+    /// <summary>Creates a lane in the queue of its function.</summary>
+    public FunctionLane AddLane(
+        OwnedPartition partition,
+        string function,
+        CompletionBuffer completions,
+        Func<string, Debouncer> debouncerOf
+    )
+    {
+        var address = new FunctionAddress(partition.Id.App, function);
         lock (_lock)
         {
             if (!_queues.TryGetValue(address, out var queue))
             {
-                _inOrder.Add(_queues[address] = queue = new FunctionQueue(address, parts));
+                queue = new FunctionQueue(address, ready => _startDrain!(ready), parts);
+                _inOrder.Add(_queues[address] = queue);
             }
 
-            var lane = new FunctionLane(inbox, queue, parts);
-            lock (queue.Lock)
+            var lane = new FunctionLane(partition, queue, Due, Parked, parts)
             {
-                queue.Lanes.Add(lane);
-            }
-
+                Completions = completions,
+                DebouncerOf = debouncerOf,
+            };
+            queue.AddLane(lane);
             return lane;
         }
     }
 
+    /// <summary>Disposes a lane, and removes its queue if that has no other lane.</summary>
     public void RemoveLane(FunctionLane lane)
     {
-        var queue = lane.Queue;
+        lane.Dispose();
         lock (_lock)
-            lock (queue.Lock)
+        {
+            if (lane.Queue.RemoveLane(lane))
             {
-                if (queue.Lanes.Remove(lane) && queue.Lanes.Count == 0)
-                {
-                    _queues.TryRemove(queue.Address, out _);
-                    _inOrder.Remove(queue);
-                }
+                _queues.TryRemove(lane.Address, out _);
+                _inOrder.Remove(lane.Queue);
             }
+        }
     }
 
-    /// <inheritdoc cref="FunctionQueue.Reconsider"/>
+    /// <inheritdoc cref="FunctionQueue.Reconsider()"/>
     public void Reconsider() => QueuesOf(null).ForEach(queue => queue.Reconsider());
 
     /// <summary>Describes the functions that have events. The time grows with the events in memory.</summary>
     public List<QueueState> Describe(string? app, int keysMax) =>
         [
-            .. QueuesOf(app)
-                .Select(queue =>
-                    QueueSurvey.Describe(queue, Steps.Describe(queue.Address), keysMax)
-                )
-                .OfType<QueueState>(),
+            .. from queue in QueuesOf(app)
+            let steps = Steps.Describe(queue.Address)
+            select queue.Survey(survey => survey.Describe(steps, keysMax)) into state
+            where state is not null
+            select state,
         ];
 
     /// <summary>Returns the number of waiting and running events of a function, in constant time.</summary>
     public long CountOf(FunctionAddress function) =>
-        _queues.GetValueOrDefault(function)?.Schedule.Count ?? 0;
+        _queues.GetValueOrDefault(function)?.Count ?? 0;
 
     /// <summary>Returns the number of waiting and running events of a key, in constant time.</summary>
-    public long CountOf(FunctionAddress function, string? key)
-    {
-        if (!_queues.TryGetValue(function, out var queue))
-        {
-            return 0;
-        }
+    public long CountOf(FunctionAddress function, string? key) =>
+        _queues.GetValueOrDefault(function)?.CountOf(key) ?? 0;
 
-        lock (queue.Lock)
-        {
-            return queue.Schedule.Find(key)?.Count ?? 0;
-        }
-    }
-
-    /// <inheritdoc cref="KeyPlaces.Of"/>
+    /// <inheritdoc cref="QueueSurvey.Locate"/>
     public KeyPlaces? Locate(PartitionId partition, string function, Func<string, bool> isWanted) =>
         _queues.TryGetValue(new(partition.App, function), out var queue)
-            ? KeyPlaces.Of(queue, partition.Number, isWanted)
+        && queue.Survey(survey => survey.Locate(partition.Number, isWanted)) is { } spans
+            ? new(spans)
             : null;
 
     /// <summary>Returns what a stored event of this node waits for. Null if the event is running.</summary>
-    public FlowWait? Explain(PartitionId partition, string function, PendingEvent stored) =>
-        _queues.TryGetValue(new(partition.App, function), out var queue)
-            ? QueueSurvey.Explain(queue, Steps, partition.Number, stored)
-            : new(WaitReason.Partition);
+    public FlowWait? Explain(PartitionId partition, string function, PendingEvent stored)
+    {
+        if (!_queues.TryGetValue(new(partition.App, function), out var queue))
+        {
+            return new(WaitReason.Partition);
+        }
+
+        var check = StepChecks.Of(stored);
+        var limit = check is var (id, dueMs) ? Steps.Explain(queue.Address, id, dueMs) : null;
+        return queue.Survey(survey => survey.Explain(partition.Number, stored, limit, parts.NowMs));
+    }
 
     /// <summary>Returns the queues of an app, or with null those of all apps.</summary>
     public List<FunctionQueue> QueuesOf(string? app)

@@ -3,7 +3,7 @@ using Waverless.Flow;
 namespace Waverless.Events;
 
 /// <summary>The events and the used run time of one fairness key, in all lanes of a function.</summary>
-internal sealed class KeyAccount(FunctionQueue queue, string? key) : Ranked, ILimitWaiter
+internal sealed class KeyAccount(Action<KeyAccount> wake, string? key) : Ranked, ILimitWaiter
 {
     /// <summary>The fairness key. Null for the events without a key.</summary>
     public string? Key => key;
@@ -26,5 +26,5 @@ internal sealed class KeyAccount(FunctionQueue queue, string? key) : Ranked, ILi
     /// <summary>The pause or limit that holds back this key. Null if there is none.</summary>
     public FlowWait? Wait { get; set; }
 
-    public void Wake() => queue.Wake(this);
+    public void Wake() => wake(this);
 }

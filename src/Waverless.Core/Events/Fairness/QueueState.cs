@@ -30,3 +30,10 @@ internal sealed record KeyState(
     long OldestMs,
     FlowWait? Wait
 );
+
+/// <summary>The totals of a function's queue.</summary>
+/// <param name="Events">Number of waiting and running events, in memory and on disk.</param>
+/// <param name="Ready">Number of events in memory that wait only for their turn.</param>
+/// <param name="Shares">Number of shares in all lanes.</param>
+/// <param name="Shared">Number of events that count toward the soft limit of the app's backlog.</param>
+internal readonly record struct QueueCounts(long Events, int Ready, int Shares, long Shared);

@@ -1,115 +1,142 @@
 using System.Runtime.InteropServices;
+using Waverless.Apps;
 using Waverless.Flow;
 
 namespace Waverless.Events;
 
 /// <summary>Reports how many events wait in a function's queue, and why.</summary>
-internal static class QueueSurvey
+internal sealed class QueueSurvey(
+    FunctionAddress address,
+    FairSchedule schedule,
+    StartPolicy policy,
+    IEnumerable<LaneState> lanes
+)
 {
     /// <summary>Returns the state of a queue. Null if it has no events.</summary>
-    public static QueueState? Describe(FunctionQueue queue, List<WaitingSteps> steps, int keysMax)
+    public QueueState? Describe(List<WaitingSteps> steps, int keysMax)
     {
-        lock (queue.Lock)
+        var isComplete = !lanes.Any(lane => lane.Index.HasUnseen);
+        if (schedule.Count == 0 && steps.Count == 0 && isComplete)
         {
-            var isComplete = !queue.Lanes.Exists(lane => lane.Spill.HasUnseen);
-            if (queue.Schedule.Count == 0 && steps.Count == 0 && isComplete)
+            return null;
+        }
+
+        var keys = new Dictionary<string, Sum>(StringComparer.Ordinal);
+        var total = default(Sum);
+        foreach (var lane in lanes)
+        {
+            foreach (var pending in lane.Events.Tracked.All)
             {
-                return null;
-            }
-
-            var keys = new Dictionary<string, Sum>(StringComparer.Ordinal);
-            var total = default(Sum);
-            foreach (var lane in queue.Lanes)
-            {
-                foreach (var pending in lane.Events.Tracked.All)
-                {
-                    Add(
-                        pending.Share!,
-                        pending.Stage < EventStage.Running ? 1 : 0,
-                        pending.SinceMs,
-                        pending
-                    );
-                }
-
-                foreach (var range in lane.Spill.Ranges)
-                {
-                    Add(range.Share, range.Count, range.SinceMs, null);
-                }
-            }
-
-            foreach (var waiting in steps)
-            {
-                var wait = queue.WaitOf(waiting.Key) ?? waiting.Wait;
-                CollectionsMarshal
-                    .GetValueRefOrAddDefault(keys, waiting.Key ?? "", out _)
-                    .Add(waiting, wait);
-                total.Add(waiting, wait);
-            }
-
-            var largest = keys.OrderByDescending(key => key.Value.Count)
-                .ThenBy(key => key.Key, StringComparer.Ordinal)
-                .Take(keysMax)
-                .Select(key =>
-                    key.Value.ToState(
-                        key.Key is "" ? null : key.Key,
-                        queue.Schedule.Find(key.Key)?.Running ?? 0
-                    )
+                Add(
+                    pending.Share!,
+                    pending.Stage < EventStage.Running ? 1 : 0,
+                    pending.SinceMs,
+                    pending
                 );
-            return new(queue.Address, total.ToState(null, queue.Running), [.. largest], isComplete);
-
-            void Add(LaneShare share, long count, long sinceMs, PendingEvent? pending)
-            {
-                CollectionsMarshal
-                    .GetValueRefOrAddDefault(keys, share.Account.Key ?? "", out _)
-                    .Add(share, count, sinceMs, pending);
-                total.Add(share, count, sinceMs, pending);
             }
+
+            foreach (var range in lane.Index.Ranges)
+            {
+                Add(range.Share, range.Count, range.SinceMs, null);
+            }
+        }
+
+        foreach (var waiting in steps)
+        {
+            var wait = policy.WaitOf(waiting.Key) ?? waiting.Wait;
+            CollectionsMarshal
+                .GetValueRefOrAddDefault(keys, waiting.Key ?? "", out _)
+                .Add(waiting, wait);
+            total.Add(waiting, wait);
+        }
+
+        var largest = keys.OrderByDescending(key => key.Value.Count)
+            .ThenBy(key => key.Key, StringComparer.Ordinal)
+            .Take(keysMax)
+            .Select(key =>
+                key.Value.ToState(
+                    this,
+                    key.Key is "" ? null : key.Key,
+                    schedule.Find(key.Key)?.Running ?? 0
+                )
+            );
+        return new(address, total.ToState(this, null, policy.Running), [.. largest], isComplete);
+
+        void Add(LaneShare share, long count, long sinceMs, PendingEvent? pending)
+        {
+            CollectionsMarshal
+                .GetValueRefOrAddDefault(keys, share.Account.Key ?? "", out _)
+                .Add(share, count, sinceMs, pending);
+            total.Add(share, count, sinceMs, pending);
         }
     }
 
-    public static FlowWait? Explain(
-        FunctionQueue queue,
-        StepBacklog steps,
+    /// <summary>Returns where the ready events of keys are stored. Null if that is unknown.</summary>
+    public List<(byte, CommitOrder, CommitOrder)>? Locate(
         int partition,
-        PendingEvent stored
+        Func<string, bool> isWanted
     )
     {
-        var check = StepChecks.Of(stored);
-        var limit = check is var (id, dueMs) ? steps.Explain(queue.Address, id, dueMs) : null;
-        lock (queue.Lock)
+        if (LaneOf(partition) is not { Index.HasUnknownBands: false } lane)
         {
-            if (queue.Lanes.Find(lane => lane.Inbox.Id.Number == partition) is not { } lane)
-            {
-                return new(WaitReason.Partition);
-            }
-
-            if (lane.Events.Tracked.Find(stored.Order) is { } pending)
-            {
-                return pending.Stage < EventStage.Running ? WaitOf(pending.Share!, pending) : null;
-            }
-
-            if (stored.Position.DueMs > lane.NowMs)
-            {
-                return check is null ? DueWait(stored)
-                    : limit is null ? null
-                    : queue.WaitOf(stored.Record.FairnessKey) ?? limit;
-            }
-
-            lane.Scope(stored);
-            var isBlocked = lane.Events.Keys.Find(stored) is not null;
-            return queue.WaitOf(stored.Record.FairnessKey)
-                ?? new(isBlocked ? WaitReason.OrderingKey : lane.ReasonOf(null));
+            return null;
         }
+
+        var shares = lane
+            .Index.Bands.SelectMany(band => band.Shares.Values)
+            .Where(share => share.Account.Key is { } key && isWanted(key))
+            .ToHashSet();
+        return
+        [
+            .. from pending in lane.Events.Tracked.All
+            where pending.State == EventState.Ready && shares.Contains(pending.Share!)
+            select (pending.Position.Priority, pending.Order, pending.Order),
+            .. from range in lane.Index.Ranges
+            where shares.Contains(range.Share)
+            select (range.Share.Priority, range.From, range.Last),
+            .. from band in lane.Index.Bands
+            where band.HasUnseen
+            select (band.Priority, band.Seen.Next, new CommitOrder(ulong.MaxValue, 0)),
+        ];
     }
 
-    private static FlowWait WaitOf(LaneShare share, PendingEvent? pending) =>
+    /// <summary>Returns what an event waits for. A limit applies only to the check of a workflow.</summary>
+    public FlowWait? Explain(int partition, PendingEvent stored, FlowWait? limit, long nowMs)
+    {
+        if (LaneOf(partition) is not { } lane)
+        {
+            return new(WaitReason.Partition);
+        }
+
+        if (lane.Events.Tracked.Find(stored.Order) is { } pending)
+        {
+            return pending.Stage < EventStage.Running ? WaitOf(pending.Share!, pending) : null;
+        }
+
+        if (stored.Position.DueMs > nowMs)
+        {
+            return StepChecks.Of(stored) is null ? DueWait(stored)
+                : limit is null ? null
+                : policy.WaitOf(stored.Record.FairnessKey) ?? limit;
+        }
+
+        lane.Spill.Scope(stored);
+        var isBlocked = lane.Events.Keys.Find(stored) is not null;
+        return policy.WaitOf(stored.Record.FairnessKey)
+            ?? new(isBlocked ? WaitReason.OrderingKey : lane.ReasonOf(null));
+    }
+
+    private LaneState? LaneOf(int partition) =>
+        lanes.FirstOrDefault(lane => lane.Partition.Id.Number == partition);
+
+    private FlowWait WaitOf(LaneShare share, PendingEvent? pending) =>
         pending is { Stage: EventStage.Postponed }
             ? DueWait(pending)
-            : share.Lane.Queue.WaitOf(share.Account.Key)
+            : policy.WaitOf(share.Account.Key)
                 ?? new(
                     pending is { Stage: EventStage.Blocked }
                         ? WaitReason.OrderingKey
-                        : share.Lane.ReasonOf(share)
+                        : lanes.First(lane => lane.Number == share.Lane).ReasonOf(share)
                 );
 
     private static FlowWait DueWait(PendingEvent pending)
@@ -163,13 +190,13 @@ internal static class QueueSurvey
             _stepWait = _stepWait is { IsForKey: false } ? _stepWait : wait;
         }
 
-        public readonly KeyState ToState(string? key, int running) =>
+        public readonly KeyState ToState(QueueSurvey survey, string? key, int running) =>
             new(
                 key,
                 Count,
                 running,
                 _oldestMs,
-                _stepWait ?? (_share is null ? null : WaitOf(_share, _next))
+                _stepWait ?? (_share is null ? null : survey.WaitOf(_share, _next))
             );
     }
 }

@@ -77,7 +77,7 @@ internal sealed class DueQueue : IDisposable
 
         foreach (var (lane, pending) in due)
         {
-            lane.EnqueueDue(pending);
+            lane.Queue.EnqueueDue(lane, pending);
         }
     }
 

@@ -6,14 +6,16 @@ namespace Waverless.Events;
 
 /// <summary>
 /// Collects events into batches for a function with the <c>batch</c> setting. A batch runs when it
-/// is full or when its maximum delay has elapsed. Not thread-safe: callers must hold the lock of
-/// the <see cref="FunctionQueue"/>.
+/// is full or when its maximum delay has elapsed. Not thread-safe.
 /// </summary>
 internal sealed class LaneBatch(
-    FunctionLane lane,
+    FunctionAddress address,
     EventParts parts,
+    StartPolicy policy,
+    LaneIndex index,
     LaneQueue queue,
-    PostponedEvents postponed
+    PostponedEvents postponed,
+    Action windowElapsed
 ) : IDisposable
 {
     // A reference to the snapshot would keep removed apps in memory while the lane is idle.
@@ -22,7 +24,6 @@ internal sealed class LaneBatch(
     private DeployedFunction? _keyed;
     private bool _hasElapsed;
     private bool _isWaiting;
-    private int _skips;
     private ITimer? _timer;
 
     /// <summary>
@@ -38,7 +39,7 @@ internal sealed class LaneBatch(
                 return true;
             }
 
-            if (_hasElapsed || _skips > 0 || queue.AvailableCount >= batch.Events)
+            if (_hasElapsed || queue.BatchSkips > 0 || queue.AvailableCount >= batch.Events)
             {
                 return true;
             }
@@ -46,7 +47,7 @@ internal sealed class LaneBatch(
             if (queue.AvailableCount > 0 && !_isWaiting)
             {
                 _isWaiting = true;
-                _timer ??= parts.Tasks.CreateTimer(Close);
+                _timer ??= parts.Tasks.CreateTimer(windowElapsed);
                 _timer.Change(batch.Within, Timeout.InfiniteTimeSpan);
             }
 
@@ -63,10 +64,10 @@ internal sealed class LaneBatch(
             {
                 _catalogVersion = current.Version;
                 _batch =
-                    current.TryFind(lane.Inbox.Id.App, lane.Function, out var function)
+                    current.TryFind(address.App, address.Function, out var function)
                     && function.App.Traits.SupportedSettings.HasFlag(RuntimeSettings.Batch)
                         ? function.Manifest.Batch
-                    : lane.Function == KeySet.Lane ? KeySet.Batch
+                    : address.Function == KeySet.Lane ? KeySet.Batch
                     : null;
                 _keyed = function is { App.Manifest.IsKeyed: true } ? function : null;
             }
@@ -77,8 +78,8 @@ internal sealed class LaneBatch(
 
     public void Dispose() => _timer?.Dispose();
 
-    /// <summary>Lets one more batch start without waiting for further events.</summary>
-    public void Skip() => _skips = Math.Min(_skips + 1, queue.AvailableCount);
+    /// <summary>Ends the wait for further events, after the timer has fired.</summary>
+    public void EndWindow() => (_hasElapsed, _isWaiting) = (queue.AvailableCount > 0, false);
 
     /// <summary>Returns the batch that starts with an event. Null if the function has no batches.</summary>
     public List<PendingEvent>? Fill(PendingEvent first)
@@ -105,10 +106,10 @@ internal sealed class LaneBatch(
         }
 
         // The events of other keys have waited too, and must not wait again for each key.
-        var hasKeys = _keyed is not null || lane.Spill.Room.ShareCount > 1;
+        var hasKeys = _keyed is not null || index.Room.ShareCount > 1;
         _hasElapsed = hasKeys && events.Count < batch.Events && queue.AvailableCount > 0;
-        _skips = Math.Clamp(
-            _skips - events.Count(pending => !pending.FollowsSameKey),
+        queue.BatchSkips = Math.Clamp(
+            queue.BatchSkips - events.Count(pending => !pending.FollowsSameKey),
             0,
             queue.AvailableCount
         );
@@ -150,15 +151,15 @@ internal sealed class LaneBatch(
     /// </summary>
     private bool CanMix(PendingEvent pending) =>
         _keyed is null
-        && !lane.Queue.HasLimits
+        && !policy.HasLimits
         && !pending.Record.Trace.HasNamedKey
-        && !lane.Queue.IsKeyPaused(pending.Record.FairnessKey);
+        && !policy.IsKeyPaused(pending.Record.FairnessKey);
 
     private IEnumerable<LaneShare> SharesFor(PendingEvent first) =>
         (
             first.RunsAlone ? []
-            : CanMix(first) ? lane.Spill.Bands.SelectMany(band => band.Shares.Values)
-            : lane.Spill.Bands.Select(band => band.ShareOf(first)).OfType<LaneShare>()
+            : CanMix(first) ? index.Bands.SelectMany(band => band.Shares.Values)
+            : index.Bands.Select(band => band.ShareOf(first)).OfType<LaneShare>()
         ).Prepend(first.Share!);
 
     private Func<PendingEvent, bool> FilterFor(PendingEvent first)
@@ -175,10 +176,4 @@ internal sealed class LaneBatch(
         : pending is { LacksPayload: true, Record.Kind: EventKind.Message or EventKind.Timer }
             ? pending.Record.PartitionKey ?? (object)pending
         : WorkKeys.Of(_keyed, pending.Record);
-
-    private void Close()
-    {
-        using var change = lane.Change(out _);
-        (_hasElapsed, _isWaiting) = (queue.AvailableCount > 0, false);
-    }
 }

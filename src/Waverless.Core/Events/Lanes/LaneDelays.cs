@@ -6,8 +6,13 @@ namespace Waverless.Events;
 /// Passes delayed messages to a function's lane (its event queue in one partition) when they are due.
 /// To limit memory use, messages stay on disk until they are due and the lane has room.
 /// </summary>
-internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventParts parts)
-    : IDisposable
+internal sealed class LaneDelays(
+    OwnedPartition partition,
+    string function,
+    Action<List<PendingEvent>> enqueue,
+    Func<bool> hasBacklog,
+    EventParts parts
+) : IDisposable
 {
     private const int PageMax = 256;
     private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromSeconds(1);
@@ -154,8 +159,6 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
         }
     }
 
-    private bool IsStopped => parts.Tasks.IsStopping || inbox.Ownership.HasEnded;
-
     private static (long, byte, ulong, int) Order(EventPosition position) =>
         (position.DueMs, position.Priority, position.Revision, position.Ordinal);
 
@@ -200,7 +203,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     {
         lock (_lock)
         {
-            if (_isReading || _isFull || IsStopped)
+            if (_isReading || _isFull || partition.IsStopped)
             {
                 return;
             }
@@ -222,13 +225,13 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     private async Task ReadAsync()
     {
         var more = true;
-        while (more && !IsStopped)
+        while (more && !partition.IsStopped)
         {
             try
             {
                 var page = await parts.Records.ReadAsync(
-                    inbox.Id,
-                    lane.Function,
+                    partition.Id,
+                    function,
                     EventState.Delayed,
                     _floor,
                     GetReadLimit(),
@@ -244,12 +247,12 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
             }
             catch (StorageException failure)
             {
-                parts.Records.ReadFailed(inbox.Id, failure);
+                parts.Records.ReadFailed(partition.Id, failure);
                 await parts.Tasks.DelayAsync(ReadRetryDelay);
             }
         }
 
-        parts.Records.ReadEnded(inbox.Id);
+        parts.Records.ReadEnded(partition.Id);
     }
 
     private LaneReadLimit GetReadLimit()
@@ -343,8 +346,11 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
         if (due.Count > 0)
         {
             LazyInitializer
-                .EnsureInitialized(ref _spill, () => new(lane, this, parts))
-                .Deliver(due);
+                .EnsureInitialized(
+                    ref _spill,
+                    () => new(partition, function, enqueue, hasBacklog, Untrack, parts)
+                )
+                .Deliver(due, isHalfFull: Count >= _deliveredMax / 2 || Bytes >= _bytesMax / 2);
         }
     }
 }

@@ -2,12 +2,12 @@ using System.Runtime.InteropServices;
 
 namespace Waverless.Events;
 
-/// <summary>The events of a lane that are in memory. Callers must hold the queue's lock.</summary>
+/// <summary>The events of a lane that are in memory. Not thread-safe.</summary>
 /// <remarks>
 /// A waiting event is ready in its <see cref="LaneShare"/>, or blocked in the <see cref="KeyChain"/> of its
 /// ordering key. <see cref="LaneSpill"/> decides which events are in memory.
 /// </remarks>
-internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int bytesMax)
+internal sealed class LaneQueue(LaneIndex index, FairSchedule schedule, int bytesMax)
 {
     // Ordering keys that no event holds, because an earlier event can be on disk.
     private readonly HashSet<KeyChain> _stalled = [];
@@ -29,6 +29,12 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
     /// <summary>Number of retries that were loaded after another event had taken their key.</summary>
     public int BlockedRetryCount { get; private set; }
 
+    /// <summary>Number of batches that can start without waiting for further events.</summary>
+    public int BatchSkips { get; set; }
+
+    /// <summary>Lets one more batch start at once, for an event that has already waited.</summary>
+    public void SkipBatchWindow() => BatchSkips = Math.Min(BatchSkips + 1, AvailableCount);
+
     /// <summary>Takes an event into memory, without queuing it.</summary>
     public void Track(PendingEvent pending, LaneShare share)
     {
@@ -45,7 +51,7 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
             pending.Share = null;
             Tracked.Remove(pending);
             schedule.Add(share, -1);
-            lane.Spill.RemoveIfEmpty(share);
+            index.RemoveIfEmpty(share);
         }
     }
 
@@ -73,10 +79,7 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
         }
 
         Track(pending, share);
-        if (
-            pending is { IsOrdered: true, State: EventState.Ready }
-            && lane.Spill.MayOvertake(pending)
-        )
+        if (pending is { IsOrdered: true, State: EventState.Ready } && index.MayOvertake(pending))
         {
             pending.MayOvertake = true;
             share.OvertakingCount++;
@@ -137,7 +140,7 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
             schedule.Withdraw(share);
         }
 
-        lane.Spill.Request(share.Spilled);
+        index.Request(share.Spilled);
         return pending;
     }
 
@@ -184,7 +187,7 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
             }
         }
 
-        return !pending.MayOvertake || !lane.Spill.MayOvertake(pending);
+        return !pending.MayOvertake || !index.MayOvertake(pending);
     }
 
     private void Advance(KeyChain chain)
@@ -203,7 +206,7 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
         {
             chain.IsHeld = true;
             MakeReady(Unblock(chain));
-            lane.SkipBatchWindow();
+            SkipBatchWindow();
         }
         else if (chain is { Count: 0, Ranges: null })
         {
@@ -216,7 +219,7 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
 
         foreach (var range in CollectionsMarshal.AsSpan(chain.Ranges))
         {
-            lane.Spill.Request(range);
+            index.Request(range);
         }
     }
 
@@ -229,7 +232,7 @@ internal sealed class LaneQueue(FunctionLane lane, FairSchedule schedule, int by
         share.OvertakingCount -= next.MayOvertake ? 1 : 0;
         (next.HoldsKey, next.MayOvertake) = (true, false);
         Measure(next, -1);
-        lane.Spill.Request(share.Spilled);
+        index.Request(share.Spilled);
         return next;
     }
 

@@ -1,12 +1,13 @@
 namespace Waverless.Events;
 
 /// <summary>The events of a lane that have the same fairness key and priority.</summary>
-internal sealed class LaneShare(FunctionLane lane, LaneBand band, KeyAccount account) : Ranked
+internal sealed class LaneShare(int lane, LaneBand band, KeyAccount account) : Ranked
 {
     private readonly PriorityQueue<PendingEvent, CommitOrder> _ready = new(1);
     private Queue<PendingEvent>? _retries;
 
-    public FunctionLane Lane => lane;
+    /// <summary>Number of the share's lane within its queue.</summary>
+    public int Lane => lane;
 
     public LaneBand Band => band;
 

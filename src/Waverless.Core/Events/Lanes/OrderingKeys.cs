@@ -3,7 +3,7 @@ using Waverless.Kv;
 
 namespace Waverless.Events;
 
-/// <summary>The ordering keys in use in a lane. Callers must hold the queue's lock.</summary>
+/// <summary>The ordering keys in use in a lane. Not thread-safe.</summary>
 internal sealed class OrderingKeys
 {
     private readonly Dictionary<KvKey, KeyChain> _chains = [];

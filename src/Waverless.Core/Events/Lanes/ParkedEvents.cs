@@ -51,5 +51,5 @@ internal sealed class ParkedEvents(int countMax)
     }
 
     private static DeadLetterId IdOf(FunctionLane lane, PendingEvent pending) =>
-        DeadLetterId.Of(lane.Inbox.Id, lane.Function, pending.Position);
+        DeadLetterId.Of(lane.Partition.Id, lane.Function, pending.Position);
 }

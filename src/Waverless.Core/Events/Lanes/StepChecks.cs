@@ -1,4 +1,5 @@
 using System.Text;
+using Waverless.Apps;
 using Waverless.Flow;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -20,33 +21,39 @@ internal static class StepChecks
 
     /// <summary>Resumes the workflows whose tickets were lost in a restart or a move.</summary>
     /// <remarks>The checks stay stored, so they still resume the workflows if this fails.</remarks>
-    public static void Recover(FunctionLane lane, EventParts parts)
+    public static void Recover(
+        OwnedPartition partition,
+        FunctionAddress address,
+        StepBacklog steps,
+        EventParts parts
+    )
     {
         if (
-            !parts.Catalog.Current.TryFind(lane.Address.App, lane.Function, out var function)
+            !parts.Catalog.Current.TryFind(address.App, address.Function, out var function)
             || function.Manifest.IsWorkflow
         )
         {
-            parts.Tasks.Start(() => ResumeAsync(lane, parts));
+            parts.Tasks.Start(() => ResumeAsync(partition, address, steps, parts));
         }
     }
 
-    private static async Task ResumeAsync(FunctionLane lane, EventParts parts)
+    private static async Task ResumeAsync(
+        OwnedPartition partition,
+        FunctionAddress address,
+        StepBacklog steps,
+        EventParts parts
+    )
     {
-        var (inbox, nowMs) = (lane.Inbox, parts.NowMs);
+        var (name, nowMs) = (Encoding.UTF8.GetBytes(address.Function), parts.NowMs);
         var after = new EventPosition(nowMs, 0, 0, 0);
-        while (
-            after.DueMs <= nowMs + StepQueues.CheckDelayMsMax
-            && !parts.Tasks.IsStopping
-            && !inbox.Ownership.HasEnded
-        )
+        while (after.DueMs <= nowMs + StepQueues.CheckDelayMsMax && !partition.IsStopped)
         {
             EventPage page;
             try
             {
                 page = await parts.Records.ReadAsync(
-                    inbox.Id,
-                    lane.Function,
+                    partition.Id,
+                    address.Function,
                     EventState.Delayed,
                     after,
                     new(PageMax, PageBytesMax),
@@ -55,25 +62,25 @@ internal static class StepChecks
             }
             catch (StorageException failure)
             {
-                Log.ReadFailed(parts.Logger, failure, inbox.Id);
+                Log.ReadFailed(parts.Logger, failure, partition.Id);
                 return;
             }
 
-            var commit = new Commit { Ownership = inbox.Ownership };
+            var commit = new Commit { Ownership = partition.Ownership };
             foreach (var pending in page.Events)
             {
                 // A resumed workflow stores another check, which must not resume it again.
                 if (
                     Of(pending) is { } check
                     && pending.Record.CreatedMs <= nowMs
-                    && !parts.Functions.Steps.Contains(lane.Address, check.Id)
+                    && !steps.Contains(address, check.Id)
                 )
                 {
                     commit.AddEvent(
                         EventCondition.Always,
                         default,
                         target: null,
-                        lane.Utf8Function,
+                        name,
                         EventState.Ready,
                         0,
                         pending.Position.Priority,
@@ -86,8 +93,10 @@ internal static class StepChecks
             }
 
             if (
-                (commit.OperationCount > 0 && !await parts.Records.CommitAsync(inbox.Id, commit))
-                || page.IsLast
+                (
+                    commit.OperationCount > 0
+                    && !await parts.Records.CommitAsync(partition.Id, commit)
+                ) || page.IsLast
             )
             {
                 return;

@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Kv;
 
@@ -8,11 +9,7 @@ namespace Waverless.Events;
 /// their stored records. If a lane runs out of events before that commit, a separate commit deletes
 /// the records.
 /// </summary>
-internal sealed class CompletionBuffer(
-    EventParts parts,
-    Action refused,
-    PartitionOwnership? ownership = null
-)
+internal sealed class CompletionBuffer(OwnedPartition partition, EventParts parts) : IDisposable
 {
     /// <summary>
     /// Number of buffered completions that triggers a flush. A flush commits the completions
@@ -23,18 +20,25 @@ internal sealed class CompletionBuffer(
     /// <summary>Maximum number of completions in one commit.</summary>
     private const int PerCommitMax = 512;
 
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan BusyFlushDelay = TimeSpan.FromMilliseconds(10);
+
     private readonly Lock _lock = new();
     private readonly HashSet<FunctionLane> _cursors = [];
     private List<(FunctionLane Lane, PendingEvent Pending)> _waiting = [];
     private int _cursorCount;
     private bool _isAwaited;
     private long _since;
+    private int _flushing;
+    private int _willFlush;
+    private int _isArmed;
+    private ITimer? _timer;
 
     /// <summary>Whether a caller waits for the cascade of any buffered event.</summary>
-    public bool IsAwaited => Volatile.Read(ref _isAwaited);
+    private bool IsAwaited => Volatile.Read(ref _isAwaited);
 
     /// <summary>Time since the oldest buffered event was added.</summary>
-    public TimeSpan Age => parts.Tasks.Elapsed(Volatile.Read(ref _since));
+    private TimeSpan Age => parts.Tasks.Elapsed(Volatile.Read(ref _since));
 
     public int Count => Volatile.Read(ref _waiting).Count + Volatile.Read(ref _cursorCount);
 
@@ -103,7 +107,7 @@ internal sealed class CompletionBuffer(
         }
 
         Failpoints.Hit(Failpoint.CompletionsTaken);
-        commit.Ownership = ownership;
+        commit.Ownership = partition.Ownership;
         foreach (var (lane, pending) in taken)
         {
             commit.Complete(lane.Utf8Function, pending.State, pending.Position);
@@ -113,12 +117,175 @@ internal sealed class CompletionBuffer(
         // do not skip the events completed above, because this commit can still fail.
         foreach (var lane in cursors)
         {
-            lane.AddCursors(commit);
+            lane.Queue.AddCursors(lane, commit);
         }
 
         return taken.Count + cursors.Length == 0
             ? null
             : new TakenCompletions(this, taken, cursors);
+    }
+
+    public void Dispose() => Volatile.Read(ref _timer)?.Dispose();
+
+    /// <summary>
+    /// Commits the pending event completions, unless another flush is already running.
+    /// </summary>
+    public async ValueTask FlushAsync()
+    {
+        while (Count > 0 && Interlocked.Exchange(ref _flushing, 1) == 0)
+        {
+            try
+            {
+                // TakeInto returns null if another commit has taken all completions. Do not leave the
+                // loop in that case. More events may complete while _flushing is set, and they rely
+                // on this loop to commit their completions.
+                var commit = new Commit();
+                if (TakeInto(commit) is { } taken)
+                {
+                    var failure = await parts.Records.CommitOrExplainAsync(partition.Id, commit);
+                    parts.Tasks.Health.Report(WorkKind.Completions, partition.Id, failure);
+                    taken.Settle(failure is null);
+                    if (failure is not null)
+                    {
+                        return;
+                    }
+                }
+            }
+            finally
+            {
+                // Interlocked.Exchange is a full memory barrier. Other threads must see _flushing
+                // reset before the loop reads Count again.
+                Interlocked.Exchange(ref _flushing, 0);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Commits the pending event completions when a lane has no more events to run. If no caller
+    /// waits for the completions, they may be delayed briefly so that another commit can include
+    /// them.
+    /// </summary>
+    public void OnLaneEmpty()
+    {
+        if (IsAwaited)
+        {
+            Continue(FlushAsync());
+        }
+        else
+        {
+            StartFlush();
+        }
+    }
+
+    /// <summary>
+    /// Starts committing the pending event completions. If the store syncs commits to disk, the flush
+    /// is delayed briefly so that another commit can include the completions. The flush does not wait
+    /// for events that are still running.
+    /// </summary>
+    public void StartFlush()
+    {
+        if (parts.CompletionDelay == TimeSpan.Zero || parts.Tasks.IsStopping)
+        {
+            Continue(FlushAsync());
+        }
+        else if (Count > 0)
+        {
+            FlushIn(parts.CompletionDelay);
+        }
+    }
+
+    /// <summary>
+    /// Deletes the records of all completed events from the store. If another flush is already
+    /// running, waits for that flush to end.
+    /// </summary>
+    public async ValueTask FlushAllAsync()
+    {
+        await FlushAsync();
+        while (Volatile.Read(ref _flushing) == 1)
+        {
+            await parts.Tasks.DelayAsync(TimeSpan.FromMilliseconds(1));
+        }
+    }
+
+    /// <summary>Stores the pending completions shortly, unless another commit includes them.</summary>
+    public void FlushSoon()
+    {
+        if (Count > 0)
+        {
+            FlushIn(BusyFlushDelay);
+        }
+    }
+
+    /// <summary>
+    /// Tracks an unfinished flush as a background task. Later events do not need to wait for the
+    /// flush.
+    /// </summary>
+    private void Continue(ValueTask flushing)
+    {
+        if (!flushing.IsCompletedSuccessfully)
+        {
+            parts.Tasks.Start(flushing.AsTask);
+        }
+    }
+
+    /// <summary>Starts the flush timer unless it is already running.</summary>
+    private void FlushIn(TimeSpan delay)
+    {
+        if (!parts.Tasks.IsStopping && Interlocked.Exchange(ref _isArmed, 1) == 0)
+        {
+            _timer ??= parts.Tasks.CreateTimer(OnFlushTimer);
+            _timer.Change(delay, Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    private void OnFlushTimer()
+    {
+        // Interlocked.Exchange is a full memory barrier. The check below therefore sees every
+        // completion that was added while _isArmed was set.
+        Interlocked.Exchange(ref _isArmed, 0);
+        if (Count == 0)
+        {
+            return;
+        }
+
+        // The timer was set for completions that may have been committed since. Flush only if the
+        // oldest remaining completion has waited for the full delay.
+        var rest = parts.CompletionDelay - Age;
+        if (rest > TimeSpan.Zero)
+        {
+            FlushIn(rest);
+        }
+        else
+        {
+            parts.Tasks.Start(async () => await FlushAsync());
+        }
+    }
+
+    /// <summary>
+    /// Schedules another attempt to delete the records of completed events. At most one attempt is
+    /// scheduled at a time.
+    /// </summary>
+    private void FlushLater()
+    {
+        if (partition.IsStopped)
+        {
+            parts.Tasks.Health.Clear(WorkKind.Completions, partition.Id);
+        }
+        else if (Interlocked.Exchange(ref _willFlush, 1) == 0)
+        {
+            parts.Tasks.Start(async () =>
+            {
+                await parts.Tasks.DelayAsync(RetryDelay);
+                Interlocked.Exchange(ref _willFlush, 0);
+                if (Count == 0)
+                {
+                    // Another commit has included the completions.
+                    parts.Tasks.Health.Clear(WorkKind.Completions, partition.Id);
+                }
+
+                await FlushAsync();
+            });
+        }
     }
 
     private sealed class TakenCompletions(
@@ -144,7 +311,7 @@ internal sealed class CompletionBuffer(
                 buffer._cursorCount = buffer._cursors.Count;
             }
 
-            buffer.OnCommitFailed();
+            buffer.FlushLater();
         }
 
         /// <summary>
@@ -168,7 +335,7 @@ internal sealed class CompletionBuffer(
                     run[index - first] = events[index].Pending;
                 }
 
-                lane.Inbox.Ended(lane, run);
+                lane.Ended(run);
             }
         }
     }
@@ -185,6 +352,4 @@ internal sealed class CompletionBuffer(
 
     private bool HasWaiter(PendingEvent pending) =>
         parts.Cascades.IsAwaited(pending.Record.Cascade);
-
-    private void OnCommitFailed() => refused();
 }

@@ -10,10 +10,11 @@ namespace Waverless.Events;
 /// function. The record of an event stays in the store until the event completes or becomes a dead
 /// letter. A later commit deletes the records of completed events.
 /// </summary>
-internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
-    : ICommitListener,
-        ICompletionSource,
-        IDisposable
+internal sealed class EventQueues(
+    EventParts parts,
+    FunctionQueues functions,
+    DeadLetterKeeper keeper
+) : ICommitListener, ICompletionSource, IDisposable
 {
     private readonly ConcurrentDictionary<PartitionId, PartitionInbox> _inboxes = new();
     private readonly ConcurrentDictionary<PartitionId, Outbox> _outboxes = new();
@@ -24,7 +25,7 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     public IEnumerable<PartitionInbox> Inboxes => _inboxes.Values;
 
     /// <summary>Events that are parked until a user replays or drops them.</summary>
-    public ParkedEvents Parked => parts.Parked;
+    public ParkedEvents Parked => functions.Parked;
 
     /// <summary>The functions that no node has and for which events are waiting.</summary>
     public AwaitedFunctions Awaited => parts.Awaited;
@@ -63,7 +64,7 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
         }
 
         var inbox = Inbox(p);
-        inbox.MarkLive(revision.Number);
+        inbox.Partition.MarkLive(revision.Number);
         if (!commit.HasTransfers)
         {
             Announce(inbox, revision.Number, commit, skippedOrdinals, outbox: null);
@@ -96,15 +97,17 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     }
 
     public ICompletions? TakeInto(Commit commit, PartitionId partition) =>
-        parts.IsLocal(partition) && _inboxes.TryGetValue(partition, out var inbox) && !inbox.IsHeld
+        parts.IsLocal(partition)
+        && _inboxes.TryGetValue(partition, out var inbox)
+        && !inbox.Partition.IsHeld
             ? inbox.Completions.TakeInto(commit)
             : null;
 
     /// <summary>Allows events to start. Before this call, all events wait.</summary>
-    /// <param name="dispatcher">Runs the events.</param>
-    public void Begin(ILaneDispatcher dispatcher)
+    /// <param name="startDrain">Starts a loop that runs the events of a queue.</param>
+    public void Begin(Action<FunctionQueue> startDrain)
     {
-        parts.Switch.Begin(dispatcher);
+        functions.Begin(startDrain);
         Wake();
     }
 
@@ -132,13 +135,13 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
             .ThenBy(inbox => inbox.Id.Number);
         foreach (var inbox in inboxes)
         {
-            await inbox.FlushAllAsync();
+            await inbox.Completions.FlushAllAsync();
         }
     }
 
     public void Dispose()
     {
-        parts.Due.Dispose();
+        functions.Due.Dispose();
         keeper.Dispose();
         foreach (var inbox in _inboxes.Values)
         {
@@ -172,14 +175,19 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
 
         if (holds)
         {
-            var (former, held) = (Inbox(partition), new PartitionInbox(partition, parts));
-            held.Hold();
+            var (former, held) = (
+                Inbox(partition),
+                new PartitionInbox(partition, functions, parts)
+            );
+            held.Partition.Hold();
             _inboxes[partition] = held;
-            former.Close();
+            former.Partition.Close();
+            former.Dispose();
         }
         else if (_inboxes.TryRemove(partition, out var inbox))
         {
-            inbox.Close();
+            inbox.Partition.Close();
+            inbox.Dispose();
         }
     }
 
@@ -204,23 +212,13 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     private PartitionInbox Inbox(PartitionId partition) =>
         _inboxes.TryGetValue(partition, out var inbox)
             ? inbox
-            : _inboxes.GetOrAdd(partition, id => new PartitionInbox(id, parts));
+            : _inboxes.GetOrAdd(partition, id => new PartitionInbox(id, functions, parts));
 
     private void EraseValues(PartitionId partition, Erasure erasure)
     {
         foreach (var lane in Find(partition)?.Lanes ?? [])
         {
-            using var locked = lane.Queue.Lock.EnterScope();
-            foreach (var pending in lane.Events.Tracked.All)
-            {
-                if (
-                    erasure.IsIn(pending.Record, pending.Position)
-                    && erasure.Changes(pending.State, pending.Record)
-                )
-                {
-                    pending.Record = Erasure.WithoutValue(pending.Record);
-                }
-            }
+            lane.Queue.Erase(lane, erasure);
         }
     }
 
@@ -327,9 +325,9 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
             return;
         }
 
-        if (operation.State != EventState.Delayed && revision >= inbox.FirstLiveRevision)
+        if (operation.State != EventState.Delayed && revision >= inbox.Partition.FirstLiveRevision)
         {
-            inbox.AdjustBacklog(1);
+            inbox.Partition.AdjustBacklog(1);
         }
 
         inbox.Lane(operation.Function).Committed(pending);

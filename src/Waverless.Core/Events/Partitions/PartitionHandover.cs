@@ -1,4 +1,5 @@
 using Waverless.Diagnostics;
+using Waverless.Flow;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -7,7 +8,7 @@ namespace Waverless.Events;
 /// Loads the events of partitions when the node starts or takes over a partition. Removes the
 /// events from memory when another node takes over the partition. The records stay in the store.
 /// </summary>
-internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
+internal sealed class PartitionHandover(EventParts parts, EventQueues queues, StepBacklog steps)
 {
     private static readonly TimeSpan IdlePollInterval = TimeSpan.FromMilliseconds(2);
 
@@ -60,7 +61,7 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
         foreach (var function in ready.Union(due).Union(delayed))
         {
             var lane = queues.Lane(partition, function);
-            lane.BeginRecovery();
+            lane.Queue.BeginRecovery(lane);
             lanes.Add(lane);
             Log.TakingUp(parts.Logger, partition.App, function);
         }
@@ -105,14 +106,14 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
             return;
         }
 
-        inbox.Hold();
+        inbox.Partition.Hold();
         var since = parts.Tasks.Timestamp;
         while (!inbox.IsIdle && parts.Tasks.Elapsed(since) < longest)
         {
             await parts.Tasks.DelayAsync(IdlePollInterval);
         }
 
-        await inbox.FlushAllAsync();
+        await inbox.Completions.FlushAllAsync();
     }
 
     /// <summary>
@@ -128,7 +129,7 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
         queues.Remove(partition, holds);
         queues.Keeper.Index.RemoveAll(partition);
         queues.Keeper.Suspended.RemoveAll(partition);
-        parts.Parked.RemoveAll(partition);
+        queues.Parked.RemoveAll(partition);
     }
 
     /// <summary>
@@ -142,10 +143,10 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
         foreach (var lane in lanes)
         {
             await lane.RecoverAsync(ct);
-            lane.Inbox.Debouncers?.Wake();
+            queues.Find(lane.Partition.Id)?.Debouncers?.Wake();
             if (parts.HasHostLimits)
             {
-                StepChecks.Recover(lane, parts);
+                StepChecks.Recover(lane.Partition, lane.Address, steps, parts);
             }
         }
     }

@@ -12,8 +12,9 @@ namespace Waverless.Events;
 /// sends to its own function would wait for itself.
 /// </remarks>
 /// <param name="parts">Components of the node.</param>
+/// <param name="queues">Counts the waiting events.</param>
 /// <param name="keyMax">Quota for functions that declare none.</param>
-internal sealed class BacklogQuotas(EventParts parts, long keyMax)
+internal sealed class BacklogQuotas(EventParts parts, FunctionQueues queues, long keyMax)
 {
     /// <summary>Maximum number of counts that a node reports to the other nodes.</summary>
     public const int ReportedKeysMax = 1_024;
@@ -29,7 +30,7 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
     /// <summary>Whether events or workflows wait on this node.</summary>
     public bool HasBacklog => WaitingWorkflows > 0 || parts.Backlog.All.Any(app => app.Count > 0);
 
-    private int WaitingWorkflows => parts.Functions.Steps.Count;
+    private int WaitingWorkflows => queues.Steps.Count;
 
     /// <summary>Replaces the counts of the other nodes.</summary>
     public void SetElsewhere(IEnumerable<KeyBacklog> counts)
@@ -58,7 +59,7 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
             where app.Count + WaitingWorkflows > 0
             let functions = catalog.Apps.GetValueOrDefault(app.App)?.Functions
             where functions is not null && functions.Values.Any(MayReport)
-            from queue in parts.Functions.Describe(app.App, ReportedKeysMax)
+            from queue in queues.Describe(app.App, ReportedKeysMax)
             where functions.ContainsKey(queue.Function.Function)
             from key in queue.Keys.Select(state => state.Key).OfType<string>()
             let count = CountOf(queue.Function, key)
@@ -73,18 +74,15 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
     public long? CountShared(string app)
     {
         var (shared, assigned, hasOthers, hasTooManyKeys) = (0L, 0L, false, false);
-        foreach (var queue in parts.Functions.QueuesOf(app))
+        foreach (var queue in queues.QueuesOf(app))
         {
             var isPaused = parts.Rules.IsPaused(queue.Address);
-            lock (queue.Lock)
-            {
-                var schedule = queue.Schedule;
-                var count = isPaused ? 0 : Math.Max(0, schedule.SharedCount - queue.PausedBacklog);
-                shared += count;
-                assigned += schedule.Count;
-                hasOthers |= count < schedule.Count;
-                hasTooManyKeys |= count > 0 && schedule.ShareCount > parts.Bounds.FairKeysMax / 2;
-            }
+            var counts = queue.Counts();
+            var count = isPaused ? 0 : counts.Shared;
+            shared += count;
+            assigned += counts.Events;
+            hasOthers |= count < counts.Events;
+            hasTooManyKeys |= count > 0 && counts.Shares > parts.Bounds.FairKeysMax / 2;
         }
 
         // No quota limits the events whose keys have no room in memory.
@@ -138,7 +136,7 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
         if (
             key is not null
             && parts.Backlog.Of(app) >= keyMax
-            && parts.Functions.CountOf(sets, key) is var count
+            && queues.CountOf(sets, key) is var count
             && count >= keyMax
         )
         {
@@ -215,7 +213,7 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
 
     private CommitResult? CheckPaused(FunctionAddress function)
     {
-        var count = parts.Functions.CountOf(function, null);
+        var count = queues.CountOf(function, null);
         if (count < parts.Backlog.SoftMax)
         {
             return null;
@@ -226,10 +224,10 @@ internal sealed class BacklogQuotas(EventParts parts, long keyMax)
     }
 
     private long CountOf(FunctionAddress function, string key) =>
-        parts.Functions.CountOf(function, key) + parts.Functions.Steps.CountOf(function, key);
+        queues.CountOf(function, key) + queues.Steps.CountOf(function, key);
 
     private long KeyedCountOf(FunctionAddress function) =>
-        parts.Functions.CountOf(function) - parts.Functions.CountOf(function, null);
+        queues.CountOf(function) - queues.CountOf(function, null);
 
     private long DeclaredBy(DeployedFunction function) =>
         function.Manifest.Limits.BacklogPerKey ?? keyMax;

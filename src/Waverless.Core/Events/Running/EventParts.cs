@@ -30,8 +30,6 @@ internal sealed record EventParts
     /// <summary>Whether the host declares named limits. Workflow steps can use no others.</summary>
     public bool HasHostLimits { get; init; }
 
-    public FunctionQueues Functions { get; } = new();
-
     public required CascadeRegistry Cascades { get; init; }
 
     public required TimeProvider Time { get; init; }
@@ -46,14 +44,7 @@ internal sealed record EventParts
     /// <summary>Called for each committed event. Null if no test observes the node.</summary>
     public Action<FunctionAddress, PendingEvent>? Committed { get; init; }
 
-    /// <summary>Starts the per-function event queues (lanes) that have events to run.</summary>
     public required LaneSwitch Switch { get; init; }
-
-    /// <summary>Events that wait for a retry.</summary>
-    public required DueQueue Due { get; init; }
-
-    /// <summary>Events that are parked until a user replays or drops them.</summary>
-    public required ParkedEvents Parked { get; init; }
 
     public required EventBounds Bounds { get; init; }
 

@@ -6,7 +6,7 @@ using Waverless.Flow;
 namespace Waverless.Events;
 
 /// <summary>Gauges for the queues of functions, for their largest keys, and for pauses.</summary>
-internal sealed class QueueMetrics(EventParts parts, MetricLabels labels)
+internal sealed class QueueMetrics(EventParts parts, FunctionQueues queues, MetricLabels labels)
 {
     /// <summary>Number of the node's largest keys that a measurement contains.</summary>
     public const int KeysMax = 20;
@@ -83,14 +83,14 @@ internal sealed class QueueMetrics(EventParts parts, MetricLabels labels)
             .Max();
 
     private List<(Series Series, KeyState State)> OfFunctions() =>
-        parts
-            .Functions.Describe(null, 0)
+        queues
+            .Describe(null, 0)
             .ConvertAll(queue => (new Series(labels.Function(queue.Function), null), queue.Total));
 
     private List<(Series Series, KeyState State)> OfKeys()
     {
         var keys =
-            from queue in parts.Functions.Describe(null, KeysMax)
+            from queue in queues.Describe(null, KeysMax)
             where !SensitiveFields.HidesKeys(parts.Catalog.Current, queue.Function.App)
             from state in queue.Keys
             where state is { Key: not null, Waiting: > 0 }

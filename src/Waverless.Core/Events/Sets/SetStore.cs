@@ -112,7 +112,7 @@ internal sealed class SetStore(
             }
         }
 
-        Commit.Ownership = lane.Inbox.Ownership;
+        Commit.Ownership = lane.Partition.Ownership;
         Commit.Stamp(default, parts.NowMs, parts.Catalog.Current.Version);
         var result = await parts.Engine.CommitAsync(partition, Commit, default);
         (Commit, _bytes) = result.IsCommitted

@@ -1,3 +1,4 @@
+using System.Text;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -8,7 +9,14 @@ namespace Waverless.Events;
 /// The messages of a paused or busy fairness key would therefore hold back all other keys. As ready
 /// events, they can wait on disk.
 /// </remarks>
-internal sealed class DueSpill(FunctionLane lane, LaneDelays delays, EventParts parts)
+internal sealed class DueSpill(
+    OwnedPartition partition,
+    string function,
+    Action<List<PendingEvent>> enqueue,
+    Func<bool> hasBacklog,
+    Action<PendingEvent> spilled,
+    EventParts parts
+)
 {
     private const int PerCommit = 128;
 
@@ -18,11 +26,8 @@ internal sealed class DueSpill(FunctionLane lane, LaneDelays delays, EventParts 
     private bool _hasSeenKey;
     private bool _isSpilling;
 
-    public void Deliver(List<PendingEvent> due)
+    public void Deliver(List<PendingEvent> due, bool isHalfFull)
     {
-        var isHalfFull =
-            delays.Count >= parts.Bounds.LaneDelayedMax / 2
-            || delays.Bytes >= parts.Bounds.LaneBytesMax / 2;
         bool isSpilling,
             mustStart;
         lock (_lock)
@@ -30,7 +35,7 @@ internal sealed class DueSpill(FunctionLane lane, LaneDelays delays, EventParts 
             // Later messages must not overtake those that were stored again.
             _hasSeenKey |= due.Exists(pending => pending.Record.FairnessKey is not null);
             isSpilling = _isSpilling =
-                (isHalfFull && _hasSeenKey) || _isWriting || (_isSpilling && lane.HasBacklog);
+                (isHalfFull && _hasSeenKey) || _isWriting || (_isSpilling && hasBacklog());
             foreach (var chunk in isSpilling ? due.Chunk(PerCommit) : [])
             {
                 _chunks.Enqueue(chunk);
@@ -46,7 +51,7 @@ internal sealed class DueSpill(FunctionLane lane, LaneDelays delays, EventParts 
         }
         else if (!isSpilling)
         {
-            lane.EnqueueDelayed(due);
+            enqueue(due);
         }
     }
 
@@ -65,33 +70,34 @@ internal sealed class DueSpill(FunctionLane lane, LaneDelays delays, EventParts 
         {
             if (
                 !parts.Tasks.IsStopping
-                && !lane.Inbox.IsHeld
-                && await parts.Records.CommitAsync(lane.Inbox.Id, CommitOf(chunk))
+                && !partition.IsHeld
+                && await parts.Records.CommitAsync(partition.Id, CommitOf(chunk))
             )
             {
-                Array.ForEach(chunk, delays.Untrack);
+                Array.ForEach(chunk, spilled);
             }
             else
             {
                 // The outcome of the commit can be unknown.
                 Array.ForEach(chunk, pending => pending.MayHaveDuplicate = true);
-                lane.EnqueueDelayed([.. chunk]);
+                enqueue([.. chunk]);
             }
         }
     }
 
     private Commit CommitOf(PendingEvent[] chunk)
     {
-        var commit = new Commit { Ownership = lane.Inbox.Ownership };
+        var name = Encoding.UTF8.GetBytes(function);
+        var commit = new Commit { Ownership = partition.Ownership };
         foreach (var pending in chunk)
         {
-            commit.RequireEvent(lane.Utf8Function, pending.State, pending.Position);
-            commit.Complete(lane.Utf8Function, pending.State, pending.Position);
+            commit.RequireEvent(name, pending.State, pending.Position);
+            commit.Complete(name, pending.State, pending.Position);
             commit.AddEvent(
                 EventCondition.Always,
                 default,
                 target: null,
-                lane.Utf8Function,
+                name,
                 EventState.Ready,
                 0,
                 pending.Position.Priority,

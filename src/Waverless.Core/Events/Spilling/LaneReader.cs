@@ -4,7 +4,7 @@ namespace Waverless.Events;
 
 /// <summary>Reads a lane's events from disk. Only one read of pages runs at a time.</summary>
 /// <remarks>Retries are read first, because they block later events with the same ordering key.</remarks>
-internal sealed class LaneReader(FunctionLane lane, EventParts parts, PostponedEvents postponed)
+internal sealed class LaneReader(FunctionLane lane, EventParts parts)
 {
     // Number of pages that are read before the node starts events. The rest is read in the background.
     private const int PagesAtStart = 8;
@@ -12,22 +12,15 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts, PostponedE
     private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromSeconds(1);
     private static readonly LaneReadLimit OneEvent = new(1, 1);
 
-    private readonly LaneScan _scan = new(lane, lane.Spill);
-    private bool _isReading;
     private EventPosition _dueRead;
-    private bool _hasUnreadDue;
 
-    private bool IsStopped =>
-        parts.Tasks.IsStopping || lane.Inbox.Ownership.HasEnded || lane.IsDisposed;
+    private bool IsStopped => lane.State.IsStopped;
 
-    /// <summary>Makes new events wait behind the events on disk. Requires the queue's lock.</summary>
-    public void BeginRecovery() => _isReading = _hasUnreadDue = lane.Spill.HasUnknownBands = true;
-
-    /// <summary>Reads the first events after <see cref="BeginRecovery"/>.</summary>
+    /// <summary>Reads the first events after <see cref="LaneState.BeginRecovery"/>.</summary>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     public async Task RecoverAsync(CancellationToken ct)
     {
-        for (var pages = 0; await ReadNextAsync(ct); pages += _hasUnreadDue ? 0 : 1)
+        for (var pages = 0; await ReadNextAsync(ct); pages += lane.State.HasUnreadRetries ? 0 : 1)
         {
             if (pages == PagesAtStart)
             {
@@ -37,15 +30,7 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts, PostponedE
         }
     }
 
-    /// <summary>
-    /// Returns whether the caller must call <see cref="Start"/>. Requires the queue's lock.
-    /// </summary>
-    public bool TryBegin() =>
-        !_isReading
-        && (_hasUnreadDue ? postponed.HasRoomToRead : _scan.NeedsRead)
-        && !IsStopped
-        && (_isReading = true);
-
+    /// <summary>Reads in the background after <see cref="LaneState.TryBeginReads"/>.</summary>
     public void Start() =>
         parts.Tasks.Start(() =>
             RetryAsync(async () =>
@@ -113,19 +98,19 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts, PostponedE
             }
             catch (StorageException failure)
             {
-                parts.Records.ReadFailed(lane.Inbox.Id, failure);
+                parts.Records.ReadFailed(lane.Partition.Id, failure);
                 await parts.Tasks.DelayAsync(ReadRetryDelay);
             }
         }
 
-        parts.Records.ReadEnded(lane.Inbox.Id);
+        parts.Records.ReadEnded(lane.Partition.Id);
     }
 
     /// <summary>Reads one page. Returns false if no further read is needed.</summary>
     private ValueTask<bool> ReadNextAsync(CancellationToken ct) =>
         IsStopped ? new(false)
-        : _hasUnreadDue ? ReadDueAsync(ct)
-        : lane.Spill.HasUnknownBands ? FindBandsAsync(ct)
+        : lane.State.HasUnreadRetries ? ReadDueAsync(ct)
+        : lane.State.Index.HasUnknownBands ? FindBandsAsync(ct)
         : ReadReadyAsync(ct);
 
     private async ValueTask<bool> FindBandsAsync(CancellationToken ct)
@@ -147,28 +132,19 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts, PostponedE
             found.Add(page.Last.Priority);
         }
 
-        lock (lane.Queue.Lock)
-        {
-            found.ForEach(priority => lane.Spill.BandOf(priority).HasUnseen = true);
-            lane.Spill.HasUnknownBands = false;
-        }
-
+        lane.Queue.AddBands(lane, found);
         return true;
     }
 
     private async ValueTask<bool> ReadReadyAsync(CancellationToken ct)
     {
-        LaneScan.Read? read;
-        lock (lane.Queue.Lock)
+        if (lane.Queue.PlanRead(lane) is not { } read)
         {
-            if (lane.IsDisposed || (read = _scan.Plan()) is null)
-            {
-                return _isReading = false;
-            }
+            return false;
         }
 
         var room = new LaneReadLimit(
-            lane.Spill.Room.BandMin,
+            lane.State.Index.Room.BandMin,
             Math.Max(1, parts.Bounds.LaneBytesMax / 4)
         );
         var page = await ReadPageAsync(
@@ -177,38 +153,20 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts, PostponedE
             room,
             ct
         );
-        using (lane.Change(out var isAlive))
-        {
-            if (isAlive)
-            {
-                _scan.Apply(read, page);
-            }
-        }
-
+        lane.Queue.ApplyRead(lane, read, page);
         return true;
     }
 
     private async ValueTask<bool> ReadDueAsync(CancellationToken ct)
     {
-        lock (lane.Queue.Lock)
+        if (lane.Queue.PlanRetryRead(lane) is not { } room)
         {
-            if (!postponed.HasRoomToRead)
-            {
-                return _isReading = false;
-            }
-
-            postponed.BeginRead();
+            return false;
         }
 
-        var page = await ReadPageAsync(EventState.Due, _dueRead, postponed.ReadMax, ct);
-        List<PendingEvent> waiting;
-        using (lane.Change(out var isAlive))
-        {
-            waiting = isAlive ? page.Events.FindAll(lane.TryAddRetry) : [];
-            postponed.EndRead();
-            (_dueRead, _hasUnreadDue) = (page.Last, !page.IsLast);
-        }
-
+        var page = await ReadPageAsync(EventState.Due, _dueRead, room, ct);
+        _dueRead = page.Last;
+        var waiting = lane.Queue.AddRetries(lane, page);
         waiting.ForEach(pending => lane.WaitUntilDue(pending, pending.Position.DueMs));
         return true;
     }
@@ -218,5 +176,5 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts, PostponedE
         EventPosition after,
         LaneReadLimit room,
         CancellationToken ct
-    ) => parts.Records.ReadAsync(lane.Inbox.Id, lane.Function, state, after, room, ct);
+    ) => parts.Records.ReadAsync(lane.Partition.Id, lane.Function, state, after, room, ct);
 }

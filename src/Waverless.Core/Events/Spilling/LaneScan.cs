@@ -1,13 +1,13 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Plans a lane's reads of ready events, and applies them. Callers must hold the queue's lock.
+/// Plans a lane's reads of ready events, and applies them. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// Ranges are loaded in rounds, in the order of the disk, so that no range starves. A scan is a sequence of
 /// adjacent pages. It also fills all other ranges that begin within it.
 /// </remarks>
-internal sealed class LaneScan(FunctionLane lane, LaneSpill spill)
+internal sealed class LaneScan(LaneIndex index, LaneQueue queue, LaneSpill spill)
 {
     // A range whose events are far apart gives way to the other ranges after this many pages.
     private const int PagesPerTurn = 32;
@@ -32,7 +32,7 @@ internal sealed class LaneScan(FunctionLane lane, LaneSpill spill)
     }
 
     public bool NeedsRead =>
-        spill.Requested.Count > 0 || spill.Order.Unrecorded is not null || FindUnseen() is not null;
+        index.Requested.Count > 0 || index.Order.Unrecorded is not null || FindUnseen() is not null;
 
     /// <summary>Returns the next read. Null if none is needed. A read that fails needs no cleanup.</summary>
     public Read? Plan()
@@ -40,8 +40,8 @@ internal sealed class LaneScan(FunctionLane lane, LaneSpill spill)
         Read? other =
             FindUnseen() is { } band
                 ? new(Purpose.See, band, band.Seen.Next, new(ulong.MaxValue, 0))
-            : spill.Order.Unrecorded is var (from, last)
-                ? new(Purpose.Record, spill.BandOf(EventPosition.NormalPriority), from, last)
+            : index.Order.Unrecorded is var (from, last)
+                ? new(Purpose.Record, index.BandOf(EventPosition.NormalPriority), from, last)
             : null;
         _hasLoadedLast =
             (other is null || !_hasLoadedLast) && (_current ??= NextRange()) is not null;
@@ -76,16 +76,16 @@ internal sealed class LaneScan(FunctionLane lane, LaneSpill spill)
                 break;
         }
 
-        lane.Events.AdvanceStalled();
+        queue.AdvanceStalled();
     }
 
     private LaneBand? FindUnseen()
     {
         LaneBand? found = null;
-        foreach (var band in spill.Bands)
+        foreach (var band in index.Bands)
         {
             // Ordered events wait for the band that is furthest behind.
-            found = spill.Room.NeedsUnseen(band) && !(found?.Seen <= band.Seen) ? band : found;
+            found = index.Room.NeedsUnseen(band) && !(found?.Seen <= band.Seen) ? band : found;
         }
 
         return found;
@@ -100,7 +100,7 @@ internal sealed class LaneScan(FunctionLane lane, LaneSpill spill)
         {
             var range = _round.Dequeue();
             range.IsRequested = false;
-            if (!spill.Room.NeedsRead(range))
+            if (!index.Room.NeedsRead(range))
             {
                 continue;
             }
@@ -108,7 +108,7 @@ internal sealed class LaneScan(FunctionLane lane, LaneSpill spill)
             if (range.PassedIn == _number && _scan.Band is not null)
             {
                 // The range has had its turn in this round.
-                spill.Request(range);
+                index.Request(range);
                 continue;
             }
 
@@ -127,12 +127,12 @@ internal sealed class LaneScan(FunctionLane lane, LaneSpill spill)
 
     private bool BeginRound()
     {
-        foreach (var range in spill.Requested.OrderBy(range => (range.Share.Priority, range.From)))
+        foreach (var range in index.Requested.OrderBy(range => (range.Share.Priority, range.From)))
         {
             _round.Enqueue(range);
         }
 
-        spill.Requested.Clear();
+        index.Requested.Clear();
         _scan = default;
         return _round.Count > 0;
     }
@@ -162,7 +162,7 @@ internal sealed class LaneScan(FunctionLane lane, LaneSpill spill)
         if (current.IsEmpty || !IsInScan(current) || ++_pages == PagesPerTurn)
         {
             _current = null;
-            spill.Request(current);
+            index.Request(current);
         }
     }
 
@@ -170,17 +170,17 @@ internal sealed class LaneScan(FunctionLane lane, LaneSpill spill)
     {
         foreach (var pending in events)
         {
-            lane.Scope(pending);
+            spill.Scope(pending);
             if (
-                spill.Order.IsOfUnrecordedKind(pending)
+                index.Order.IsOfUnrecordedKind(pending)
                 && spill.RangeOf(read.Band, pending) is { Chain: null } range
             )
             {
-                spill.Order.Add(range, pending);
+                index.Order.Add(range, pending);
             }
         }
 
-        spill.Order.Unrecorded = last < read.Last ? (last.Next, read.Last) : null;
+        index.Order.Unrecorded = last < read.Last ? (last.Next, read.Last) : null;
     }
 
     /// <summary>A read of one page. Events after <paramref name="Last"/> are ignored.</summary>

@@ -5,7 +5,7 @@ namespace Waverless.Events;
 
 /// <summary>
 /// Records which shares have spilled events with an ordering key, so that an event with another fairness key
-/// or priority does not overtake them. Callers must hold the queue's lock.
+/// or priority does not overtake them. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// Nothing is recorded while the ordering key determines the share of every event. When that ends, the lane

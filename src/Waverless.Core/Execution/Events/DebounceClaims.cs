@@ -26,7 +26,7 @@ internal static class DebounceClaims
         List<PendingEvent> events
     )
     {
-        if (await lane.Inbox.DebouncerOf(lane.Function).ClaimAsync(events.FindAll(IsNeeded)))
+        if (await lane.DebouncerOf(lane.Function).ClaimAsync(events.FindAll(IsNeeded)))
         {
             return true;
         }

@@ -146,12 +146,12 @@ internal sealed class EventRunner(
     {
         if (pending.Job is { } job)
         {
-            jobs.NotifyChanged(new JobId(job.Key, lane.Inbox.Id));
+            jobs.NotifyChanged(new JobId(job.Key, lane.Partition.Id));
         }
         else if (isWorkflow)
         {
             var id = Encoding.UTF8.GetString(pending.Record.OrderingKey.Span);
-            jobs.NotifyChanged(WorkflowInput.SignalOf(lane.Function, id, lane.Inbox.Id));
+            jobs.NotifyChanged(WorkflowInput.SignalOf(lane.Function, id, lane.Partition.Id));
         }
     }
 
@@ -219,7 +219,7 @@ internal sealed class EventRunner(
         {
             // Store the completions of earlier events now. They are normally written with the next
             // function's commit, but this function may run for a long time.
-            lane.Inbox.StartFlush();
+            lane.Completions.StartFlush();
         }
 
         if (!function.App.Loaded.Traits.IsContained || pending.Job is not null || hasMiddleware)
@@ -235,7 +235,7 @@ internal sealed class EventRunner(
         var mustWait = !function.Gate.TryEnter();
         if (
             mustWait
-            && !await waiter.On(function.Gate.EnterTriggeredAsync(lane.Inbox.Ownership.Token))
+            && !await waiter.On(function.Gate.EnterTriggeredAsync(lane.Partition.Ownership.Token))
         )
         {
             return null;
@@ -243,10 +243,7 @@ internal sealed class EventRunner(
 
         try
         {
-            if (
-                mustWait
-                && (lane.Queue.IsPaused || lane.Queue.IsKeyPaused(pending.Record.FairnessKey))
-            )
+            if (mustWait && lane.Queue.IsPaused(pending.Record.FairnessKey))
             {
                 return null;
             }
@@ -272,7 +269,7 @@ internal sealed class EventRunner(
     }
 
     public bool IsStopped(FunctionLane lane) =>
-        parts.Tasks.IsStopping || lane.Inbox.Ownership.HasEnded;
+        parts.Tasks.IsStopping || lane.Partition.Ownership.HasEnded;
 
     /// <summary>
     /// Waits until the commits that created the events are durable. Otherwise, the function could
@@ -287,8 +284,8 @@ internal sealed class EventRunner(
             var revision =
                 batch?.Pending.Max(static item => item.Position.Revision)
                 ?? pending.Position.Revision;
-            await engine.ConfirmAsync(lane.Inbox.Id, revision, lane.Inbox.Ownership.Token);
-            if (lane.Inbox.Ownership.HasEnded)
+            await engine.ConfirmAsync(lane.Partition.Id, revision, lane.Partition.Ownership.Token);
+            if (lane.Partition.Ownership.HasEnded)
             {
                 // This node lost the partition while waiting for the event's commit to become
                 // durable, so that commit may have been lost.
@@ -299,7 +296,9 @@ internal sealed class EventRunner(
 
     private DeployedFunction? Enter(FunctionLane lane)
     {
-        while (parts.Catalog.Current.TryFind(lane.Inbox.Id.App, lane.Function, out var function))
+        while (
+            parts.Catalog.Current.TryFind(lane.Partition.Id.App, lane.Function, out var function)
+        )
         {
             if (function.App.TryAdmit())
             {
@@ -323,7 +322,7 @@ internal sealed class EventRunner(
         FunctionLane lane,
         PendingEvent pending
     ) =>
-        placer?.PlaceOf(function, lane.Inbox.Id, pending.Record, lane.Queue.IsSaturated)
+        placer?.PlaceOf(function, lane.Partition.Id, pending.Record, lane.Queue.IsSaturated)
             is { IsLocal: false } place
             ? RunRemotelyAsync(placer, place, function, lane, pending)
             : default;
@@ -352,7 +351,7 @@ internal sealed class EventRunner(
                 function,
                 lane.Function,
                 pending,
-                lane.Inbox.Id,
+                lane.Partition.Id,
                 ends
             );
         }
@@ -400,12 +399,12 @@ internal sealed class EventRunner(
         var call = EventInvocation.Of(
             ids.Next(),
             function,
-            lane.Inbox.Id,
+            lane.Partition.Id,
             pending,
             deadline,
             batch
         );
-        var ends = pending.Run?.Token ?? lane.Inbox.Ownership.Token;
+        var ends = pending.Run?.Token ?? lane.Partition.Ownership.Token;
         return new FunctionCall(call, lane, pending, ends);
     }
 }

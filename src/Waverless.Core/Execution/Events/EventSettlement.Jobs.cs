@@ -26,13 +26,13 @@ internal sealed partial class EventSettlement
             return OnFailedAsync(lane, pending, function, tooLarge);
         }
 
-        var commit = new Commit { Ownership = lane.Inbox.Ownership };
+        var commit = new Commit { Ownership = lane.Partition.Ownership };
         var elapsed = TimeSpan.FromMilliseconds(
             Math.Max(0, parts.NowMs - pending.Run?.StartedAt?.ToUnixTimeMilliseconds() ?? 0)
         );
         jobs.Succeeded(
             commit,
-            lane.Inbox.Id,
+            lane.Partition.Id,
             lane.Function,
             pending.Record,
             tag,
@@ -46,10 +46,10 @@ internal sealed partial class EventSettlement
     /// <summary>Ends the event of a job that a user has cancelled.</summary>
     private ValueTask EndCancelledAsync(FunctionLane lane, PendingEvent pending, JobTag tag)
     {
-        var commit = new Commit { Ownership = lane.Inbox.Ownership };
+        var commit = new Commit { Ownership = lane.Partition.Ownership };
         if (pending.Run is { StartedAt: not null })
         {
-            jobs.Cancelled(commit, lane, pending, tag);
+            jobs.Cancelled(commit, lane.Partition.Id, lane.Function, pending, tag);
         }
 
         return EndAsync(lane, pending, commit);
@@ -60,8 +60,7 @@ internal sealed partial class EventSettlement
         commit.Complete(lane.Utf8Function, pending.State, pending.Position);
         if (await CommitAsync(lane, pending, commit))
         {
-            lane.Inbox.Ended(lane, [pending]);
-            lane.Release(pending);
+            lane.Finish(pending);
         }
     }
 }

@@ -13,6 +13,7 @@ namespace Waverless.Events;
 internal sealed partial class EventSettlement(
     EventParts parts,
     DeadLetterKeeper keeper,
+    ParkedEvents parked,
     RetryPolicy retries,
     JobRecords jobs
 )
@@ -157,14 +158,14 @@ internal sealed partial class EventSettlement(
         string? stackTrace = null
     )
     {
-        var commit = new Commit { Ownership = lane.Inbox.Ownership };
+        var commit = new Commit { Ownership = lane.Partition.Ownership };
         var record = pending.Record.WithFailure(parts.NowMs, error, text, stackTrace);
         commit.Bury(lane.Utf8Function, pending.State, pending.Position, record);
-        var id = DeadLetterId.Of(lane.Inbox.Id, lane.Function, pending.Position);
+        var id = DeadLetterId.Of(lane.Partition.Id, lane.Function, pending.Position);
         var letter = new DeadLetter(id, record, IsParked: false);
         if (pending.Job is { } job)
         {
-            jobs.Failed(commit, lane, pending, record, job, letter);
+            jobs.Failed(commit, lane.Partition.Id, lane.Function, pending, record, job, letter);
         }
 
         FailureHandlers.AddTo(commit, parts.Catalog.Current, letter, parts.NowMs);
@@ -176,8 +177,7 @@ internal sealed partial class EventSettlement(
         Failpoints.Hit(Failpoint.Buried);
         Log.Buried(parts.Logger, lane.Address, pending.Id, text);
         keeper.Add(lane, id, record);
-        lane.Inbox.Failed(lane, pending);
-        lane.Release(pending);
+        lane.Finish(pending, failed: true);
     }
 
     /// <summary>
@@ -186,7 +186,7 @@ internal sealed partial class EventSettlement(
     /// events again.
     /// </summary>
     private static bool HasMoved(FunctionLane lane, in FunctionOutcome? outcome) =>
-        lane.Inbox.Ownership.HasEnded && outcome is not { CompletionCommitted: true };
+        lane.Partition.Ownership.HasEnded && outcome is not { CompletionCommitted: true };
 
     private async ValueTask SettleGroupAsync(
         FunctionLane lane,
@@ -256,11 +256,11 @@ internal sealed partial class EventSettlement(
     {
         if (isCommitted)
         {
-            lane.Inbox.Ended(lane, [pending]);
+            lane.Ended([pending]);
         }
         else
         {
-            lane.Inbox.Completions.Add(lane, pending);
+            lane.Completions.Add(lane, pending);
         }
     }
 
@@ -272,11 +272,11 @@ internal sealed partial class EventSettlement(
     {
         if (isCommitted)
         {
-            lane.Inbox.Ended(lane, events);
+            lane.Ended(events);
         }
         else
         {
-            lane.Inbox.Completions.Add(lane, events);
+            lane.Completions.Add(lane, events);
         }
     }
 
@@ -325,10 +325,7 @@ internal sealed partial class EventSettlement(
             );
         }
 
-        return
-            function.OnPoison == PoisonPolicy.Park
-            && pending.IsOrdered
-            && parts.Parked.HasRoom(lane)
+        return function.OnPoison == PoisonPolicy.Park && pending.IsOrdered && parked.HasRoom(lane)
             ? ParkAsync(lane, pending, error, text, result.StackTrace)
             : DeadLetterAsync(lane, pending, error, text, result.StackTrace);
     }
@@ -354,17 +351,17 @@ internal sealed partial class EventSettlement(
         EventRecord record
     )
     {
-        var commit = new Commit { Ownership = lane.Inbox.Ownership };
+        var commit = new Commit { Ownership = lane.Partition.Ownership };
         Failpoints.Hit(Failpoint.RetryDecided);
         commit.Reschedule(lane.Utf8Function, pending.State, pending.Position, dueMs, record);
         if (pending.Job is { } job)
         {
-            jobs.Retrying(commit, lane, record, job, dueMs);
+            jobs.Retrying(commit, lane.Partition.Id, lane.Function, record, job, dueMs);
         }
 
         if ((record.Flags & EventFlags.Parked) != 0)
         {
-            var id = DeadLetterId.Of(lane.Inbox.Id, lane.Function, pending.Position);
+            var id = DeadLetterId.Of(lane.Partition.Id, lane.Function, pending.Position);
             var letter = new DeadLetter(id, record, IsParked: true);
             FailureHandlers.AddTo(commit, parts.Catalog.Current, letter, parts.NowMs);
         }
@@ -376,7 +373,7 @@ internal sealed partial class EventSettlement(
 
         Failpoints.Hit(Failpoint.RetryWritten);
         var position = pending.Position with { DueMs = dueMs };
-        var later = new PendingEvent(lane.Inbox.Id, position, EventState.Due, record)
+        var later = new PendingEvent(lane.Partition.Id, position, EventState.Due, record)
         {
             OrderingKey = pending.OrderingKey,
             HoldsKey = pending.HoldsKey,
@@ -401,13 +398,12 @@ internal sealed partial class EventSettlement(
             commit.RequireEvent(lane.Utf8Function, pending.State, pending.Position);
         }
 
-        switch (await parts.Records.TryCommitAsync(lane.Inbox.Id, commit))
+        switch (await parts.Records.TryCommitAsync(lane.Partition.Id, commit))
         {
             case CommitStatus.Committed:
                 return true;
             case CommitStatus.ConditionFailed when pending.MayHaveDuplicate:
-                lane.Inbox.Ended(lane, [pending]);
-                lane.Release(pending);
+                lane.Finish(pending);
                 return false;
             default:
                 // The commit failed and left the event's record unchanged, so the event must run again.

@@ -12,7 +12,7 @@ internal sealed class LaneDispatcher(
     EventRunner runner,
     SetTracker sets,
     IGuestThreads threads
-) : ILaneDispatcher
+)
 {
     /// <summary>Number of events that a drain runs before it yields its thread to other work.</summary>
     private const int EventsPerTurn = 64;
@@ -37,7 +37,7 @@ internal sealed class LaneDispatcher(
 
     private Func<Task> NextTurn => field ??= RunNextTurnAsync;
 
-    /// <inheritdoc/>
+    /// <summary>Starts a drain, which runs the waiting events of a function.</summary>
     public void Start(FunctionQueue queue)
     {
         if (Find(queue) is not { App.Loaded.Traits.RunsSynchronously: true } function)
@@ -194,9 +194,9 @@ internal sealed class LaneDispatcher(
 
             var elapsed = parts.Tasks.Elapsed(start);
             run.Permit?.Release();
-            if (lane.Inbox.Completions.Count >= CompletionBuffer.FlushThreshold)
+            if (lane.Completions.Count >= CompletionBuffer.FlushThreshold)
             {
-                await waiter.On(lane.Inbox.FlushAsync());
+                await waiter.On(lane.Completions.FlushAsync());
             }
 
             queue.End(run, elapsed);
@@ -211,9 +211,9 @@ internal sealed class LaneDispatcher(
     private async ValueTask RunAfterSendsAsync(EventRun run, ThreadWaiter? waiter)
     {
         await waiter.On(
-            parts.Order.WaitAsync(run.Batch ?? [run.Event], run.Lane.Inbox.FirstLiveRevision)
+            parts.Order.WaitAsync(run.Batch ?? [run.Event], run.Lane.Partition.FirstLiveRevision)
         );
-        if (!run.Lane.Inbox.Ownership.HasEnded)
+        if (!run.Lane.Partition.Ownership.HasEnded)
         {
             await RunNowAsync(run, waiter);
         }

@@ -35,7 +35,7 @@ internal static class MisplacedEvents
             );
         }
 
-        var (layout, at) = (app.Partitions, lane.Inbox.Id);
+        var (layout, at) = (app.Partitions, lane.Partition.Id);
         try
         {
             (var partition, pending.Record) = await WorkPlacement.OfEventAsync(
@@ -63,7 +63,7 @@ internal static class MisplacedEvents
                 return null;
             }
 
-            commit.Ownership = lane.Inbox.Ownership;
+            commit.Ownership = lane.Partition.Ownership;
             commit.Stamp(default, parts.NowMs, 0);
             var result = await parts.Engine.CommitAsync(
                 layout.IdOf(at.Number),
@@ -114,12 +114,12 @@ internal static class MisplacedEvents
                 app,
                 app.Partitions,
                 parts.Engine,
-                lane.Inbox.Id,
+                lane.Partition.Id,
                 lane.Function,
                 pending.Record
             );
             if (
-                partition != lane.Inbox.Id.Number
+                partition != lane.Partition.Id.Number
                 || UnreadableKeys.FindError(app, lane.Function, pending.Record) is not null
             )
             {

@@ -19,9 +19,9 @@ internal sealed class SetTracker(
 
     public async ValueTask RunAsync(FunctionLane lane, List<PendingEvent> events)
     {
-        var app = parts.Catalog.Current.Apps.GetValueOrDefault(lane.Inbox.Id.App);
+        var app = parts.Catalog.Current.Apps.GetValueOrDefault(lane.Partition.Id.App);
         var isDone = events is [{ IsConsumed: true }];
-        if (!isDone && !lane.Inbox.IsHeld && app?.TryAdmit() != false)
+        if (!isDone && !lane.Partition.IsHeld && app?.TryAdmit() != false)
         {
             try
             {
@@ -35,12 +35,12 @@ internal sealed class SetTracker(
 
         if (isDone)
         {
-            lane.Inbox.Ended(lane, events);
+            lane.Ended(events);
             lane.Release(events);
         }
         else if (IsStopped(lane))
         {
-            parts.Tasks.Health.Clear(WorkKind.KeySets, lane.Inbox.Id);
+            parts.Tasks.Health.Clear(WorkKind.KeySets, lane.Partition.Id);
         }
         else if (events is [var only])
         {
@@ -54,7 +54,7 @@ internal sealed class SetTracker(
     }
 
     private bool IsStopped(FunctionLane lane) =>
-        parts.Tasks.IsStopping || lane.Inbox.Ownership.HasEnded;
+        parts.Tasks.IsStopping || lane.Partition.Ownership.HasEnded;
 
     private async ValueTask<bool> TryApplyAsync(
         DeployedApp? app,
@@ -83,7 +83,7 @@ internal sealed class SetTracker(
         }
         finally
         {
-            parts.Tasks.Health.Report(WorkKind.KeySets, lane.Inbox.Id, error);
+            parts.Tasks.Health.Report(WorkKind.KeySets, lane.Partition.Id, error);
         }
     }
 
@@ -93,7 +93,7 @@ internal sealed class SetTracker(
         List<PendingEvent> events
     )
     {
-        var id = app?.Partitions.IdOf(lane.Inbox.Id.Number) ?? lane.Inbox.Id;
+        var id = app?.Partitions.IdOf(lane.Partition.Id.Number) ?? lane.Partition.Id;
         if (
             app is not null
             && MisplacedEvents.ArePossible(app)
@@ -109,7 +109,7 @@ internal sealed class SetTracker(
         {
             // Reads return only durable commits.
             var revision = events.Max(pending => pending.Position.Revision);
-            await engine.ConfirmAsync(lane.Inbox.Id, revision, lane.Inbox.Ownership.Token);
+            await engine.ConfirmAsync(lane.Partition.Id, revision, lane.Partition.Ownership.Token);
         }
 
         var store = new SetStore(

@@ -29,12 +29,11 @@ internal sealed class UndeployedEvents(
 
         if (pending.IsConsumed)
         {
-            lane.Inbox.Ended(lane, [pending]);
-            lane.Release(pending);
+            lane.Finish(pending);
             return default;
         }
 
-        if (lane.Inbox.IsHeld || mayArrive(lane.Inbox.Id.App))
+        if (lane.Partition.IsHeld || mayArrive(lane.Partition.Id.App))
         {
             settlement.PostponeOverloaded(lane, pending);
             return default;
@@ -130,7 +129,7 @@ internal sealed class UndeployedEvents(
             );
         }
 
-        var ends = pending.Run?.Token ?? lane.Inbox.Ownership.Token;
-        return await remote.RunAsync(lane.Address, pending, lane.Inbox.Id, ends);
+        var ends = pending.Run?.Token ?? lane.Partition.Ownership.Token;
+        return await remote.RunAsync(lane.Address, pending, lane.Partition.Id, ends);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class StepLimits
             turn.Id,
             running.OnMessage,
             turn.Host.CreateSender(wake),
-            turn.Host.Source?.Lane.Inbox.Ownership.Token ?? default
+            turn.Host.Source?.Lane.Partition.Ownership.Token ?? default
         );
     }
 

@@ -145,7 +145,7 @@ internal sealed class WaitingView(Node node)
             // The records of completed events stay until the partition's next commit.
             if (node.Events.Find(partition) is { } inbox)
             {
-                await inbox.FlushAllAsync();
+                await inbox.Completions.FlushAllAsync();
             }
 
             var at =

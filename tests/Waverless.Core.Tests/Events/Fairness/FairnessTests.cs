@@ -90,7 +90,7 @@ public sealed class FairnessTests
             await SendAsync("small", 1);
             await _sim.UntilAsync(() => _started.Contains("small"));
 
-            Assert.True(Lane.Spill.HasUnseen);
+            Assert.True(Lane.State.Index.HasUnseen);
         });
 
     [FullRunTheory]
@@ -131,7 +131,7 @@ public sealed class FairnessTests
         {
             await SendAsync("early", 10);
             await SendAsync("other", 2_000, i => new() { FairnessKey = $"key{i}" });
-            Assert.InRange(Lane.Queue.Schedule.ShareCount, 60, 64);
+            Assert.InRange(Lane.Queue.Counts().Shares, 60, 64);
             await _node.DrainedAsync("app");
 
             Assert.Equal(2_010, _started.Count);
@@ -147,12 +147,16 @@ public sealed class FairnessTests
             await SendAsync("small", 1, _ => new() { Delay = TimeSpan.FromSeconds(2) });
             await _sim.DelayAsync(2_100);
             Assert.Equal(["small"], _started);
-            var key = Assert.Single(QueueSurvey.Describe(Lane.Queue, [], 10)!.Keys);
+            var key = Assert.Single(Lane.Queue.Survey(survey => survey.Describe([], 10))!.Keys);
             Assert.Equal(
                 ("paused", 500L, WaitReason.Paused),
                 (key.Key, key.Waiting, key.Wait?.Reason)
             );
-            Assert.InRange(Lane.NowMs - key.OldestMs, 1_000, 1_200);
+            Assert.InRange(
+                _node.Node.Parts.Time.GetUtcNow().ToUnixTimeMilliseconds() - key.OldestMs,
+                1_000,
+                1_200
+            );
 
             await SetRuleAsync("paused", default);
             await _node.DrainedAsync("app");

@@ -125,7 +125,7 @@ public sealed class LaneSimulationTests
 
             Assert.Empty(_violations);
             var stuck = lane
-                .Events.Tracked.All.OrderBy(one => one.Order)
+                .State.Events.Tracked.All.OrderBy(one => one.Order)
                 .Select(one => $"{one.State} {one.Stage} {one.OrderingKey}");
             Assert.True(
                 _done.Count == _sent.Count,
@@ -135,12 +135,12 @@ public sealed class LaneSimulationTests
                 (0L, 0L, 0, 0),
                 (
                     _node.Node.Backlog.Of("app"),
-                    lane.Queue.Schedule.Count,
-                    lane.Queue.Schedule.ReadyCount,
-                    lane.Events.AvailableCount
+                    lane.Queue.Count,
+                    lane.Queue.Counts().Ready,
+                    lane.State.Events.AvailableCount
                 )
             );
-            Assert.InRange(lane.Queue.Schedule.ShareCount, 0, 1);
+            Assert.InRange(lane.Queue.Counts().Shares, 0, 1);
             Assert.Equal(default, lane.Counts());
         }
 

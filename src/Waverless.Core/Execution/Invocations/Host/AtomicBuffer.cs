@@ -183,7 +183,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
     public Commit Complete()
     {
         DropFailed();
-        Buffered.Ownership = call.Lane?.Inbox.Ownership;
+        Buffered.Ownership = call.Lane?.Partition.Ownership;
         if (call is { Lane: { } batched, Invocation.Batch: { } batch })
         {
             for (var index = 0; index < batch.Pending.Count; index++)

@@ -123,7 +123,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
     {
         // Copy the commit, because the function can modify its batch while the commit is being written.
         var early = new EarlyResult();
-        var copy = new Commit { Early = early, Ownership = run.Attempt.Lane!.Inbox.Ownership };
+        var copy = new Commit { Early = early, Ownership = run.Attempt.Lane!.Partition.Ownership };
         copy.Append(commit);
         return early.WaitAsync(run.Commits.CommitAsync(app, home, copy, origin, ct));
     }

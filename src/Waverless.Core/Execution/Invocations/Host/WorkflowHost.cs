@@ -113,7 +113,7 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
         run.ThrowIfDryRun("records a step");
         var function = run.Function;
         var commit = batch.Commit;
-        commit.Ownership = run.Attempt.Lane?.Inbox.Ownership;
+        commit.Ownership = run.Attempt.Lane?.Partition.Ownership;
         commit.Transaction = transaction;
         commit.MayBlock = Thread.CurrentThread.IsThreadPoolThread;
         run.AppendClaims(commit);

@@ -1,0 +1,342 @@
+using Waverless.Apps;
+using Waverless.Flow;
+using Waverless.Kv;
+
+namespace Waverless.Events;
+
+/// <summary>The waiting and running events of a lane. Takes no lock, and reads nothing from disk.</summary>
+internal sealed class LaneState : IDisposable
+{
+    /// <summary>Smallest number of ended events after which the lane stores its cursors.</summary>
+    private const int EventsPerCursor = 1_024;
+
+    private readonly FairSchedule _schedule;
+    private readonly PostponedEvents _postponed;
+
+    // Shares that have left the schedule because this lane cannot start their events.
+    private readonly HashSet<LaneShare> _withdrawn = [];
+    private bool _wasClosed;
+    private bool _isReading;
+    private int _endedSinceCursor;
+
+    public LaneState(
+        int number,
+        OwnedPartition partition,
+        FunctionAddress address,
+        FairSchedule schedule,
+        StartPolicy policy,
+        Action windowElapsed,
+        EventParts parts
+    )
+    {
+        var bounds = parts.Bounds;
+        (Number, Partition, _schedule) = (number, partition, schedule);
+        Index = new(number, schedule, bounds);
+        Events = new(Index, schedule, bounds.LaneBytesMax);
+        Spill = new(partition, address, Index, Events, schedule, parts);
+        Scan = new(Index, Events, Spill);
+        _postponed = new(Events, bounds.LanePostponedMax, bounds.LaneBytesMax);
+        Batch = new(address, parts, policy, Index, Events, _postponed, windowElapsed);
+    }
+
+    /// <summary>Identifies the lane within its queue.</summary>
+    public int Number { get; }
+
+    public OwnedPartition Partition { get; }
+
+    public LaneIndex Index { get; }
+
+    public LaneQueue Events { get; }
+
+    public LaneSpill Spill { get; }
+
+    public LaneScan Scan { get; }
+
+    public LaneBatch Batch { get; }
+
+    /// <summary>Number of running invocations.</summary>
+    public int Running { get; set; }
+
+    public bool IsDisposed { get; private set; }
+
+    public bool IsStopped => Partition.IsStopped || IsDisposed;
+
+    /// <summary>Whether the lane is suspended until its app has room for dead letters.</summary>
+    public bool IsSuspended
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>Whether the disk can have retries that are not in memory.</summary>
+    public bool HasUnreadRetries { get; private set; }
+
+    /// <summary>Whether events wait in memory or on disk.</summary>
+    public bool HasBacklog => Events.Count > 0 || Index.Ranges.Count > 0 || Index.HasUnseen;
+
+    /// <summary>Whether the lane can start events.</summary>
+    public bool IsOpen => !Partition.IsHeld && !IsSuspended && Batch.IsOpen;
+
+    /// <summary>Adds a committed event. Returns true for a retry that must wait until it is due.</summary>
+    public bool Add(PendingEvent pending)
+    {
+        if (pending.State == EventState.Due)
+        {
+            return TryAddRetry(pending);
+        }
+
+        Spill.Committed(pending);
+        return false;
+    }
+
+    public void EnqueueDelayed(List<PendingEvent> due)
+    {
+        foreach (var pending in due)
+        {
+            Spill.Scope(pending);
+            Events.Add(pending, Index.OpenShare(pending));
+        }
+    }
+
+    /// <summary>Queues an event whose retry is due, unless it was dropped or rescheduled.</summary>
+    public void EnqueueDue(PendingEvent pending)
+    {
+        if (pending.IsPostponed)
+        {
+            Events.Enqueue(pending);
+            _wasClosed |= !pending.HoldsKey;
+            Events.SkipBatchWindow();
+        }
+    }
+
+    /// <summary>Returns the withdrawn shares to the schedule if the lane has opened again.</summary>
+    public void Reopen()
+    {
+        if (IsOpen && _wasClosed)
+        {
+            _withdrawn.ToList().ForEach(_schedule.Offer);
+            _withdrawn.Clear();
+            _wasClosed = false;
+        }
+    }
+
+    /// <summary>Returns whether a share can start an event, or withdraws it.</summary>
+    public bool KeepsEligible(LaneShare share)
+    {
+        var isOpen = IsOpen;
+        if (isOpen && _postponed.Allows(share))
+        {
+            return true;
+        }
+
+        _wasClosed |= !isOpen;
+        _withdrawn.Add(share);
+        _schedule.Withdraw(share);
+        return false;
+    }
+
+    /// <summary>Returns why a ready event waits, if no pause or limit applies.</summary>
+    public WaitReason ReasonOf(LaneShare? share) =>
+        Partition.IsHeld ? WaitReason.Partition
+        : IsSuspended ? WaitReason.Suspended
+        : !Batch.IsOpen ? WaitReason.Batch
+        : (share is null ? _postponed.IsFull : !_postponed.Allows(share)) ? WaitReason.RetriesFull
+        : WaitReason.Concurrency;
+
+    /// <summary>Takes the next event or batch of a share.</summary>
+    public PendingEvent Take(LaneShare share, LimitPermit? permit, out List<PendingEvent>? batch)
+    {
+        if (_withdrawn.Count > 0)
+        {
+            _withdrawn.Remove(share);
+        }
+
+        var pending = Events.Take(share);
+        pending.Permit = permit;
+        batch = Batch.Fill(pending);
+        return pending;
+    }
+
+    /// <summary>Replaces an event with its retry. Returns false if the event has ended.</summary>
+    public bool TryPostpone(PendingEvent former, PendingEvent pending)
+    {
+        if (former.Share is not { } share)
+        {
+            return false;
+        }
+
+        _postponed.Remove(former);
+        if (former != pending)
+        {
+            pending.Chain = former.Chain;
+            Events.Track(pending, share);
+            Events.Untrack(former);
+        }
+
+        _postponed.Add(pending);
+        return true;
+    }
+
+    public void Release(IReadOnlyList<PendingEvent> batch)
+    {
+        foreach (var pending in batch.Where(pending => !pending.FollowsSameKey))
+        {
+            Events.Release(pending);
+        }
+    }
+
+    /// <summary>Requeues the events of one ordering key from a batch, without releasing the key.</summary>
+    /// <param name="first">Event that holds the key and runs next. Null if another event holds it.</param>
+    /// <param name="rest">The later events.</param>
+    public void Return(PendingEvent? first, ReadOnlySpan<PendingEvent> rest)
+    {
+        foreach (var pending in rest)
+        {
+            pending.HoldsKey = false;
+            Events.Enqueue(pending);
+        }
+
+        if (first is not null)
+        {
+            Events.Enqueue(first);
+            Events.SkipBatchWindow();
+        }
+    }
+
+    /// <summary>Removes events whose records are deleted. Returns whether to store the cursors.</summary>
+    public bool Untrack(IReadOnlyList<PendingEvent> events)
+    {
+        var before = (_postponed.IsFull, _postponed.IsHalfFull);
+        for (var index = 0; index < events.Count; index++)
+        {
+            if (_postponed.Remove(events[index]))
+            {
+                _schedule.Offer(events[index].Share!);
+            }
+
+            Events.Untrack(events[index]);
+        }
+
+        _wasClosed |= before != (_postponed.IsFull, _postponed.IsHalfFull);
+        _endedSinceCursor += events.Count;
+        var isCursorDue = _endedSinceCursor >= Math.Max(EventsPerCursor, Events.Tracked.Count / 8);
+        _endedSinceCursor = isCursorDue ? 0 : _endedSinceCursor;
+        return isCursorDue;
+    }
+
+    /// <summary>Sets the watcher of an ordering key, and returns the events that wait for the key.</summary>
+    public List<PendingEvent> Watch(KeyChain chain, Action watcher)
+    {
+        (chain.IsWatched, chain.Watcher) = (true, watcher);
+        return
+        [
+            .. chain.Waiting.TakeWhile(next => !next.LacksPayload && Events.IsInOrder(chain, next)),
+        ];
+    }
+
+    public void Erase(Erasure erasure)
+    {
+        foreach (var pending in Events.Tracked.All)
+        {
+            if (
+                erasure.IsIn(pending.Record, pending.Position)
+                && erasure.Changes(pending.State, pending.Record)
+            )
+            {
+                pending.Record = Erasure.WithoutValue(pending.Record);
+            }
+        }
+    }
+
+    /// <summary>Returns the number and size of the events in memory, without delayed messages.</summary>
+    public LaneCounts Counts() =>
+        new(Events.Count, _postponed.Count, Delayed: 0)
+        {
+            Bytes = Math.Max(Events.Bytes, _postponed.Bytes),
+            OldestMs =
+                Events
+                    .Tracked.All.Where(pending =>
+                        pending.Stage is EventStage.Ready or EventStage.Blocked
+                    )
+                    .Min(pending => (long?)pending.SinceMs)
+                ?? 0,
+        };
+
+    /// <summary>Makes new events wait behind the events on disk, which the caller must read.</summary>
+    public void BeginRecovery() => _isReading = HasUnreadRetries = Index.HasUnknownBands = true;
+
+    /// <summary>Returns whether the caller must read pages, until a plan is null.</summary>
+    public bool TryBeginReads() =>
+        !_isReading
+        && (HasUnreadRetries ? _postponed.HasRoomToRead : Scan.NeedsRead)
+        && !IsStopped
+        && (_isReading = true);
+
+    /// <summary>Records the priorities of the ready events on disk.</summary>
+    public void AddBands(List<byte> priorities)
+    {
+        priorities.ForEach(priority => Index.BandOf(priority).HasUnseen = true);
+        Index.HasUnknownBands = false;
+    }
+
+    /// <summary>Returns the next read of ready events. Null if none is needed.</summary>
+    public LaneScan.Read? PlanRead()
+    {
+        var read = IsDisposed ? null : Scan.Plan();
+        _isReading &= read is not null;
+        return read;
+    }
+
+    /// <summary>Returns the size of the next read of retries. Null if there is no room.</summary>
+    public LaneReadLimit? PlanRetryRead()
+    {
+        if (!_postponed.HasRoomToRead)
+        {
+            _isReading = false;
+            return null;
+        }
+
+        _postponed.BeginRead();
+        return _postponed.ReadMax;
+    }
+
+    /// <summary>Adds a page of retries. Returns those that were not in memory.</summary>
+    public List<PendingEvent> AddRetries(EventPage page)
+    {
+        var added = page.Events.FindAll(TryAddRetry);
+        _postponed.EndRead();
+        HasUnreadRetries = !page.IsLast;
+        return added;
+    }
+
+    /// <summary>Stops the batch timer, and removes the lane's events from the schedule.</summary>
+    public void Dispose()
+    {
+        IsDisposed = true;
+        Batch.Dispose();
+        foreach (var share in Index.Bands.SelectMany(band => band.Shares.Values))
+        {
+            _schedule.Close(share);
+        }
+    }
+
+    /// <summary>Adds a stored retry, unless it is already in memory.</summary>
+    private bool TryAddRetry(PendingEvent pending)
+    {
+        if (!_postponed.IsNew(pending))
+        {
+            return false;
+        }
+
+        Spill.Scope(pending);
+        Events.Track(pending, Index.OpenShare(pending));
+        _postponed.Add(pending);
+        if (!Events.TryHold(pending) && pending.IsParked)
+        {
+            Events.Enqueue(pending);
+        }
+
+        Partition.Recovered(pending);
+        return true;
+    }
+}
