@@ -79,16 +79,22 @@ internal sealed class NodeExecution
             events.Retries,
             events.Jobs
         );
-        var runner = new EventRunner(
-            events.Parts,
-            Runner,
-            Ids,
-            writes.Jobs,
-            parts.Middleware is not null,
-            settlement,
-            node.Connection?.Placer,
-            mayArrive
-        );
+        var (jobs, status) = (new JobStartStage(writes.Jobs), new StatusStage(writes.Jobs));
+        RunStage[] stages =
+        [
+            new SplitStage(events.Parts, node.Connection?.Placer),
+            status,
+            new ConsumedStage(),
+            new ForwardStage(events.Parts),
+            new FlushStage(),
+            new DurabilityStage(parts.Engine, parts.Middleware is not null),
+            new RemoteStage(events.Parts, jobs, node.Connection?.Placer),
+            new SlotStage(),
+            new LimitStage(),
+            jobs,
+        ];
+        var undeployed = new UndeployedEvents(events.Parts, jobs, status, settlement, mayArrive);
+        var runner = new EventRunner(stages, Runner, Ids, settlement, undeployed, events.Parts);
         var sets = new SetTracker(events.Parts, settlement, parts.Settings.Kv, node.BootId);
         Dispatcher = new LaneDispatcher(events.Parts, runner, sets, parts.Threads);
     }

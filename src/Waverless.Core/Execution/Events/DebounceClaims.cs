@@ -5,16 +5,16 @@ namespace Waverless.Events;
 /// <summary>Gives debounced events their last records before they run.</summary>
 internal static class DebounceClaims
 {
-    extension(EventSettlement settlement)
-    {
-        /// <summary>Returns false if the event must wait. The wait does not use an attempt.</summary>
-        public ValueTask<bool> ClaimAsync(FunctionLane lane, PendingEvent pending) =>
-            IsNeeded(pending) ? ClaimAllAsync(settlement, lane, [pending]) : new(true);
-
-        /// <summary>Returns false if the batch must wait. The wait does not use an attempt.</summary>
-        public ValueTask<bool> ClaimAsync(FunctionLane lane, List<PendingEvent> events) =>
-            events.Exists(IsNeeded) ? ClaimAllAsync(settlement, lane, events) : new(true);
-    }
+    /// <summary>Returns false if the event or its batch must wait. The wait uses no attempt.</summary>
+    public static ValueTask<bool> ClaimAsync(
+        this EventSettlement settlement,
+        FunctionLane lane,
+        PendingEvent first,
+        List<PendingEvent>? batch
+    ) =>
+        batch?.Exists(IsNeeded) ?? IsNeeded(first)
+            ? ClaimAllAsync(settlement, lane, batch ?? [first])
+            : new(true);
 
     // A retry already contains its last record.
     private static bool IsNeeded(PendingEvent pending) =>

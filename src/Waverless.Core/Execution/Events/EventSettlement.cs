@@ -56,11 +56,7 @@ internal sealed partial class EventSettlement(
                 return default;
             case null:
             case InvocationStatus.Conflict when outcome!.Value.IsConflict:
-            case InvocationStatus.Overloaded
-            or InvocationStatus.QueueFull
-            or InvocationStatus.Unavailable
-            or InvocationStatus.StorageFull
-            or InvocationStatus.StorageFailed:
+            case { } status when IsOverload(status):
                 PostponeOverloaded(lane, pending);
                 return default;
             case InvocationStatus.Cancelled when parts.Tasks.IsStopping:

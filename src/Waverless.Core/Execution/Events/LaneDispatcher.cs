@@ -220,9 +220,9 @@ internal sealed class LaneDispatcher(
     }
 
     private ValueTask RunNowAsync(in EventRun run, ThreadWaiter? waiter) =>
-        run.Lane.Function == KeySet.Lane ? sets.RunAsync(run.Lane, run.Batch ?? [run.Event])
-        : run.Batch is null ? runner.RunAsync(run.Lane, run.Event, waiter)
-        : runner.RunBatchAsync(run.Lane, run.Batch, waiter);
+        run.Lane.Function == KeySet.Lane
+            ? sets.RunAsync(run.Lane, run.Batch ?? [run.Event])
+            : runner.RunAsync(run.Lane, run.Event, run.Batch, waiter);
 
     private async ValueTask LoadAndRunAsync(EventRun run, ThreadWaiter? waiter)
     {

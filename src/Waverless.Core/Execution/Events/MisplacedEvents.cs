@@ -20,7 +20,7 @@ internal static class MisplacedEvents
         app.Declared.IsKeyed || !app.Partitions.Former.IsEmpty;
 
     /// <summary>Returns the outcome of an event that must not run here. Otherwise null.</summary>
-    public static async ValueTask<FunctionOutcome?> ForwardAsync(
+    public static async ValueTask<EarlyEnd?> ForwardAsync(
         EventParts parts,
         DeployedApp app,
         FunctionLane lane,
@@ -29,10 +29,7 @@ internal static class MisplacedEvents
     {
         if (UnreadableKeys.FindError(app, lane.Function, pending.Record) is { } error)
         {
-            return new FunctionOutcome(
-                InvocationResult.Fail(InvocationStatus.BadPayload, error),
-                false
-            );
+            return new(new(InvocationResult.Fail(InvocationStatus.BadPayload, error), false));
         }
 
         var (layout, at) = (app.Partitions, lane.Partition.Id);
@@ -85,7 +82,7 @@ internal static class MisplacedEvents
                 {
                     Cascade = default,
                 };
-                return new FunctionOutcome(InvocationResult.Completed(), CompletionCommitted: true);
+                return EarlyEnd.Completed;
             }
         }
         catch (StorageException)
@@ -93,10 +90,8 @@ internal static class MisplacedEvents
             // The event waits, and uses no attempt.
         }
 
-        return new FunctionOutcome(
-            InvocationResult.Fail(InvocationStatus.Unavailable, PartitionFence.ReasonFor(at.App)),
-            false
-        );
+        var reason = PartitionFence.ReasonFor(at.App);
+        return new(new(InvocationResult.Fail(InvocationStatus.Unavailable, reason), false));
     }
 
     /// <summary>Returns whether the events of a batch must run singly, so that each is checked.</summary>
@@ -104,7 +99,7 @@ internal static class MisplacedEvents
         EventParts parts,
         DeployedApp app,
         FunctionLane lane,
-        List<PendingEvent> batch
+        IReadOnlyList<PendingEvent> batch
     )
     {
         // Workflows and their calls have no batches, so the store is not read.

@@ -38,7 +38,7 @@ internal sealed class SetTracker(
             lane.Ended(events);
             lane.Release(events);
         }
-        else if (IsStopped(lane))
+        else if (lane.Partition.IsStopped)
         {
             parts.Tasks.Health.Clear(WorkKind.KeySets, lane.Partition.Id);
         }
@@ -52,9 +52,6 @@ internal sealed class SetTracker(
             EventSettlement.RunSingly(lane, events);
         }
     }
-
-    private bool IsStopped(FunctionLane lane) =>
-        parts.Tasks.IsStopping || lane.Partition.Ownership.HasEnded;
 
     private async ValueTask<bool> TryApplyAsync(
         DeployedApp? app,
@@ -76,7 +73,7 @@ internal sealed class SetTracker(
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             error =
-                IsStopped(lane) || PartitionFence.IsReason(failure.Message)
+                lane.Partition.IsStopped || PartitionFence.IsReason(failure.Message)
                     ? null
                     : failure.Message;
             return false;
@@ -101,8 +98,7 @@ internal sealed class SetTracker(
         )
         {
             return events is [var only]
-                && await MisplacedEvents.ForwardAsync(parts, app, lane, only)
-                    is { CompletionCommitted: true };
+                && await MisplacedEvents.ForwardAsync(parts, app, lane, only) == EarlyEnd.Completed;
         }
 
         if (parts.Engine is IEarlyEvents { AnnouncesEarly: true } engine)

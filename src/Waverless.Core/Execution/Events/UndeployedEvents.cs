@@ -1,17 +1,38 @@
+using Waverless.Concurrency;
 using Waverless.Invocations;
-using Waverless.Jobs;
 
 namespace Waverless.Events;
 
 /// <summary>Handles events whose function this node does not have.</summary>
 internal sealed class UndeployedEvents(
-    EventRunner runner,
     EventParts parts,
-    JobRuns jobs,
+    JobStartStage jobs,
+    StatusStage status,
     EventSettlement settlement,
     Func<string, bool> mayArrive
 )
 {
+    /// <summary>Handles the first event of each ordering key, and returns later ones to the lane.</summary>
+    public async ValueTask HandleAsync(
+        FunctionLane lane,
+        PendingEvent first,
+        List<PendingEvent>? batch,
+        ThreadWaiter? waiter
+    )
+    {
+        if (batch is null)
+        {
+            await waiter.On(HandleAsync(lane, first));
+            return;
+        }
+
+        foreach (var group in BatchGroups.Of(batch))
+        {
+            lane.Return(null, [.. group.Skip(1).Select(later => batch[later])]);
+            await waiter.On(HandleAsync(lane, batch[group[0]]));
+        }
+    }
+
     /// <summary>
     /// Runs an event on another node that has its function. If there is none, the event waits for a
     /// limited time and then becomes a dead letter.
@@ -20,9 +41,9 @@ internal sealed class UndeployedEvents(
     /// If the node is stopping, the event stays in the store instead. If the node may still receive
     /// the app from its cluster, the event is postponed.
     /// </remarks>
-    public ValueTask HandleAsync(FunctionLane lane, PendingEvent pending)
+    private ValueTask HandleAsync(FunctionLane lane, PendingEvent pending)
     {
-        if (runner.IsStopped(lane))
+        if (lane.Partition.IsStopped)
         {
             return default;
         }
@@ -73,7 +94,7 @@ internal sealed class UndeployedEvents(
         {
             run = await RequestAsync(remote, lane, pending);
         }
-        catch (OperationCanceledException) when (runner.IsStopped(lane))
+        catch (OperationCanceledException) when (lane.Partition.IsStopped)
         {
             return;
         }
@@ -84,15 +105,12 @@ internal sealed class UndeployedEvents(
         }
         finally
         {
-            if (pending is { Job: { } job, Run: { } attempt })
-            {
-                jobs.End(lane, job, attempt);
-            }
+            status.EndAttempt(lane, pending);
         }
 
         if (run is not { Result.Status: not InvocationStatus.Unavailable } ended)
         {
-            if (!runner.IsStopped(lane))
+            if (!lane.Partition.IsStopped)
             {
                 settlement.Postpone(lane, pending, AwaitedFunctions.RetryDelay);
             }
@@ -108,7 +126,7 @@ internal sealed class UndeployedEvents(
         await settlement.SettleAsync(lane, pending, ended.Function, outcome);
 
         // This node cannot know whether the function is a workflow. An unneeded signal has no effect.
-        runner.NotifyWaiters(lane, pending, isWorkflow: true);
+        status.Notify(lane, pending);
     }
 
     private async ValueTask<RemoteRun?> RequestAsync(
@@ -117,16 +135,11 @@ internal sealed class UndeployedEvents(
         PendingEvent pending
     )
     {
-        await runner.WaitDurableAsync(lane, pending, batch: null);
-        if (pending.Job is { } job && !await runner.BeginJobAsync(lane, pending, job))
+        await DurabilityStage.WaitAsync(parts.Engine, lane.Partition, pending.Position.Revision);
+        if (await jobs.BeginAsync(lane, pending, lane.Address) is { Outcome.Result: var cancelled })
         {
             var target = new EventTarget(lane.Address, Apps.FunctionRetry.Default, default);
-            return new RemoteRun(
-                EventRunner.CancelledJob(lane.Address).Result,
-                CompletionCommitted: false,
-                IsConflict: false,
-                target
-            );
+            return new RemoteRun(cancelled, CompletionCommitted: false, IsConflict: false, target);
         }
 
         var ends = pending.Run?.Token ?? lane.Partition.Ownership.Token;

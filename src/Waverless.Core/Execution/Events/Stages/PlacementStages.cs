@@ -1,0 +1,70 @@
+using Waverless.Invocations;
+
+namespace Waverless.Events;
+
+/// <summary>Splits a batch that another node or partition must run. Batches cannot be sent.</summary>
+internal sealed class SplitStage(EventParts parts, IEventPlacer? placer) : RunStage
+{
+    public override bool AppliesTo(in EventWork work) => work.Batch is not null;
+
+    public override async ValueTask<EarlyEnd?> EnterAsync(EventWork work)
+    {
+        var (app, events) = (work.Function.App, work.Batch!.Pending);
+        var mustSplit =
+            placer?.MustRunRemotely(work.Function) == true
+            || (
+                events.Count > 1
+                && MisplacedEvents.ArePossible(app)
+                && await MisplacedEvents.AnyAsync(parts, app, work.Lane, events)
+            );
+        return mustSplit ? EarlyEnd.Singly : null;
+    }
+}
+
+/// <summary>Forwards an event whose key selects another partition.</summary>
+internal sealed class ForwardStage(EventParts parts) : RunStage
+{
+    public override bool AppliesTo(in EventWork work) =>
+        MisplacedEvents.ArePossible(work.Function.App)
+        && work.Batch is null or { Pending.Count: 1 };
+
+    public override ValueTask<EarlyEnd?> EnterAsync(EventWork work) =>
+        MisplacedEvents.ForwardAsync(parts, work.Function.App, work.Lane, work.Event);
+}
+
+/// <summary>Runs an event on another node if the cluster selects one.</summary>
+internal sealed class RemoteStage(EventParts parts, JobStartStage jobs, IEventPlacer? placer)
+    : RunStage
+{
+    public override bool AppliesTo(in EventWork work) => placer is not null && work.Batch is null;
+
+    public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
+    {
+        var (home, isSaturated) = (work.Lane.Partition.Id, work.Lane.Queue.IsSaturated);
+        var place = placer!.PlaceOf(work.Function, home, work.Event.Record, isSaturated);
+        return place.IsLocal ? default : RunAsync(placer, place, work);
+    }
+
+    private async ValueTask<EarlyEnd?> RunAsync(IEventPlacer nodes, CallPlace place, EventWork work)
+    {
+        var (function, lane, pending, _, _) = work;
+        await DurabilityStage.WaitAsync(parts.Engine, lane.Partition, pending.Position.Revision);
+        if (await jobs.EnterAsync(work) is { } cancelled)
+        {
+            return cancelled;
+        }
+
+        pending.Permit?.Begin();
+        var (home, ends) = (lane.Partition.Id, pending.Run?.Token ?? parts.Stopping);
+        lane.Queue.BeginRemoteRun(nodes.CountNodes(function));
+        try
+        {
+            var outcome = await nodes.RunAsync(place, function, lane.Function, pending, home, ends);
+            return outcome is null ? null : new(outcome);
+        }
+        finally
+        {
+            lane.Queue.EndRemoteRun();
+        }
+    }
+}

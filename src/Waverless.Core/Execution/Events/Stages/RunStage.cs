@@ -1,0 +1,53 @@
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Invocations;
+
+namespace Waverless.Events;
+
+/// <summary>A step between an event's queue and its function. Thread-safe.</summary>
+/// <remarks>Stages do not call each other, so a waiting function keeps no task for each stage.</remarks>
+internal abstract class RunStage
+{
+    /// <summary>Returns whether the work must pass this stage.</summary>
+    public abstract bool AppliesTo(in EventWork work);
+
+    /// <summary>Returns null if the work passes on to the next stage.</summary>
+    public virtual ValueTask<EarlyEnd?> EnterAsync(EventWork work) => default;
+
+    /// <summary>Called in reverse order for the stages that the work has passed, however it ends.</summary>
+    public virtual void Exit(in EventWork work) { }
+
+    /// <summary>Called for the stages that the work has passed, after its outcome was applied.</summary>
+    public virtual void Settled(in EventWork work) { }
+}
+
+/// <summary>An event or batch on its way to a deployed function.</summary>
+/// <param name="Function">The function, whose version stays loaded during the run.</param>
+/// <param name="Lane">Origin of the event.</param>
+/// <param name="Event">The event, or the first event of the batch.</param>
+/// <param name="Batch">The batch. Null if the event runs alone.</param>
+/// <param name="Waiter">Keeps the work on its guest thread. Null on the scheduler.</param>
+internal readonly record struct EventWork(
+    DeployedFunction Function,
+    FunctionLane Lane,
+    PendingEvent Event,
+    EventBatch? Batch,
+    ThreadWaiter? Waiter
+);
+
+/// <summary>The result of a stage that keeps the function from running on this node.</summary>
+internal sealed class EarlyEnd(FunctionOutcome? outcome)
+{
+    /// <summary>The work runs again later, and uses no attempt.</summary>
+    public static readonly EarlyEnd Later = new(null);
+
+    /// <summary>The events of the batch run again one at a time.</summary>
+    public static readonly EarlyEnd Singly = new(null);
+
+    /// <summary>The event's record is already deleted.</summary>
+    public static readonly EarlyEnd Completed = new(
+        new(InvocationResult.Completed(), CompletionCommitted: true)
+    );
+
+    public FunctionOutcome? Outcome => outcome;
+}
