@@ -148,7 +148,7 @@ internal sealed class ClusterMember : IClusterMember
     /// <summary>
     /// The reason why the node does not serve all of its data. Null if it serves all data.
     /// </summary>
-    public DataAlert? DataAlert => DataAlert.Of(this);
+    public DataAlert? DataAlert => DataAlerts.Of(this);
 
     /// <inheritdoc cref="ClusterConnection.Apps"/>
     public ClusterApps? Apps => _connection.Apps;

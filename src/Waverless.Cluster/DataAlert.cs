@@ -51,7 +51,10 @@ internal sealed record DataAlert(string Code, string Text)
             $"Another process with the node id {node} was started later and has replaced this one. "
                 + "This process serves no data. Stop it, or give it another node id."
         );
+}
 
+internal static class DataAlerts
+{
     /// <summary>
     /// Returns the reason why a node does not serve all of its data, or null if the node serves all
     /// of it.
@@ -65,7 +68,7 @@ internal sealed record DataAlert(string Code, string Text)
 
         if (member.Members.IsReplaced)
         {
-            return Replaced(member.Self);
+            return DataAlert.Replaced(member.Self);
         }
 
         if (member.Moves is not { } moves)
@@ -81,7 +84,7 @@ internal sealed record DataAlert(string Code, string Text)
 
         return follower.Awaited is { IsEmpty: false } awaited
             ? new(
-                NodesAwaited,
+                DataAlert.NodesAwaited,
                 "The cluster is waiting for the first start of nodes "
                     + $"{string.Join(", ", awaited)}, because they may have data. Start them, or set "
                     + "'Waverless:AcceptDataLoss' to true to continue without them."

@@ -95,7 +95,7 @@ internal sealed class FunctionSchemas(JsonSerializerOptions? options)
                 ?? typeof(void);
         }
 
-        return type != typeof(void) && !PayloadArgument.IsPlain(type) && OfJson(type) is { } schema
+        return type != typeof(void) && !PayloadTypes.IsPlain(type) && OfJson(type) is { } schema
             ? ElementOf(schema)
             : null;
     }

@@ -9,21 +9,6 @@ namespace Waverless.Apps;
 /// </summary>
 internal static class SharingRules
 {
-    /// <summary>Returns the apps that can use an app's keys. .NET functions can inject any store.</summary>
-    public static IEnumerable<string> UsersOf(
-        string app,
-        CatalogSnapshot catalog,
-        bool includesHost = false
-    ) =>
-        (catalog.Apps.GetValueOrDefault(app)?.Manifest.Shares ?? [])
-            .Select(share => share.App)
-            .Append(app)
-            .Union(
-                includesHost
-                    ? catalog.Apps.Where(one => one.Value.Manifest.IsManaged).Select(one => one.Key)
-                    : []
-            );
-
     /// <summary>
     /// Returns the keys that the app <paramref name="owner"/> shares with the app
     /// <paramref name="user"/>. Empty if <paramref name="owner"/> is null (not deployed).

@@ -69,6 +69,17 @@ internal sealed class CatalogSnapshot
         return Apps.TryGetValue(app, out var deployed) && deployed.TryFind(function, out found);
     }
 
+    /// <summary>Returns the apps that can use an app's keys. .NET functions can inject any store.</summary>
+    public IEnumerable<string> AppsWithAccessTo(string app, bool includesHost = false) =>
+        (Apps.GetValueOrDefault(app)?.Manifest.Shares ?? [])
+            .Select(share => share.App)
+            .Append(app)
+            .Union(
+                includesHost
+                    ? Apps.Where(one => one.Value.Manifest.IsManaged).Select(one => one.Key)
+                    : []
+            );
+
     /// <summary>
     /// Returns the functions triggered by changes to the app's keys, including triggers declared by
     /// other apps.

@@ -86,7 +86,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
     {
         _batch.Clear();
         state.Require(_batch, T.Entity.StateKey);
-        EntityWrite.Require(_batch, key, old.Revision);
+        _batch.Require(key, old.Revision);
         var isStateChanged = !state.IsKnownTo<T>();
         if (isStateChanged)
         {

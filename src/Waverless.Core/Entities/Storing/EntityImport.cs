@@ -145,7 +145,7 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
                 return count;
             }
 
-            EntityWrite.Require(batch, entity.Key, old?.Number);
+            batch.Require(entity.Key, old?.Number);
             EntityWrite.Set(batch, entity.Key, entity.Json, lifetime);
             EntityWrite.ReplaceEntries(batch, before, entity.IndexKeys, entity.Json, lifetime);
         } while (

@@ -143,8 +143,11 @@ internal static class EntityWrite
 
     public static void Set(KvBatch batch, KvKey key, ReadOnlySpan<byte> json, TimeSpan? lifetime) =>
         _ = lifetime is { } span ? batch.Set(key, json, span) : batch.Set(key, json);
+}
 
+internal static class RevisionConditions
+{
     /// <summary>Adds the condition that a key has a revision. Null requires that it is absent.</summary>
-    public static void Require(KvBatch batch, KvKey key, ulong? revision) =>
+    public static void Require(this KvBatch batch, KvKey key, ulong? revision) =>
         _ = revision is { } number ? batch.RequireRevision(key, number) : batch.RequireAbsent(key);
 }

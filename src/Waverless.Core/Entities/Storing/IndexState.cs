@@ -118,5 +118,5 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
     }
 
     /// <summary>Makes the batch commit only if the stored index state is unchanged.</summary>
-    public void Require(KvBatch batch, KvKey key) => EntityWrite.Require(batch, key, Revision);
+    public void Require(KvBatch batch, KvKey key) => batch.Require(key, Revision);
 }

@@ -63,7 +63,7 @@ internal static class UniqueCheck
             rest = page.Next is { } next ? range.ContinueAt(next) : null;
         }
 
-        EntityWrite.Require(batch, guard, before?.Number);
+        batch.Require(guard, before?.Number);
         batch.Set(guard, []);
         return true;
     }

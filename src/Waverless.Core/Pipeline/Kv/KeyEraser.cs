@@ -130,10 +130,8 @@ internal sealed class KeyEraser(
             var error = EraseHistories is null ? null : await EraseHistories(home.App, key, ct);
 
             // Dumps outlive every retention, and any failure of the sharing apps can quote the values.
-            var sharing = SharingRules.UsersOf(home.App, commits.Catalog).ToHashSet();
-            foreach (
-                var app in SharingRules.UsersOf(home.App, commits.Catalog, behaviors.EraseHistory)
-            )
+            var sharing = commits.Catalog.AppsWithAccessTo(home.App).ToHashSet();
+            foreach (var app in commits.Catalog.AppsWithAccessTo(home.App, behaviors.EraseHistory))
             {
                 UsedKeys? used = sharing.Contains(app) ? null : UsedKeys.OfWholeApp(home.App);
                 await (Failures?.RedactAsync(app, used) ?? Task.CompletedTask);

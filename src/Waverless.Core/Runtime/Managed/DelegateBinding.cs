@@ -196,7 +196,7 @@ internal sealed class DelegateBinding
     {
         var (type, name) = (parameter.Type, parameter.Declaration.Name);
         var source = ParameterSource.Of(parameter.Declaration);
-        var isPlain = PayloadArgument.IsPlain(type) || PayloadArgument.IsStream(type);
+        var isPlain = PayloadTypes.IsPlain(type) || PayloadTypes.IsStream(type);
         return new(source?.Name ?? name, type.FullName, source?.Kind)
         {
             IsOptional = parameter.IsOptional,

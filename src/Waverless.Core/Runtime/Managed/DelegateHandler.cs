@@ -27,7 +27,7 @@ internal sealed class DelegateHandler
         _payloadIndex = payloadIndex;
         _response = response;
         _needsBytes = payloads.Exists(payload =>
-            payload.Type != typeof(Payload) && !PayloadArgument.IsStream(payload.Type)
+            payload.Type != typeof(Payload) && !PayloadTypes.IsStream(payload.Type)
         );
         // Call the delegate's Invoke method, not its target method. The target method may take a
         // closure object as an extra first parameter.

@@ -164,7 +164,9 @@ internal sealed record FunctionDeclaration(
             CanDeferCall = CanDeferCall,
             FindMethod = FindMethod,
             IgnoresPayload = IgnoresPayload,
-            Keyed = Partition is null ? null : this,
+            BindKey = Partition is null
+                ? null
+                : (key, naming) => key.Places = new PartitionKeyBinding(this, naming).Bind(),
         };
 
     /// <summary>Returns the builder of a function, before any attribute applies.</summary>

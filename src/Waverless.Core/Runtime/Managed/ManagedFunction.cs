@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.Json;
 using Waverless.Apps;
 using Waverless.Invocations;
 
@@ -42,6 +43,6 @@ internal sealed record ManagedFunction(
     /// <summary>Whether the function reads its payload while the payload arrives.</summary>
     public bool ReadsStream => Endpoint.Parameters.Any(parameter => parameter.IsStream);
 
-    /// <summary>The declaration with its bound parameters. Null if it has no partition key.</summary>
-    public FunctionDeclaration? Keyed { get; init; }
+    /// <summary>Finds the places of the partition key in the input. Null if there is no key.</summary>
+    public Action<PartitionKeySource, JsonNamingPolicy?>? BindKey { get; init; }
 }

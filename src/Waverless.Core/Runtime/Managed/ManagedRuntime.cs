@@ -90,10 +90,9 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
             {
                 bound[i] = registration.Bind(_knownServices);
                 bound[i] = _filters?.AddFilters(bound[i]) ?? bound[i];
-                if (bound[i].Keyed is { } keyed && functions[i].PartitionBy is { } key)
+                if (functions[i].PartitionBy is { } key)
                 {
-                    var policy = _environment.Json.Options?.PropertyNamingPolicy;
-                    key.Places = new PartitionKeyBinding(keyed, policy).Bind();
+                    bound[i].BindKey?.Invoke(key, _environment.Json.Options?.PropertyNamingPolicy);
                 }
             }
             catch (SignatureException e)

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
 using Waverless.Compatibility;
@@ -65,7 +64,7 @@ internal sealed class HistoryErasure(Node node) : INodeView
         try
         {
             var (app, key) = (query[App]!, new KvKey(Convert.FromHexString(query[Key]!)));
-            var users = SharingRules.UsersOf(app, node.Catalog.Current, includesHost: true);
+            var users = node.Catalog.Current.AppsWithAccessTo(app, includesHost: true);
             await Task
                 .Factory.StartNew(
                     () => history.EraseAsync(app, key, users),
@@ -110,7 +109,7 @@ internal sealed class HistoryErasure(Node node) : INodeView
             return first;
         }
 
-        var users = SharingRules.UsersOf(app, self.Catalog.Current, includesHost: true);
+        var users = self.Catalog.Current.AppsWithAccessTo(app, includesHost: true);
         await cluster.Erasures.RecordAsync(app, [.. users], nodes, ct);
         return null;
 

@@ -256,7 +256,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
     )
     {
         var old = await _entities.GetAsync(key);
-        EntityWrite.Require(_batch, key, old?.Number);
+        _batch.Require(key, old?.Number);
         if (old is not { } entry)
         {
             return [];
@@ -289,11 +289,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         }
 
         // A build could add an entry behind the scan.
-        EntityWrite.Require(
-            _batch,
-            area.BuildKey,
-            (await _entities.GetAsync(area.BuildKey))?.Number
-        );
+        _batch.Require(area.BuildKey, (await _entities.GetAsync(area.BuildKey))?.Number);
         var found = new List<KvKey>();
         foreach (var index in state.Indexes)
         {

@@ -61,7 +61,7 @@ internal static class InjectedArgument
     // for any T.
     private static bool IsRegistered(Type type, IServiceProviderIsService? known)
     {
-        if (known is null || PayloadArgument.IsPlain(type))
+        if (known is null || PayloadTypes.IsPlain(type))
         {
             return false;
         }

@@ -13,34 +13,20 @@ namespace Waverless.Runtime.Managed;
 /// </summary>
 internal static class PayloadArgument
 {
-    /// <summary>
-    /// Returns whether parameters of this type always receive the payload, and never a service or a
-    /// value deserialized from JSON.
-    /// </summary>
-    public static bool IsPlain(Type type) =>
-        type == typeof(string)
-        || type == typeof(byte[])
-        || type == typeof(ReadOnlyMemory<byte>)
-        || type == typeof(ReadOnlySequence<byte>)
-        || type == typeof(Payload);
-
-    /// <summary>Returns whether parameters of this type read the payload while it arrives.</summary>
-    public static bool IsStream(Type type) => type == typeof(Stream) || type == typeof(PipeReader);
-
     /// <summary>Creates a binder that passes the payload to the given parameter.</summary>
     /// <exception cref="SignatureException">The type cannot be deserialized from JSON.</exception>
     [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
     [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
     public static ParameterBinder Bind(FunctionParameter parameter)
     {
-        if (IsStream(parameter.Type))
+        if (PayloadTypes.IsStream(parameter.Type))
         {
             return parameter.Type == typeof(Stream)
                 ? static context => context.OpenPayload()
                 : static context => PipeReader.Create(context.OpenPayload());
         }
 
-        if (!IsPlain(parameter.Type))
+        if (!PayloadTypes.IsPlain(parameter.Type))
         {
             return Json(parameter);
         }
@@ -127,4 +113,22 @@ internal static class PayloadArgument
     }
 
     private static bool IsPolymorphic(JsonTypeInfo type) => type.PolymorphismOptions is not null;
+}
+
+/// <summary>The parameter types that receive a payload without JSON.</summary>
+internal static class PayloadTypes
+{
+    /// <summary>
+    /// Returns whether parameters of this type always receive the payload, and never a service or a
+    /// value deserialized from JSON.
+    /// </summary>
+    public static bool IsPlain(Type type) =>
+        type == typeof(string)
+        || type == typeof(byte[])
+        || type == typeof(ReadOnlyMemory<byte>)
+        || type == typeof(ReadOnlySequence<byte>)
+        || type == typeof(Payload);
+
+    /// <summary>Returns whether parameters of this type read the payload while it arrives.</summary>
+    public static bool IsStream(Type type) => type == typeof(Stream) || type == typeof(PipeReader);
 }

@@ -139,7 +139,7 @@ internal sealed class PartitionKeyBinding(
             return new(
                 KeyInputPart.Payload,
                 path,
-                type is null || PayloadArgument.IsPlain(type) ? typeof(string) : type
+                type is null || PayloadTypes.IsPlain(type) ? typeof(string) : type
             );
         }
 

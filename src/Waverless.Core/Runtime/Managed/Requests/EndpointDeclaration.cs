@@ -54,10 +54,10 @@ internal sealed record EndpointDeclaration
 internal sealed record EndpointParameter(RequestPart? Part, string Name, Type Type, bool IsOptional)
 {
     /// <summary>Whether the parameter reads the body while the body arrives.</summary>
-    public bool IsStream => Part is null && PayloadArgument.IsStream(Type);
+    public bool IsStream => Part is null && PayloadTypes.IsStream(Type);
 
     /// <summary>Whether the body is deserialized from JSON.</summary>
-    public bool IsJson => Part is null && !IsStream && !PayloadArgument.IsPlain(Type);
+    public bool IsJson => Part is null && !IsStream && !PayloadTypes.IsPlain(Type);
 
     public static EndpointParameter OfBody(Type type, bool isOptional) =>
         new(null, "", type, isOptional);
