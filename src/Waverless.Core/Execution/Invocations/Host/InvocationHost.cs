@@ -14,13 +14,8 @@ using Waverless.Runtime.Middleware;
 namespace Waverless.Invocations;
 
 /// <summary>Passes each request of a running function to the part that handles it.</summary>
-internal sealed class InvocationHost(
-    InvocationRun run,
-    InvocationHosts node,
-    InvocationListeners listeners,
-    PayloadBudget budget,
-    bool isCold
-) : INodeHost
+internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bool isCold)
+    : INodeHost
 {
     private InvocationBlobs? _blobs;
     private DatabaseCommit? _database;
@@ -48,7 +43,7 @@ internal sealed class InvocationHost(
     /// <summary>Whether the function runs again after a conflict.</summary>
     public bool IsRerun => run.Attempt.Rerun is not null;
 
-    public PayloadBudget Budget => budget;
+    public PayloadBudget Budget => node.Budget;
 
     public bool HasUsedStore => run.Transaction is not null;
 
@@ -304,7 +299,7 @@ internal sealed class InvocationHost(
         run.Call.Permit?.Begin();
         if (isCold)
         {
-            listeners.StartedCold(run.Function, run.TicksSinceBegin);
+            run.Listeners.StartedCold(run.Function, run.TicksSinceBegin);
         }
     }
 
@@ -401,7 +396,7 @@ internal sealed class InvocationHost(
             Call = run.Call,
             At = now,
             Ticks = ticks,
-            Micros = listeners.MicrosOf(ticks),
+            Micros = run.Listeners.MicrosOf(ticks),
             IsCold = isCold,
             HasWaited = _hasWaited,
             Activity = run.Activity,
@@ -412,7 +407,7 @@ internal sealed class InvocationHost(
             Lines = run.UsedLog?.Lines,
             Buffered = run.UsedLog?.Buffered,
         };
-        listeners.Ended(end);
+        run.Listeners.Ended(end);
         Close();
     }
 

@@ -24,6 +24,8 @@ internal sealed class InvocationHosts(
     Func<InvocationRun, IWorkflowHost> openWorkflows
 )
 {
+    public PayloadBudget Budget => budget;
+
     public InvocationHost Create(
         DeployedFunction function,
         in FunctionCall call,
@@ -41,7 +43,7 @@ internal sealed class InvocationHosts(
             call,
             activity
         );
-        return new InvocationHost(run, this, listeners, budget, isCold);
+        return new InvocationHost(run, this, isCold);
     }
 
     /// <summary>Runs the function of a host within the node's middleware.</summary>

@@ -18,10 +18,10 @@ namespace Waverless.Invocations;
 /// </summary>
 internal sealed class InvocationRun : IDisposable
 {
-    private readonly InvocationListeners _listeners;
     private readonly DeployedFunction _function;
     private readonly FunctionCall _call;
     private readonly Activity? _ambientActivity;
+    private readonly bool _isTraced;
     private HostTraffic _traffic;
     private InvocationLog? _log;
     private InvocationJob? _job;
@@ -39,8 +39,8 @@ internal sealed class InvocationRun : IDisposable
         Activity? activity
     )
     {
-        (Commits, Contention, _listeners, Waiter) = (commits, contention, listeners, waiter);
-        (_function, _call, Activity) = (function, call, activity);
+        (Commits, Contention, Listeners, Waiter) = (commits, contention, listeners, waiter);
+        (_function, _call, _isTraced) = (function, call, activity is not null);
         _ambientActivity = activity ?? Activity.Current;
         var trace = activity is null
             ? listeners.Recorder?.TraceOf(Call) ?? Call.Trace
@@ -69,6 +69,8 @@ internal sealed class InvocationRun : IDisposable
 
     public Contention Contention { get; }
 
+    public InvocationListeners Listeners { get; }
+
     public ThreadWaiter Waiter { get; }
 
     public TimeProvider Time => _function.App.Time;
@@ -94,7 +96,7 @@ internal sealed class InvocationRun : IDisposable
     public Invocation Call => _call.Invocation;
 
     /// <summary>Span of the run. Null if the run is not traced.</summary>
-    public Activity? Activity { get; }
+    public Activity? Activity => _isTraced ? _ambientActivity : null;
 
     public TraceRef Trace { get; set; }
 
@@ -122,7 +124,7 @@ internal sealed class InvocationRun : IDisposable
         _permissions ??= new(_function, Call, Commits, RecordsKeys);
 
     /// <summary>Whether the history records the keys that the run uses.</summary>
-    public bool RecordsKeys => _listeners.Recorder is { RecordsKeys: true };
+    public bool RecordsKeys => Listeners.Recorder is { RecordsKeys: true };
 
     public UsedKeys UsedKeys => _permissions?.Used ?? default;
 
@@ -146,7 +148,7 @@ internal sealed class InvocationRun : IDisposable
                 _function,
                 Call,
                 Catalog,
-                IsDraft ? NullLogger.Instance : _listeners.LoggerOf(Call.Address),
+                IsDraft ? NullLogger.Instance : Listeners.LoggerOf(Call.Address),
                 Time
             )
             {
@@ -160,7 +162,7 @@ internal sealed class InvocationRun : IDisposable
 
     public bool StoresLines =>
         IsDraft
-        || (_listeners.Recorder is not null && _function.Manifest.History == HistoryMode.Full);
+        || (Listeners.Recorder is not null && _function.Manifest.History == HistoryMode.Full);
 
     /// <summary>The progress and status of the job that the function runs. Thread-safe.</summary>
     public InvocationJob Job => _job ?? Publish(ref _job, new InvocationJob(this));
@@ -180,7 +182,7 @@ internal sealed class InvocationRun : IDisposable
 
     public long TicksSinceBegin => Time.GetTimestamp() - Call.StartTimestamp;
 
-    public long MicrosSinceBegin => (long)_listeners.MicrosOf(TicksSinceBegin);
+    public long MicrosSinceBegin => (long)Listeners.MicrosOf(TicksSinceBegin);
 
     /// <summary>
     /// Returns the transaction. Creates it at the first read or write, because some invocations do
@@ -213,7 +215,7 @@ internal sealed class InvocationRun : IDisposable
             AfterMicros = MicrosSinceBegin,
             IsTransaction = IsAtomic,
             InheritedKey = Call.PartitionKey,
-            Writer = _listeners.Recorder?.IdOf(Call),
+            Writer = Listeners.Recorder?.IdOf(Call),
             Guard = Locks is { IsEmpty: false } held ? held : null,
         };
 
