@@ -16,7 +16,7 @@ public sealed class FanOutTests
     [InlineData(0)]
     [InlineData(20)]
     [InlineData(21)]
-    [ExpectsLog(LogId.PartitionLost)]
+    [ExpectsLog(LogId.PartitionLost, LogId.BookkeepingRefused)]
     public void Replies_share_commits_and_each_reaches_its_own_call(int lostAppend)
     {
         var sim = new ClusterSim(nodes: 1, createDatabase: loop => new SimDatabase(loop));
