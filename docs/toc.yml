@@ -82,6 +82,7 @@
     - name: Extend
       items:
         - { name: "Middleware", href: guides/middleware.md }
+        - { name: "Context and headers", href: guides/context.md }
         - { name: "Calls for a user", href: guides/users.md }
         - { name: "Runtimes and schedulers", href: guides/extending.md }
         - { name: "Storage engines", href: guides/storage-engines.md }

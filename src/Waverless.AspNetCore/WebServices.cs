@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.AspNetCore.Mvc.ApiExplorer;
 using Microsoft.AspNetCore.Mvc.Infrastructure;
@@ -22,6 +23,7 @@ internal static class WebServices
     /// </summary>
     public static void Register(IServiceCollection services)
     {
+        services.AddSingleton<IStartupFilter, RequestSenders>();
         AccessResponse.Register(services);
         services.AddSingleton(provider => new MappedRules(provider));
         services.AddSingleton<IUserAuthorization>(provider =>

@@ -17,6 +17,7 @@ using Waverless.Cluster.Updates;
 using Waverless.Cluster.Views;
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Nodes;
@@ -41,6 +42,7 @@ internal sealed class ClusterMember : IClusterMember
     private readonly PeerRequests _requests = new();
     private readonly MetadataRestartSignal _restartSignal = new();
     private readonly ClusterRules _rules;
+    private readonly MetadataFollower[] _followers = [];
 
     /// <param name="connection">Connects the node to the other nodes.</param>
     /// <param name="services">The services of the node.</param>
@@ -74,6 +76,15 @@ internal sealed class ClusterMember : IClusterMember
         Moves?.Serve(_requests);
         if (connection.Parts.CreateDepot?.Invoke(services) is { } depot)
         {
+            var formats = new NodeFormats(
+                Metadata,
+                Members,
+                Owners,
+                services.Tasks,
+                connection.Stopping
+            );
+            services.Parts.Contexts.Formats.FindOldest = formats.FindOldest;
+            _followers = [formats, Erasures];
             Triggers = new ClusterTriggerSwitch(
                 Metadata,
                 services.Triggers,
@@ -87,7 +98,7 @@ internal sealed class ClusterMember : IClusterMember
                 MetadataChanged = key =>
                 {
                     _rules.OnChanged(key);
-                    Erasures.OnChanged(key);
+                    Array.ForEach(_followers, follower => follower.OnChanged(key));
                 },
             };
             Catalog = CreateCatalog(depot);
@@ -211,7 +222,10 @@ internal sealed class ClusterMember : IClusterMember
         await Triggers!.CaughtUp;
         await Catalog.CaughtUp;
         await _rules.CaughtUp;
-        await Erasures.CaughtUp;
+        foreach (var follower in _followers)
+        {
+            await follower.CaughtUp;
+        }
     }
 
     /// <inheritdoc/>
@@ -281,7 +295,7 @@ internal sealed class ClusterMember : IClusterMember
     {
         Triggers!.SkipCatchUp();
         Catalog!.SkipCatchUp();
-        Erasures.SkipCatchUp();
+        Array.ForEach(_followers, follower => follower.SkipCatchUp());
         _rules.SkipCatchUp();
     }
 
@@ -344,6 +358,7 @@ internal sealed class ClusterMember : IClusterMember
             Node = Self.Value,
             BootId = _services.BootId,
             CanRemoveApps = true,
+            FormatLevel = (int)FormatGate.Level,
         };
         var logger = _services.Parts.Loggers.CreateLogger("Waverless.Cluster");
         var store = new CatalogStore(Metadata);

@@ -17,6 +17,7 @@ using Waverless.Hosting.Logs;
 using Waverless.Hosting.Packages;
 using Waverless.Hosting.Threads;
 using Waverless.Hosting.Views;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
@@ -82,6 +83,7 @@ internal static class NodeFactory
                 Schedulers = services.GetRequiredService<SchedulerCatalog>(),
                 Cluster = cluster,
                 Health = health,
+                Contexts = services.GetRequiredService<ContextRule>(),
                 Layouts = CreateLayouts(services, options),
                 History = CreateHistory(services, options),
                 SharedHistory = cluster?.Database?.Failures is { } failures

@@ -111,6 +111,7 @@ public static class WaverlessServiceCollectionExtensions
             IsStrict = provider.GetRequiredService<Behaviors>().StrictBinding,
         });
         services.AddSingleton<HostResults>();
+        services.AddSingleton(ContextServices.CreateRule);
         services.AddSingleton(provider => new RequestSettings(provider));
         AddWeb(services);
         AddLoggers(services);
@@ -160,7 +161,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton(NodeFactory.Create);
         services.AddSingleton<IFunctionInvoker>(provider =>
             provider.GetRequiredService<Behaviors>().AuthorizeUsers
-                ? new AuthorizingInvoker(provider.GetRequiredService<Node>(), provider)
+                ? new AuthorizingInvoker(provider.GetRequiredService<Node>().Invoker, provider)
                 : provider.GetRequiredService<Node>().Invoker
         );
         services.AddSingleton(provider => provider.GetRequiredService<Node>().DeadLetters);
@@ -168,7 +169,9 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<IWorkflows>(provider =>
             provider.GetRequiredService<Node>().Workflows
         );
-        services.AddSingleton(_ => new SingletonTypes(services));
+        services.AddSingleton(provider => new SingletonTypes(
+            ContextServices.EffectiveOf(services, provider)
+        ));
         services.AddSingleton<AppInstaller>();
         services.AddSingleton<AppVersions>();
         services.AddSingleton<LocalRemovals>();

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features.Authentication;
 using Microsoft.AspNetCore.Http.Timeouts;
 using Waverless.Apps;
 using Waverless.AspNetCore.Endpoints;
@@ -17,7 +18,7 @@ namespace Waverless.AspNetCore.Functions;
 internal sealed class FunctionCalls(
     NodeAccess node,
     CallerIdentity callers,
-    CarriedServices? carried,
+    ContextRule contexts,
     HttpSenders senders
 )
 {
@@ -307,7 +308,12 @@ internal sealed class FunctionCalls(
             IdempotencyKey = wishes.IdempotencyKey,
             Principal = principal,
             FormerPrincipal = former,
-            Carried = carried?.Read(context.RequestServices),
+            Baggage = contexts.OfRequest(
+                contexts.Carried is null ? null : context.RequestServices,
+                contexts.HasCallers
+                    ? context.Features.Get<IHttpAuthenticationFeature>()?.User
+                    : null
+            ),
             JobUser = wishes.RespondAsync ? callers.OwnerOf(identity) : null,
             Trace = TraceHeaders.Incoming(context),
             HttpMethod = context.Request.Method,
@@ -326,7 +332,9 @@ internal sealed class FunctionCalls(
                 needsUser: wishes.RespondAsync && call.Filters is not null
             ),
             Sink = sink,
-            Filter = call.Filters is { } chain ? new FilteredCall(chain, context, carried) : null,
+            Filter = call.Filters is { } chain
+                ? new FilteredCall(chain, context, contexts.Carried)
+                : null,
         };
     }
 

@@ -35,7 +35,7 @@ internal sealed class FunctionRules
         Calls = new(
             Node,
             callers,
-            services.GetService<CarriedServices>(),
+            services.GetRequiredService<ContextRule>(),
             services.GetRequiredService<HttpSenders>()
         );
     }

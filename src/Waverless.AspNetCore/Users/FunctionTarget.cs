@@ -16,7 +16,6 @@ using Waverless.AspNetCore.Management;
 using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Invocations;
-using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.AspNetCore.Users;

@@ -30,11 +30,17 @@ internal static class CallCodec
                 Span = trace.Span,
                 Flags = trace.Flags,
                 FairnessKey = request.FairnessKey ?? "",
-                Priority = request.Flow.Priority - EventPosition.NormalPriority,
-                FollowsEvent = request.Flow.FollowsEvent,
+                Priority = request.Context.Priority - EventPosition.NormalPriority,
+                FollowsEvent = request.Context.FollowsEvent,
             },
         };
-        if ((trace with { Carried = request.Carried }).Text is { } state)
+        var context = request.Context with { Trace = trace };
+        if (!context.Baggage.IsEmpty)
+        {
+            wire.Trace.Context = UnsafeByteOperations.UnsafeWrap(ContextCodec.Encode(context));
+        }
+
+        if (EarlierEventVersions.StateOf(context) is { } state)
         {
             wire.Trace.State = state;
         }
@@ -111,7 +117,12 @@ internal static class CallCodec
         IResponseSink? sink = null
     )
     {
-        if (wire.App.Length == 0 || wire.Function.Length == 0 || wire.Hops == 0)
+        if (
+            wire.App.Length == 0
+            || wire.Function.Length == 0
+            || wire.Hops == 0
+            || ContextOf(wire.Trace) is not { } context
+        )
         {
             return null;
         }
@@ -125,10 +136,9 @@ internal static class CallCodec
             IdempotencyKey = wire.HasIdempotencyKey ? wire.IdempotencyKey : null,
             Principal = wire.HasPrincipal ? wire.Principal : null,
             FormerPrincipal = wire.HasFormerPrincipal ? wire.FormerPrincipal : null,
-            Carried = TraceOf(wire).Carried,
-            Flow = TraceOf(wire),
+            Context = context,
             Hops = (int)Math.Min(wire.Hops, int.MaxValue),
-            Trace = TraceOf(wire).ToContext(),
+            Trace = context.Trace.ToContext(),
             Exchange = exchange,
             Sink = sink,
             HttpMethod = wire.HasHttpMethod ? wire.HttpMethod : null,
@@ -149,16 +159,27 @@ internal static class CallCodec
         };
     }
 
-    public static TraceRef TraceOf(CallRequest wire) =>
-        wire.Trace is { } trace
-            ? new TraceRef(trace.High, trace.Low, trace.Span, (byte)trace.Flags)
-            {
-                Text = trace.HasState ? trace.State : null,
-                FairnessKey = trace.FairnessKey is "" ? null : trace.FairnessKey,
-                Priority = (byte)(EventPosition.NormalPriority + trace.Priority),
-                FollowsEvent = trace.FollowsEvent,
-            }
-            : default;
+    /// <summary>Returns null if the context has a required field of a later version.</summary>
+    private static WorkContext? ContextOf(TraceContext? wire)
+    {
+        wire ??= new();
+        var context = new WorkContext
+        {
+            Trace = new(wire.High, wire.Low, wire.Span, (byte)wire.Flags),
+            FairnessKey = wire.FairnessKey is "" ? null : wire.FairnessKey,
+            Priority = (byte)(EventPosition.NormalPriority + wire.Priority),
+            FollowsEvent = wire.FollowsEvent,
+        };
+        context = wire.HasState ? EarlierEventVersions.WithState(context, wire.State) : context;
+        return wire.Context.IsEmpty ? context
+            : ContextCodec.Decode(wire.Context.Span) is { } tagged
+                ? tagged with
+                {
+                    Trace = context.Trace,
+                    FollowsEvent = wire.FollowsEvent,
+                }
+            : null;
+    }
 
     public static CascadeNode Encode(in CascadeRef cascade) =>
         new()

@@ -230,7 +230,7 @@ internal sealed class CallRequests(
             request.Function,
             payload,
             request.IdempotencyKey,
-            CallCodec.TraceOf(wire),
+            request.ToContext(),
             null,
             ct
         );

@@ -36,7 +36,9 @@ internal static class CatalogKeys
     /// <summary>
     /// Returns the key that a node writes when it starts to watch the cluster's app catalog.
     /// </summary>
-    public static string NodeOf(NodeId node) => $"node/{node}";
+    public static string NodeOf(NodeId node) => $"{NodePrefix}{node}";
+
+    public const string NodePrefix = "node/";
 
     public const string AckPrefix = "ack/";
 

@@ -19,24 +19,12 @@ internal sealed class MissedErasures(
     NodeId self,
     BackgroundTasks tasks,
     CancellationToken stopping
-)
+) : MetadataFollower(metadata, Prefix, tasks, stopping)
 {
     private const string Prefix = "erasures/";
-    private const string Subject = "missed erasures";
-
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
     private readonly Gate _writing = new(concurrency: 1, queueMax: int.MaxValue);
     private readonly Dictionary<string, long> _applied = [];
-    private readonly TaskCompletionSource _caughtUp = new(
-        TaskCreationOptions.RunContinuationsAsynchronously
-    );
-    private int _changes;
-
-    /// <summary>Completes when the records have been applied, or with <see cref="SkipCatchUp"/>.</summary>
-    public Task CaughtUp => history is null ? Task.CompletedTask : _caughtUp.Task;
-
-    public void SkipCatchUp() => _caughtUp.TrySetResult();
 
     /// <summary>Stores that only the given nodes have erased a key of an app.</summary>
     /// <exception cref="StorageException">The metadata is unavailable.</exception>
@@ -65,20 +53,6 @@ internal sealed class MissedErasures(
         }
     }
 
-    /// <summary>Applies changed records in the background.</summary>
-    /// <param name="key">The changed key of the metadata. Null if any key may have changed.</param>
-    public void OnChanged(string? key)
-    {
-        if (
-            history is not null
-            && key?.StartsWith(Prefix, StringComparison.Ordinal) != false
-            && Interlocked.Increment(ref _changes) == 1
-        )
-        {
-            tasks.Start(FollowAsync);
-        }
-    }
-
     private static long MissedBy(NodeId node, ErasureRecord record) =>
         record.Missed.TryGetValue(node.Value, out var micros) ? micros : record.Latest;
 
@@ -90,53 +64,30 @@ internal sealed class MissedErasures(
     )
     {
         var into = new ArrayBufferWriter<byte>();
-        var read = await metadata.GetAsync(key, into, ct);
+        var read = await Metadata.GetAsync(key, into, ct);
         var before = ErasureRecord.Parser.ParseFrom(into.WrittenSpan);
         var after = new ErasureRecord
         {
             Latest = Math.Max(
                 before.Latest + 1,
-                (tasks.NowMs + 1) * TimeSpan.MicrosecondsPerMillisecond
+                (Tasks.NowMs + 1) * TimeSpan.MicrosecondsPerMillisecond
             ),
             Missed = { nodes.ToDictionary(node => node.Value, node => MissedBy(node, before)) },
             Users = { before.Users.Union(users) },
         };
         var batch = new KvBatch();
         _ = read.Found ? batch.RequireRevision(key, read.Number) : batch.RequireAbsent(key);
-        return await metadata.CommitAsync(batch.Set(key, after.ToByteArray()), ct);
+        return await Metadata.CommitAsync(batch.Set(key, after.ToByteArray()), ct);
     }
 
-    private async Task FollowAsync()
+    protected override async Task ApplyAsync(KvEntry entry)
     {
-        for (var seen = 1; seen > 0 && !tasks.IsStopping; )
+        var record = ErasureRecord.Parser.ParseFrom(entry.Value.Span);
+        var (key, missed) = (entry.Key.ToString(), MissedBy(self, record));
+        if (history is not null && missed > _applied.GetValueOrDefault(key))
         {
-            try
-            {
-                await ApplyAsync();
-                tasks.Health.Clear(WorkKind.Metadata, Subject);
-                _caughtUp.TrySetResult();
-                seen = Interlocked.Add(ref _changes, -seen);
-            }
-            catch (Exception failure)
-                when (failure is StorageException or IOException or UnauthorizedAccessException)
-            {
-                tasks.Health.Fail(WorkKind.Metadata, Subject, failure.Message);
-                await tasks.DelayAsync(RetryDelay);
-            }
-        }
-    }
-
-    private async Task ApplyAsync()
-    {
-        await foreach (var entry in new CatalogStore(metadata).ScanAsync(Prefix, stopping))
-        {
-            var record = ErasureRecord.Parser.ParseFrom(entry.Value.Span);
-            var (key, missed) = (entry.Key.ToString(), MissedBy(self, record));
-            if (missed > _applied.GetValueOrDefault(key))
-            {
-                await history!.EraseAsync(record.Users, head => head.StartedMicros < missed);
-                _applied[key] = missed;
-            }
+            await history.EraseAsync(record.Users, head => head.StartedMicros < missed);
+            _applied[key] = missed;
         }
     }
 }

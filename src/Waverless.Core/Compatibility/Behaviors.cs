@@ -76,6 +76,14 @@ internal sealed record Behaviors
     /// <summary>Whether an erasure removes the details of the invocations that used the key.</summary>
     public bool EraseHistory { get; init; }
 
+    /// <summary>Whether <c>IHttpContextAccessor</c> is empty in functions on every node.</summary>
+    public bool HideHttpContext { get; init; }
+
+    /// <summary>
+    /// Whether all work inherits the tenant, the caller and the culture, in tagged records.
+    /// </summary>
+    public bool PropagateContext { get; init; }
+
     /// <summary>Maximum size of a partition's change log. Null if only a quota limits the size.</summary>
     public long? ChangeLogBytesMax { get; init; }
 

@@ -70,7 +70,7 @@ internal static class FollowUp
             PartitionKey = place.Key,
             Payload = payload,
             Cascade = cause.Cascade with { Depth = depth },
-            Trace = cause.Inherited.For(place.Key),
+            Context = cause.Inherited.For(place.Key),
             CreatedMs = nowMs,
             LastError = isTooDeep ? CascadeLimits.DepthExceeded : null,
         };
@@ -81,7 +81,7 @@ internal static class FollowUp
             Encoding.UTF8.GetBytes(target.Function),
             isTooDeep ? EventState.Dead : EventState.Ready,
             dueMs: 0,
-            record.Trace.Priority,
+            record.Context.Priority,
             record
         );
         return record;

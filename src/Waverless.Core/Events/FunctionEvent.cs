@@ -24,6 +24,12 @@ public sealed class FunctionEvent
     /// <summary>Kind of the event.</summary>
     public EventKind Kind => _record.Kind;
 
+    /// <summary>Headers that the sender has set or inherited. Names ignore case.</summary>
+    public IReadOnlyDictionary<string, string> Headers => _record.Context.Baggage.Headers;
+
+    /// <summary>Id of the signed-in user whose request has led to the event. Null if unknown.</summary>
+    public string? CallerId => _record.Context.Baggage[BaggageTag.Caller];
+
     /// <summary>
     /// Number of the current attempt, starting at 1. Increases with each failed attempt.
     /// </summary>

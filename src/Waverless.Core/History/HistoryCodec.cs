@@ -16,8 +16,8 @@ namespace Waverless.History;
 /// 2. Length-prefixed (LEB128) values: app, function, key, version, method, path, caller, replayed
 /// invocation, error and the event's app.
 /// 3. The event's partition, revision and ordinal, unless the event's app is empty.
-/// 4. The input, the output, the log lines, and if the header has their flags, the partition key and
-/// the used keys.
+/// 4. The input, the output, the log lines, and if the header has their flags, the partition key, the
+/// context and the used keys.
 /// The error is an <see cref="AnnotatedText"/> with the stack trace, and a log line is one with its
 /// category.
 /// </remarks>
@@ -66,6 +66,11 @@ internal static class HistoryCodec
             to.WriteText(partitionKey);
         }
 
+        if (!entry.Context.IsEmpty)
+        {
+            to.WriteBytes(ContextCodec.Encode(entry.Context));
+        }
+
         if (entry.Keys is { } keys)
         {
             to.WriteFixed(keys.Low);
@@ -89,6 +94,8 @@ internal static class HistoryCodec
                     Output = entry.Output.Redacted(),
                     Lines = [],
                     Keys = null,
+                    Context = default,
+                    LacksCaller = entry.LacksCaller || !entry.Context.Baggage.IsEmpty,
                     IsRedacted = true,
                     IsErased = true,
                 }
@@ -120,6 +127,8 @@ internal static class HistoryCodec
             || !TryReadPayload(ref rest, out var output)
             || !TryReadLines(ref rest, out var lines)
             || (head.HasKey && !TryReadText(ref rest, out partitionKey))
+            || (head.HasContext ? ContextCodec.Take(ref rest) : default(WorkContext))
+                is not { } context
             || (!head.IsErased && rest.Length != (head.Keys is null ? 0 : UsedKeys.Bytes))
         )
         {
@@ -144,6 +153,7 @@ internal static class HistoryCodec
             LacksCaller = head.LacksCaller,
             Outcome = head.Outcome,
             Keys = head.Keys,
+            Context = context,
             IsErased = head.IsErased,
             Error =
                 head is { IsErased: true, Outcome: not InvocationStatus.Completed } ? ErasedError
@@ -175,7 +185,7 @@ internal static class HistoryCodec
             || !TryReadText(ref rest, out var replayOf)
             || !AnnotatedText.TryRead(ref rest, out error, out stackTrace)
             || !TryReadText(ref rest, out var eventApp)
-            || !EventRecord.TryReadSource(ref rest, eventApp, out var source)
+            || !EventRecordCodec.TryReadSource(ref rest, eventApp, out var source)
         )
         {
             return false;

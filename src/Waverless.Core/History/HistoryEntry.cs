@@ -52,6 +52,9 @@ internal sealed record HistoryEntry
     /// <summary>Trace id and parent span.</summary>
     public TraceRef Trace { get; init; }
 
+    /// <summary>The context of a replay.</summary>
+    public WorkContext Context { get; init; }
+
     /// <summary>Span id of the invocation.</summary>
     public ulong Span { get; init; }
 

@@ -33,6 +33,9 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
     /// <summary>Flag for <see cref="HistoryEntry.IsErased"/>. Such a record can end with zeros.</summary>
     public const byte Erased = 64;
 
+    /// <summary>Flag of a record with a <see cref="HistoryEntry.Context"/>.</summary>
+    public const byte WithContext = 128;
+
     private readonly ReadOnlySpan<byte> _record = record;
 
     /// <summary>Whether the record has a header in a supported version.</summary>
@@ -51,6 +54,8 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
     public bool HasKey => (_record[3] & Keyed) != 0;
 
     public bool LacksCaller => (_record[3] & WithoutCaller) != 0;
+
+    public bool HasContext => (_record[3] & WithContext) != 0;
 
     public bool IsErased => (_record[3] & Erased) != 0;
 
@@ -107,6 +112,7 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
                 | (entry.IsRedacted ? Redacted : 0)
                 | (entry.IsMasked ? Masked : 0)
                 | (entry.PartitionKey is null ? 0 : Keyed)
+                | (entry.Context.IsEmpty ? 0 : WithContext)
                 | (entry.LacksCaller ? WithoutCaller : 0)
                 | (entry.Keys is null ? 0 : WithUsedKeys)
                 | (entry.IsErased ? Erased : 0)

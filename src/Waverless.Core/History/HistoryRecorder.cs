@@ -27,6 +27,9 @@ internal sealed class HistoryRecorder(
     /// <summary>Whether entries contain the keys by which an erasure finds them.</summary>
     public bool RecordsKeys { get; init; }
 
+    /// <inheritdoc cref="Compatibility.Behaviors.PropagateContext"/>
+    public bool RecordsContext { get; init; }
+
     /// <summary>Returns the history id of an invocation on this node.</summary>
     public HistoryId IdOf(Invocation call) => IdOf(call.Id);
 
@@ -131,6 +134,7 @@ internal sealed class HistoryRecorder(
         }
 
         var key = isFull && sensitive is null ? RecordedCaller.KeyOf(function, call) : null;
+        var context = RecordedCaller.ContextOf(call, RecordsContext);
         var ended = failure ?? result;
         return new HistoryEntry
         {
@@ -141,7 +145,10 @@ internal sealed class HistoryRecorder(
             Cause = CauseOf(call, isFull, sensitive, ref isMasked),
             Partition = call.Home.Number,
             PartitionKey = key,
-            LacksCaller = RecordedCaller.IsIncomplete(function, call, key),
+            LacksCaller =
+                RecordedCaller.IsIncomplete(function, call, key, RecordsContext)
+                || !(isFull || context.Baggage.IsEmpty),
+            Context = isFull ? context : default,
             Attempt = call.Attempt,
             StartedMicros = nowMicros - micros,
             DurationMicros = micros,

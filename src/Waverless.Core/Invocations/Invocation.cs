@@ -16,7 +16,6 @@ namespace Waverless.Invocations;
 public sealed class Invocation
 {
     private Payload _payload;
-    private TraceRef _trace;
     private Deadline _deadline;
 
     /// <summary>Id of the attempt, unique on this node. Used in logs.</summary>
@@ -42,10 +41,10 @@ public sealed class Invocation
     public string? PartitionKey { get; internal set; }
 
     /// <summary>Key for fairness and per-key limits. Null if there is none.</summary>
-    public string? FairnessKey => _trace.FairnessKey ?? FairnessKeys.Of(PartitionKey);
+    public string? FairnessKey => Context.FairnessKey ?? FairnessKeys.Of(PartitionKey);
 
     /// <summary>Priority of the event or of the calling function. Normal if there is neither.</summary>
-    public MessagePriority Priority => (MessagePriority)_trace.Priority;
+    public MessagePriority Priority => (MessagePriority)Context.Priority;
 
     /// <summary>Trigger that started the function.</summary>
     public required TriggerKind Trigger { get; init; }
@@ -136,31 +135,42 @@ public sealed class Invocation
     /// <summary>Trace that the invocation continues.</summary>
     public TraceRef Trace
     {
-        get => _trace;
-        init => _trace = value;
+        get => Context.Trace;
+        init => Context = Context with { Trace = value };
     }
+
+    /// <summary>Headers that the sender has set or inherited. These are not HTTP headers.</summary>
+    /// <remarks>Names ignore case. A batch has those of its current event, or else the common ones.</remarks>
+    public IReadOnlyDictionary<string, string> Headers => CurrentBaggage.Headers;
+
+    /// <summary>
+    /// Id of the signed-in user whose request has led to the work: the claim <c>sub</c>, the name
+    /// identifier or the name. Null if there is no such user, and without the defaults of 1.2.
+    /// </summary>
+    public string? CallerId => CurrentBaggage[BaggageTag.Caller];
+
+    internal Baggage CurrentBaggage =>
+        Batch is { Current: >= 0 and var current } batch
+            ? batch
+                .Pending[current]
+                .Record.Context.Baggage.With(BaggageTag.Scoped, Context.Baggage.Scoped)
+            : Context.Baggage;
+
+    /// <summary>The received context. A workflow replaces that of its message with its own.</summary>
+    internal WorkContext Context { get; set; }
 
     /// <summary>Whether the event's priority applies only to this invocation.</summary>
     internal bool HasOwnPriority { get; init; }
 
-    /// <summary>The key and priority of work that the invocation starts, without a trace context.</summary>
-    internal TraceRef Inherited =>
-        new()
+    /// <summary>The context of work that the invocation starts.</summary>
+    internal WorkContext Inherited =>
+        Context with
         {
             FairnessKey = FairnessKey,
-            IsKeyImplied = !_trace.HasNamedKey && FairnessKey is not null,
-            Priority = HasOwnPriority ? EventPosition.NormalPriority : _trace.Priority,
-            FollowsEvent = _trace.FollowsEvent || Event is not null,
+            IsKeyImplied = !Context.HasNamedKey && FairnessKey is not null,
+            Priority = HasOwnPriority ? EventPosition.NormalPriority : Context.Priority,
+            FollowsEvent = Context.FollowsEvent || Event is not null,
         };
-
-    /// <summary>
-    /// Values of the caller's scoped services. Null if there are none. A batch and a workflow have none,
-    /// because their events can come from different callers.
-    /// </summary>
-    internal string? Carried =>
-        Trace.Carried is { } values && Function is { Batch: null, IsWorkflow: false }
-            ? values
-            : null;
 
     /// <summary>Whether the call came from another process. Used for tracing.</summary>
     internal bool IsFromOutside { get; init; }
@@ -286,9 +296,6 @@ public sealed class Invocation
 
     /// <summary>Moves the deadline by the time for which the function has waited for its compiler.</summary>
     internal void ExtendDeadline(long ticks) => _deadline = new(_deadline.Timestamp + ticks);
-
-    /// <summary>Replaces the fairness key and the priority.</summary>
-    internal void SetFlow(in TraceRef flow) => _trace = _trace.WithFlowOf(flow);
 
     /// <summary>Replaces a stream that a run has read from, for the next run and the history.</summary>
     internal void KeepInput(in Payload input) => _payload = input;

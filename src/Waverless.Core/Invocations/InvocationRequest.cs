@@ -64,22 +64,29 @@ public sealed class InvocationRequest
     /// <exception cref="ArgumentException">The key is invalid.</exception>
     public string? FairnessKey
     {
-        get => _rare?.Flow.FairnessKey;
-        init => Flow = Flow.Named(FairnessKeys.Checked(value));
+        get => _rare?.Context.FairnessKey;
+        init => Context = Context.Named(FairnessKeys.Checked(value));
     }
 
-    /// <summary>The named or inherited key and priority, without a trace context.</summary>
-    internal TraceRef Flow
+    /// <inheritdoc cref="Kv.MessageOptions.Headers"/>
+    public IReadOnlyDictionary<string, string> Headers
     {
-        get => _rare?.Flow ?? default;
-        init =>
-            _rare =
-                value.HasFlow || value.FollowsEvent
-                    ? (_rare ?? new()) with
-                    {
-                        Flow = default(TraceRef).WithFlowOf(value),
-                    }
-                    : _rare;
+        get => Baggage.Headers;
+        init => Baggage = Baggage.WithHeaders(value);
+    }
+
+    /// <summary>The values that replace those of the sender.</summary>
+    internal Baggage Baggage
+    {
+        get => Context.Baggage;
+        init => Context = Context with { Baggage = value };
+    }
+
+    /// <summary>The named or inherited context. <see cref="ToContext"/> supplies the trace.</summary>
+    internal WorkContext Context
+    {
+        get => _rare?.Context ?? default;
+        init => _rare = value.IsEmpty ? _rare : (_rare ?? new()) with { Context = value };
     }
 
     /// <summary>
@@ -181,13 +188,6 @@ public sealed class InvocationRequest
         init => _rare = value is null ? _rare : (_rare ?? new()) with { FormerPrincipal = value };
     }
 
-    /// <summary>Values of the caller's scoped services. Null if there are none.</summary>
-    internal string? Carried
-    {
-        get => _rare?.Carried;
-        init => _rare = value is null ? _rare : (_rare ?? new()) with { Carried = value };
-    }
-
     /// <summary>Declared length of an HTTP body that is still a stream. Null if it is unknown.</summary>
     internal long? StreamBytes
     {
@@ -227,26 +227,20 @@ public sealed class InvocationRequest
     /// <value>Default: the trace of the current activity.</value>
     public ActivityContext? Trace { get; init; }
 
-    /// <summary>Returns the call with the key and priority of the calling code.</summary>
-    internal InvocationRequest InScope()
+    /// <summary>Returns a copy of the call with another context.</summary>
+    internal InvocationRequest With(in WorkContext context)
     {
-        var flow = FairnessScope.Inherited;
-        if (Hops > 0 || !(flow.HasFlow || flow.FollowsEvent))
-        {
-            return this;
-        }
-
         var copy = (InvocationRequest)MemberwiseClone();
-        copy._rare = (_rare ?? new()) with { Flow = flow.Named(FairnessKey) };
+        copy._rare = (_rare ?? new()) with { Context = context };
         return copy;
     }
 
-    /// <summary>Returns the trace that the call continues, with its carried values and key.</summary>
-    internal TraceRef ToTrace()
-    {
-        var trace = TraceRef.From(Trace ?? Activity.Current?.Context ?? default);
-        return _rare is null ? trace : trace.WithFlowOf(Flow) with { Carried = Carried };
-    }
+    /// <summary>Returns the context with the trace that the call continues.</summary>
+    internal WorkContext ToContext() =>
+        Context with
+        {
+            Trace = TraceRef.From(Trace ?? Activity.Current?.Context ?? default),
+        };
 
     /// <summary>Returns a copy of the call with another partition key and payload.</summary>
     internal InvocationRequest With(string? partitionKey, in Payload payload)
@@ -262,12 +256,11 @@ public sealed class InvocationRequest
     private sealed record RareParts(
         string? JobUser = null,
         string? FormerPrincipal = null,
-        string? Carried = null,
         IResponseSink? Sink = null,
         IRunFilter? Filter = null,
         long? StreamBytes = null,
         string? PathBase = null,
         HttpSender? Sender = null,
-        TraceRef Flow = default
+        WorkContext Context = default
     );
 }

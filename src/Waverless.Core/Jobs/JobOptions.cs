@@ -1,3 +1,4 @@
+using Waverless.Events;
 using Waverless.Kv;
 
 namespace Waverless.Jobs;
@@ -66,8 +67,15 @@ public sealed record JobOptions
     /// <inheritdoc cref="MessageOptions.IsJson"/>
     internal bool IsJson { get; init; }
 
-    /// <inheritdoc cref="MessageOptions.Carried"/>
-    internal string? Carried { get; init; }
+    /// <inheritdoc cref="MessageOptions.Headers"/>
+    public IReadOnlyDictionary<string, string> Headers
+    {
+        get => Baggage.Headers;
+        init => Baggage = Baggage.WithHeaders(value);
+    }
+
+    /// <summary>The values that replace those of the sender.</summary>
+    internal Baggage Baggage { get; init; }
 
     internal static JobOptions Default { get; } = new();
 
@@ -88,5 +96,6 @@ public sealed record JobOptions
             OrderingKey = OrderingKey,
             PartitionKey = PartitionKey,
             IsJson = IsJson,
+            Baggage = Baggage,
         };
 }

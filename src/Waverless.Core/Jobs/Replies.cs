@@ -43,7 +43,7 @@ internal static class Replies
             {
                 Depth = Math.Max(0, cause.Cascade.Depth - 1),
             },
-            Trace = cause.Inherited,
+            Context = cause.Inherited,
             CreatedMs = nowMs,
         };
         commit.AddEvent(
@@ -53,7 +53,7 @@ internal static class Replies
             Encoding.UTF8.GetBytes(caller.Workflow.Function),
             EventState.Ready,
             dueMs: 0,
-            record.Trace.Priority,
+            record.Context.Priority,
             record
         );
     }

@@ -43,6 +43,7 @@ internal sealed class NodeEvents
             Backlog = node.Backlog,
             Rules = node.Rules,
             Limiter = node.Limiter,
+            SeparatesTenants = node.Parts.Settings.Behaviors.PropagateContext,
             HasHostLimits = !settings.Limits.IsEmpty,
             Cascades = node.Cascades,
             Time = parts.Time,

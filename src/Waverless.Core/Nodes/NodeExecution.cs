@@ -70,6 +70,7 @@ internal sealed class NodeExecution
         Invoker = new FunctionInvoker(Finder, admission, node.Readiness, router)
         {
             Losses = parts.Settings.Behaviors.Losses,
+            Contexts = parts.Contexts,
             Activity = parts.Activity,
         };
         var settlement = new EventSettlement(
@@ -177,6 +178,7 @@ internal sealed class NodeExecution
             {
                 Shared = shared,
                 Erasures = new(Ids.Next),
+                RecordsContext = parts.Settings.Behaviors.PropagateContext,
                 RecordsKeys = parts.Settings.Behaviors.EraseHistory,
             };
             history = new InvocationHistory(store, queue)

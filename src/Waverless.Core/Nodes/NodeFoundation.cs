@@ -17,6 +17,7 @@ internal sealed class NodeFoundation
     {
         var (settings, delays) = (local.Settings, local.DelayClock ?? local.Time);
         (LocalEngine, Stopping) = (local.Engine, stopping);
+        Catalog = new() { HidesInheritedKeys = settings.Behaviors.PropagateContext };
         Rules = new FlowRules(Catalog, settings.Weights) { IsLoaded = false };
         Readiness = new NodeReadiness { Open = local.OpenOnDemand };
         var bootId = BootId = (ulong)local.Random.NextInt64(1, long.MaxValue);
@@ -76,7 +77,7 @@ internal sealed class NodeFoundation
     /// <summary>The store of this node alone.</summary>
     public IStorageEngine LocalEngine { get; }
 
-    public AppCatalog Catalog { get; } = new();
+    public AppCatalog Catalog { get; }
 
     public CancellationToken Stopping { get; }
 

@@ -122,4 +122,7 @@ internal sealed record NodeParts
 
     /// <summary>The entity types of the apps.</summary>
     public EntityCatalog Entities { get; init; } = new();
+
+    /// <summary>Decides which context new work gets.</summary>
+    public ContextRule Contexts { get; init; } = new(new());
 }

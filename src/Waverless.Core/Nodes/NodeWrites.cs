@@ -38,6 +38,7 @@ internal sealed class NodeWrites
             Binder = new(settings.Behaviors),
             Jobs = events.Jobs,
             Quotas = events.Quotas,
+            Contexts = parts.Contexts,
             Losses = settings.Behaviors.Losses,
         };
         Jobs = new JobRuns(

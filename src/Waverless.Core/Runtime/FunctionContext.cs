@@ -74,6 +74,12 @@ public sealed class FunctionContext : IInputErrors
     /// <inheritdoc cref="Invocation.FairnessKey"/>
     public string? FairnessKey => Call.FairnessKey;
 
+    /// <inheritdoc cref="Invocation.Headers"/>
+    public IReadOnlyDictionary<string, string> Headers => Call.Headers;
+
+    /// <inheritdoc cref="Invocation.CallerId"/>
+    public string? CallerId => Call.CallerId;
+
     /// <inheritdoc cref="Invocation.Priority"/>
     public MessagePriority Priority => Call.Priority;
 

@@ -16,7 +16,7 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
     /// <param name="app">App of the timers.</param>
     /// <param name="timers">The changes. Null if there are none.</param>
     /// <param name="key">Partition key of the writer, in normal form. Null if it has none.</param>
-    /// <param name="flow">Fairness key and priority of the writer.</param>
+    /// <param name="context">Context of the writer.</param>
     /// <param name="commit">The commit.</param>
     /// <param name="nowMs">Time at which the schedules begin, in Unix milliseconds.</param>
     public static CommitResult? AddAll(
@@ -24,7 +24,7 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
         string app,
         IReadOnlyList<TimerChange>? timers,
         string? key,
-        in TraceRef flow,
+        in WorkContext context,
         Commit commit,
         long nowMs
     )
@@ -92,10 +92,10 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
                 PartitionKey = scope ?? RecordedKey(function.App, timer, key),
 
                 // Earlier releases, which can run an app without keys, could not parse the cron expression.
-                Flow =
-                    timer.When.Cron is null || function.App.Manifest.IsKeyed
-                        ? flow.Named(change.FairnessKey).For(scope)
-                        : default,
+                Context =
+                    timer.When.Cron is null || function.App.Manifest.IsKeyed || context.PrefersTags
+                        ? context.Named(change.FairnessKey).For(scope).Lasting
+                        : new() { Baggage = context.Baggage },
             };
             Set(commit, stored, record, nowMs);
         }

@@ -18,16 +18,18 @@ namespace Waverless.Timers;
 /// <item>Next occurrence in Unix milliseconds (8 bytes).</item>
 /// <item>Interval, or time of a one-time timer, in milliseconds (8 bytes).</item>
 /// <item>Function, cron expression, zone and payload, each with a LEB128 length prefix.</item>
-/// <item><see cref="FiredAhead"/> (16 bytes), only in version 2.</item>
+/// <item><see cref="FiredAhead"/> (16 bytes), not in version 1.</item>
 /// </list>
 /// A timer without the last field is written as version 1. The cron expression is an
 /// <see cref="AnnotatedText"/> with the partition key. Earlier releases ignore it for the other kinds.
 /// A null character, the priority as one character, and the fairness key can follow the expression.
+/// Version 3 has the whole context instead, as length-prefixed tagged fields before the optional last field.
 /// </remarks>
 internal sealed record TimerRecord
 {
     private const byte Version = 1;
     private const byte VersionWithFiredAhead = 2;
+    private const byte VersionWithTags = 3;
     private const int FiredAheadBytes = 2 * sizeof(long);
     private const int FixedBytes = 20;
     private const int NextOffset = 4;
@@ -41,11 +43,11 @@ internal sealed record TimerRecord
     /// <summary>Partition key of the code that set the timer. Null if it had none.</summary>
     public string? PartitionKey { get; init; }
 
-    /// <summary>Fairness key and priority of the code that set the timer.</summary>
-    public TraceRef Flow { get; init; }
+    /// <summary>Context of the code that set the timer.</summary>
+    public WorkContext Context { get; init; }
 
     /// <summary>Fairness key of the timer's events. Null if there is none.</summary>
-    public string? FairnessKey => Flow.FairnessKey ?? FairnessKeys.Of(PartitionKey);
+    public string? FairnessKey => Context.FairnessKey ?? FairnessKeys.Of(PartitionKey);
 
     /// <summary>
     /// The first occurrence for which the timer has not fired, in Unix milliseconds.
@@ -85,18 +87,27 @@ internal sealed record TimerRecord
     {
         var function = Encoding.UTF8.GetBytes(Function);
         var zone = Encoding.UTF8.GetBytes(When.Zone);
-        var cron = Flow.HasFlow
-            ? $"{When.Cron}\0{(char)Flow.Priority}{Flow.FairnessKey}"
-            : When.Cron;
+        var isTagged = Context.PrefersTags
+            ? !Context.IsEmpty
+            : Context.Baggage is { NeedsTags: true } or { Scoped: not null };
+        var fields = isTagged ? ContextCodec.Encode(Context) : null;
+        var cron =
+            Context.HasFlow && !isTagged
+                ? $"{When.Cron}\0{(char)Context.Priority}{Context.FairnessKey}"
+                : When.Cron;
         var encoded = new byte[
             FixedBytes
                 + PrefixedLength(function.Length)
                 + AnnotatedText.Bytes(cron, PartitionKey)
                 + PrefixedLength(zone.Length)
                 + PrefixedLength(Payload.Length)
+                + (fields is null ? 0 : PrefixedLength(fields.Length))
                 + (FiredAhead is null ? 0 : FiredAheadBytes)
         ];
-        encoded[0] = FiredAhead is null ? Version : VersionWithFiredAhead;
+        encoded[0] =
+            isTagged ? VersionWithTags
+            : FiredAhead is null ? Version
+            : VersionWithFiredAhead;
         encoded[1] = (byte)KindOf(When);
         encoded[2] = (byte)When.Misfire;
         encoded[3] = When.MayOverlap ? (byte)1 : (byte)0;
@@ -110,6 +121,11 @@ internal sealed record TimerRecord
         rest = rest[AnnotatedText.Write(rest, cron, PartitionKey)..];
         Append(ref rest, zone);
         Append(ref rest, Payload.Span);
+        if (fields is not null)
+        {
+            Append(ref rest, fields);
+        }
+
         if (FiredAhead is { } fired)
         {
             BinaryPrimitives.WriteInt64LittleEndian(rest, fired.FromMs);
@@ -126,7 +142,7 @@ internal sealed record TimerRecord
     {
         if (
             encoded.Length < FixedBytes
-            || encoded[0] is < Version or > VersionWithFiredAhead
+            || encoded[0] is < Version or > VersionWithTags
             || encoded[2] > 2
         )
         {
@@ -134,22 +150,24 @@ internal sealed record TimerRecord
         }
 
         var rest = encoded[FixedBytes..];
+        var isTagged = encoded[0] == VersionWithTags;
         if (
             !Leb128.TryReadBytes(ref rest, out var function)
             || !AnnotatedText.TryRead(ref rest, out var cron, out var partitionKey)
             || !Leb128.TryReadBytes(ref rest, out var zone)
             || !Leb128.TryReadBytes(ref rest, out var payload)
-            || rest.Length != (encoded[0] == Version ? 0 : FiredAheadBytes)
+            || (isTagged ? ContextCodec.Take(ref rest) : default(WorkContext)) is not { } context
+            || rest.Length
+                != (encoded[0] == Version || (isTagged && rest.IsEmpty) ? 0 : FiredAheadBytes)
         )
         {
             return null;
         }
 
-        var flow = default(TraceRef);
         if (cron.Split('\0', 2) is [var expression, [var priority, .. var key]])
         {
             cron = expression;
-            flow = new() { Priority = (byte)priority, FairnessKey = key is "" ? null : key };
+            context = new() { Priority = (byte)priority, FairnessKey = key is "" ? null : key };
         }
 
         var ms = BinaryPrimitives.ReadInt64LittleEndian(encoded[(NextOffset + sizeof(long))..]);
@@ -166,7 +184,7 @@ internal sealed record TimerRecord
                 Function = Encoding.UTF8.GetString(function),
                 When = timer,
                 PartitionKey = partitionKey,
-                Flow = flow,
+                Context = context,
                 Payload = payload.IsEmpty ? default : payload.ToArray(),
                 NextMs = BinaryPrimitives.ReadInt64LittleEndian(encoded[NextOffset..]),
                 FiredAhead = rest.IsEmpty

@@ -2,7 +2,8 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
-using Waverless.Flow;
+using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
@@ -11,7 +12,8 @@ namespace Waverless.Workflows;
 
 /// <summary>Gives host code access to the workflows of the whole cluster.</summary>
 internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeReadiness ready)
-    : IWorkflows,
+    : WorkSender,
+        IWorkflows,
         IHasLossPolicy
 {
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
@@ -58,7 +60,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CancellationToken ct
     )
     {
-        var address = AddressOf(function);
+        var (address, sender) = (AddressOf(function), commits.Contexts.OfHost(Scope));
         await commits.OpenAsync(ready, address.App, ct);
         var catalog = commits.Catalog;
         var deployed = WorkflowMessage.EnsureDeployed(catalog, address);
@@ -75,7 +77,13 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         var location = LocationOf(address, id);
         var run = WorkflowRecords.Starting(address, id, commits.Jobs.Now);
         while (
-            !await TryBeginAsync(location, run.WithKey(message.PartitionKey, deployed), message, ct)
+            !await TryBeginAsync(
+                location,
+                run.WithKey(message.PartitionKey, deployed),
+                message,
+                sender,
+                ct
+            )
         )
         {
             await location.ReadAsync(ct);
@@ -97,15 +105,13 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         WorkflowLocation location,
         Workflow run,
         Message start,
+        WorkContext sender,
         CancellationToken ct
     )
     {
         var home = run.HomeIn(location.Layout);
         start = start with { Home = home };
-        run = run with
-        {
-            Flow = FairnessScope.Inherited.Named(start.Options.FairnessKey).For(run.Key),
-        };
+        run = run with { Context = sender.Lasting.Named(start.Options.FairnessKey).For(run.Key) };
         List<Message> messages = [start];
         if (start.Options.Delay > TimeSpan.Zero)
         {
@@ -127,7 +133,8 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
                 location.Directory,
                 location.Assign(location.IfUnchanged(), run),
                 messages,
-                ct
+                ct,
+                sender
             )
         )
         {
@@ -377,11 +384,14 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         PartitionId home,
         Commit commit,
         List<Message> messages,
-        CancellationToken ct
+        CancellationToken ct,
+        WorkContext? sender = null
     )
     {
-        var trace = FairnessScope.Trace;
-        var origin = new CommitOrigin(null, default, trace) { Messages = messages };
+        var origin = new CommitOrigin(null, default, sender ?? commits.Contexts.OfHost(Scope))
+        {
+            Messages = messages,
+        };
         var result = await commits.CommitAsync(home.App, home, commit, origin, ct);
         return result.IsCommitted || result.Status == CommitStatus.ConditionFailed
             ? result.IsCommitted

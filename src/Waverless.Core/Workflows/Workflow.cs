@@ -27,7 +27,7 @@ public sealed record Workflow
     internal string? Anchor { get; init; }
 
     /// <summary>Priority of the start, and its fairness key unless that is the partition key.</summary>
-    internal TraceRef Flow { get; init; }
+    internal WorkContext Context { get; init; }
 
     /// <summary>State of the workflow.</summary>
     public WorkflowState State { get; init; }

@@ -35,6 +35,12 @@ public sealed class WorkflowContext
     /// <summary>Function that contains the workflow's code.</summary>
     public FunctionAddress Function { get; }
 
+    /// <inheritdoc cref="Invocations.Invocation.Headers"/>
+    public IReadOnlyDictionary<string, string> Headers => Turn.Invocation.Headers;
+
+    /// <inheritdoc cref="Invocations.Invocation.CallerId"/>
+    public string? CallerId => Turn.Invocation.CallerId;
+
     /// <summary>
     /// Recorded time of the last step result or event that the workflow received. Use this property
     /// instead of <c>DateTimeOffset.UtcNow</c>.

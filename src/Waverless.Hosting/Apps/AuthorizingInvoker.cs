@@ -3,7 +3,6 @@ using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Invocations;
-using Waverless.Nodes;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.Hosting;
@@ -16,13 +15,13 @@ internal interface IUserAuthorization
 }
 
 /// <summary>Authorizes the calls that host code makes for a user.</summary>
-internal sealed class AuthorizingInvoker(Node node, IServiceProvider services) : INodeInvoker
+internal sealed class AuthorizingInvoker(FunctionInvoker inner, IServiceProvider services)
+    : WorkSender,
+        INodeInvoker
 {
-    private readonly FunctionInvoker _inner = node.Invoker;
+    public CatalogSnapshot Catalog => inner.Catalog;
 
-    public CatalogSnapshot Catalog => _inner.Catalog;
-
-    public LossPolicy Losses => _inner.Losses;
+    public LossPolicy Losses => inner.Losses;
 
     /// <summary>Converts the refusal of a user's call. A denial is not the function's failure.</summary>
     public static InvocationResult ResultOf(InvocationRefusedException refused) =>
@@ -37,7 +36,10 @@ internal sealed class AuthorizingInvoker(Node node, IServiceProvider services) :
     ) =>
         request is { HttpMethod: null, User: not null }
             ? InvokeForUserAsync(request, ct)
-            : _inner.InvokeAsync(request, ct);
+            : inner.InvokeAsync(request, ct);
+
+    public override WorkSender In(IServiceProvider? scope) =>
+        new AuthorizingInvoker((FunctionInvoker)inner.In(scope), services);
 
     private static bool IsOfAuthorization(Type? type) =>
         type is not null
@@ -72,7 +74,7 @@ internal sealed class AuthorizingInvoker(Node node, IServiceProvider services) :
             return ResultOf(refused);
         }
 
-        return await _inner.InvokeAsync(request, ct);
+        return await inner.InvokeAsync(request, ct);
     }
 
     private bool RequiresAuthorization(FunctionAddress address)

@@ -12,9 +12,8 @@ public static class WaverlessScopeExtensions
     /// typed client to the scope of the function.
     /// </summary>
     /// <remarks>
-    /// The value also reaches other nodes, jobs, called functions, the receivers of the function's
-    /// messages, and the functions that its writes trigger. Timers, batches and workflows receive no
-    /// value.
+    /// All work that the function starts inherits the value. Without the defaults of 1.2, timers, batches,
+    /// workflows and injected services do not.
     /// </remarks>
     /// <typeparam name="TService">Type of the service. It must be registered as scoped.</typeparam>
     /// <param name="builder">The node's builder.</param>
@@ -72,6 +71,27 @@ public static class WaverlessScopeExtensions
         services.TryAddSingleton(provider => new CarriedServices(
             provider.GetServices<CarriedService>()
         ));
+        ContextServices.BindSenders(services);
+        return builder;
+    }
+
+    /// <summary>
+    /// Adds a hook that sets headers whenever a request, host code or a function starts work.
+    /// </summary>
+    /// <param name="builder">The node's builder.</param>
+    /// <param name="hook">
+    /// Receives the sender's service scope and the inherited headers, which it can change. It runs for each
+    /// call, send and write, so it must be quick. Its exception fails that operation.
+    /// </param>
+    public static IWaverlessBuilder UseWorkHeaders(
+        this IWaverlessBuilder builder,
+        Action<IServiceProvider, IDictionary<string, string>> hook
+    )
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(hook);
+        builder.Services.AddSingleton(new HeaderHook(hook));
+        ContextServices.BindSenders(builder.Services);
         return builder;
     }
 }

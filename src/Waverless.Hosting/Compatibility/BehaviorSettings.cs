@@ -47,6 +47,16 @@ internal static class BehaviorSettings
                 options.Compatibility.InheritPriority,
                 isLatest
             ),
+            PropagateContext = Choose(
+                nameof(Behaviors.PropagateContext),
+                options.Compatibility.PropagateContext,
+                isLatest
+            ),
+            HideHttpContext = Choose(
+                nameof(Behaviors.HideHttpContext),
+                options.Compatibility.HideHttpContext,
+                isLatest
+            ),
             EraseHistory = Choose(
                 nameof(Behaviors.EraseHistory),
                 options.Compatibility.EraseHistory,

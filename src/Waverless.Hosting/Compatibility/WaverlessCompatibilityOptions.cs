@@ -53,6 +53,16 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? EraseHistory { get; set; }
 
+    /// <summary>Whether <c>IHttpContextAccessor</c> is empty in functions on every node.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? HideHttpContext { get; set; }
+
+    /// <summary>
+    /// Whether all work inherits the tenant, the caller and the culture, in tagged records.
+    /// </summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? PropagateContext { get; set; }
+
     /// <summary>Whether the unfiltered list of timers omits the waits of workflows.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? HideWorkflowTimers { get; set; }

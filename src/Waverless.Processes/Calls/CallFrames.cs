@@ -25,7 +25,7 @@ internal static class CallFrames
             Tracestate = trace.State ?? "",
             Invocation = call.Id,
             FairnessKey = call.FairnessKey ?? "",
-            Priority = Math.Sign(EventPosition.NormalPriority - call.Trace.Priority),
+            Priority = Math.Sign(EventPosition.NormalPriority - call.Context.Priority),
             Request = RequestOf(request),
         };
         if (payload.IsPresent)

@@ -116,12 +116,12 @@ internal sealed class GrantCalls(OperationContext context)
     )
     {
         using var held = HeldLimits.Enter(Call.Function.LimitedBy);
-        FairnessScope.Enter(Call.Inherited);
 
         // Lets the pool replace a thread that the grant blocks.
         var watched = threads?.CreateRun(context.Ending);
         try
         {
+            function.EnterContext();
             watched?.Begin();
             var invoking = InvokeAsync(grant, operation, function);
             watched?.Suspend();
@@ -135,7 +135,7 @@ internal sealed class GrantCalls(OperationContext context)
         finally
         {
             watched?.End();
-            FairnessScope.Replace(default);
+            AmbientContext.Replace(default);
         }
     }
 

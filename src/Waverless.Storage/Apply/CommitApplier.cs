@@ -352,11 +352,11 @@ internal sealed class CommitApplier
             return false;
         }
 
-        if (EventRecord.WantsOldValue(o.Value))
+        if (EventRecordCodec.WantsOldValue(o.Value))
         {
             var old = _old.Read(KeyArea.Data, o.Key, EventRecord.ValueBytesMax);
             var complete = o;
-            complete.Value = EventRecord.WithOldValue(o.Value, old);
+            complete.Value = EventRecordCodec.WithOldValue(o.Value, old);
             StoreEvent(state, complete, revision, ordinal);
         }
         else

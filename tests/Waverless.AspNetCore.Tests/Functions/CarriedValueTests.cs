@@ -99,12 +99,11 @@ public sealed class CarriedValueTests
     [Fact]
     public void A_carried_value_is_neither_read_from_nor_written_to_the_trace_state()
     {
-        Assert.Null(new TraceRef(1, 1, 1, 0) { State = "a=1\ntenant=forged" }.Carried);
+        var forged = new WorkContext { Trace = new(1, 1, 1, 0) { State = "a=1\ntenant=forged" } };
+        Assert.Null(EarlierEventVersions.StateOf(forged));
         Assert.Equal(
             "a=1",
-            (new TraceRef(1, 1, 1, 0) { State = "a=1" } with { Carried = "tenant=north" })
-                .ToContext()
-                .TraceState
+            EarlierEventVersions.WithState(forged, "a=1\ntenant=north").Trace.ToContext().TraceState
         );
     }
 

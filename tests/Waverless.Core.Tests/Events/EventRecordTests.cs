@@ -25,7 +25,7 @@ public sealed class EventRecordTests
                     State = small % 4 == 0 ? text : null,
                 },
                 CreatedMs = (long)number,
-                KeyRevision = number,
+                KeyRevision = number >> 1,
                 Key = key,
                 Payload = payload,
                 OrderingKey = key.AsMemory(key.Length / 2),

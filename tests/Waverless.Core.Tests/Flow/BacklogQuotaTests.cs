@@ -155,7 +155,7 @@ public sealed class BacklogQuotaTests
             await sim.ConvergedAsync();
             var accepted = await node.On(async () =>
             {
-                FairnessScope.Enter(new() { FollowsEvent = true });
+                AmbientContext.Enter(new() { FollowsEvent = true });
                 return (
                     await FillAsync(node.Store("app"), "big"),
                     await FillAsync(node.Store("app"), null)

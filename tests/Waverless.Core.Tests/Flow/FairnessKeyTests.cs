@@ -21,13 +21,17 @@ public sealed class FairnessKeyTests
         string? expected
     )
     {
-        var flow = new TraceRef { FairnessKey = named, Priority = priority };
-        var trace = flow with { State = "wvf=y;40,wvk=x,", Carried = "a=1" };
+        var flow = new WorkContext { FairnessKey = named, Priority = priority };
+        var trace = flow with
+        {
+            Trace = new() { State = "wvf=y;40,wvk=x," },
+            Baggage = new([(BaggageTag.Scoped, "a=1")]),
+        };
         var record = new EventRecord
         {
             Kind = EventKind.Message,
             PartitionKey = partition,
-            Trace = trace,
+            Context = trace,
         };
         var bytes = new byte[record.EncodedBytes];
         record.Encode(bytes);
@@ -36,14 +40,14 @@ public sealed class FairnessKeyTests
             Function = "f",
             When = new() { Cron = "* * * * *" },
             PartitionKey = partition,
-            Flow = flow,
+            Context = flow,
         };
 
         var read = EventRecord.Decode(bytes)!;
 
         Assert.Equal(
             (partition, trace, expected),
-            (read.PartitionKey, read.Trace, read.FairnessKey)
+            (read.PartitionKey, read.Context, read.FairnessKey)
         );
         Assert.Equal(timer, TimerRecord.Decode(timer.Encode()));
     }
@@ -51,18 +55,21 @@ public sealed class FairnessKeyTests
     [Fact]
     public void The_first_trace_state_entry_contains_only_the_partition_key()
     {
-        var flow = new TraceRef { FairnessKey = "acme", Priority = 64 };
-        var bytes = new byte[KeyEntry.Bytes("p", flow)];
+        var flow = new WorkContext { FairnessKey = "acme", Priority = 64 };
+        var record = new EventRecord
+        {
+            Kind = EventKind.Message,
+            PartitionKey = "p",
+            Context = flow,
+        };
 
-        KeyEntry.Write(bytes, "p", flow);
-
-        Assert.Equal("wvk=p,wvf=acme;40,"u8, bytes);
+        Assert.Equal("wvk=p,wvf=acme;40,"u8, record.ToBytes().AsSpan(^18));
     }
 
     [Fact]
     public void A_call_on_another_node_inherits_from_the_event()
     {
-        var (sim, seen) = (new ClusterSim(), default(TraceRef));
+        var (sim, seen) = (new ClusterSim(), default(WorkContext));
         sim.Tag(1, "near");
         sim.Tag(2, "far");
         sim.App("app")
@@ -71,7 +78,7 @@ public sealed class FairnessKeyTests
             .Function(
                 "tell",
                 f => f.Rpc(),
-                call => Task.FromResult(seen = call.Invocation.Inherited)
+                call => Task.FromResult(seen = call.Invocation.Inherited with { Trace = default })
             )
             .On("tell", new FunctionAffinity { Tags = ["far"] });
         sim.Run(async () =>
@@ -88,7 +95,7 @@ public sealed class FairnessKeyTests
         });
 
         Assert.Equal(
-            new TraceRef
+            new WorkContext
             {
                 FairnessKey = "acme",
                 Priority = 64,

@@ -20,6 +20,9 @@ internal sealed class AppCatalog
     /// <summary>Raised with the name of an app after it was deployed or removed.</summary>
     public event Action<string>? Changed;
 
+    /// <summary>Whether one app with sensitive partition keys hides the fairness keys of all apps.</summary>
+    public bool HidesInheritedKeys { get; init; }
+
     public CatalogSnapshot Current => Volatile.Read(ref _current);
 
     /// <summary>Whether <see cref="LayoutGate.IsChanging"/> is true for any app.</summary>

@@ -58,6 +58,9 @@ internal sealed class CatalogSnapshot
     /// <summary>Deployed apps by name.</summary>
     public AppTable<DeployedApp> Apps { get; }
 
+    /// <summary>The apps that declare partition keys.</summary>
+    public DeployedApp[] KeyedApps => field ??= [.. Apps.Values.Where(app => app.Manifest.IsKeyed)];
+
     /// <summary>Finds a function by its name or by one of its former names.</summary>
     public bool TryFind(
         string app,

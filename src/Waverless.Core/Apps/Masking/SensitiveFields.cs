@@ -110,10 +110,14 @@ internal sealed class SensitiveFields
             ? QueryMask.Apply(this, bytes, found, bytesMax)
         : JsonMask.Apply(this, bytes, found, bytesMax);
 
-    /// <summary>Returns whether a partition key of an app can be the value of a sensitive field.</summary>
-    public static bool HidesKeys(CatalogSnapshot catalog, string app) =>
-        catalog.Apps.TryGetValue(app, out var deployed)
-        && deployed.Functions.Values.Any(function =>
+    /// <summary>Returns whether a fairness key in an app can be the value of a sensitive field.</summary>
+    public static bool HidesKeys(AppCatalog catalog, string app) =>
+        catalog.HidesInheritedKeys
+            ? Array.Exists(catalog.Current.KeyedApps, HasSensitiveKey)
+            : catalog.Current.Apps.TryGetValue(app, out var deployed) && HasSensitiveKey(deployed);
+
+    private static bool HasSensitiveKey(DeployedApp deployed) =>
+        deployed.Functions.Values.Any(function =>
             function is { Sensitive: { } fields, Manifest.PartitionBy: { } source }
             && (
                 fields.HidesPayload

@@ -108,9 +108,9 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
             ? newer with
             {
                 // The writers of a key can have different fairness keys, but the lane has used this one.
-                Trace = newer.Trace with
+                Context = newer.Context with
                 {
-                    FairnessKey = queued.Record.Trace.FairnessKey,
+                    FairnessKey = queued.Record.Context.FairnessKey,
                 },
                 PartitionKey = queued.Record.PartitionKey,
             }

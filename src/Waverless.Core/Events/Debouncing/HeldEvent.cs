@@ -7,8 +7,7 @@ namespace Waverless.Events;
 /// <summary>A debounced event that is stored outside of its lane.</summary>
 /// <remarks>
 /// Held events are delayed events with due times that no clock reaches. Every engine and every release
-/// therefore stores, counts, sends and deletes them, but only a <see cref="Debouncer"/> releases them. A held
-/// event has no cascade, and those fields of its record contain its priority and times.
+/// therefore stores, counts, sends and deletes them, but only a <see cref="Debouncer"/> releases them.
 /// </remarks>
 internal readonly record struct HeldEvent(EventPosition Position, EventRecord Record)
 {
@@ -21,17 +20,14 @@ internal readonly record struct HeldEvent(EventPosition Position, EventRecord Re
     /// <summary>Added to the due time of an event that waits for the end of its quiet period.</summary>
     public const long QuietOffsetMs = ReplacementMs + 2;
 
-    // Messages have no key revision and key events no ordering key, so these fields mark debounced events.
-    private const ulong MessageMark = ulong.MaxValue;
-
     /// <summary>The place at which senders store debounced events.</summary>
     public static (EventState State, long DueMs, byte Priority) Arrival =>
         (EventState.Delayed, ArrivalMs, EventPosition.NormalPriority);
 
-    public byte Priority => (byte)Record.Cascade.RootNode;
+    public byte Priority => Times.Priority;
 
     /// <summary>Time at which the event is due if no later event arrives, in Unix milliseconds.</summary>
-    public long DueMs => Math.Min(Record.CreatedMs + QuietMs, DeadlineMs);
+    public long DueMs => Math.Min(Record.CreatedMs + Times.QuietMs, DeadlineMs);
 
     /// <summary>What the event waits for. Null for a replacement, whose event is in the lane.</summary>
     public FlowWait? Wait =>
@@ -40,42 +36,31 @@ internal readonly record struct HeldEvent(EventPosition Position, EventRecord Re
             : new(WaitReason.Delay, Until: DateTimeOffset.FromUnixTimeMilliseconds(DueMs));
 
     /// <summary>The record with which the function runs.</summary>
-    public EventRecord Released => Record with { Cascade = new(0, 0, 0, Record.Cascade.Depth) };
+    public EventRecord Released => Record with { Timing = DebounceTiming.Released };
 
-    private long QuietMs => (long)(Record.Cascade.BootId >> 32);
+    private DebounceTiming Times => Record.Timing as DebounceTiming ?? DebounceTiming.Released;
 
-    private long DelayMaxMs => (uint)Record.Cascade.BootId;
-
-    private long DeadlineMs => Record.CreatedMs + DelayMaxMs;
+    private long DeadlineMs => Record.CreatedMs + Times.DelayMaxMs;
 
     public static bool IsHeld(EventState state, EventPosition position) =>
         state == EventState.Delayed && position.DueMs >= ReplacementMs;
 
     /// <summary>Returns whether a record belongs to a debounced event, held or released.</summary>
-    public static bool IsDebounced(EventRecord record) =>
-        record.KeyRevision == MessageMark
-        || (record.Kind.IsKeyChange() && !record.OrderingKey.IsEmpty);
+    public static bool IsDebounced(EventRecord record) => record.Timing is DebounceTiming;
 
     /// <summary>Returns the record that a sender stores at <see cref="ArrivalMs"/>.</summary>
     public static EventRecord Arriving(EventRecord record, FunctionDebounce times, byte priority)
     {
-        var quietMs = (long)Math.Ceiling(times.Quiet.TotalMilliseconds);
-        var delayMaxMs = (long)Math.Ceiling(times.DelayMax.TotalMilliseconds);
+        var quietMs = (uint)Math.Ceiling(times.Quiet.TotalMilliseconds);
+        var delayMaxMs = (uint)Math.Ceiling(times.DelayMax.TotalMilliseconds);
 
         // Without a quiet period, only the depth limit ends an endless cycle.
         var depth = quietMs == 0 ? record.Cascade.Depth : 0;
-        var cascade = new CascadeRef(priority, Pack(quietMs, delayMaxMs), 0, depth);
-        return record.Kind.IsKeyChange()
-            ? record with
-            {
-                Cascade = cascade,
-                OrderingKey = "d"u8.ToArray(),
-            }
-            : record with
-            {
-                Cascade = cascade,
-                KeyRevision = MessageMark,
-            };
+        return record with
+        {
+            Cascade = new(0, 0, 0, depth),
+            Timing = new DebounceTiming(priority, quietMs, delayMaxMs),
+        };
     }
 
     /// <summary>Returns the key of a message within its tenant. No UTF-8 text contains 0xFF.</summary>
@@ -83,31 +68,37 @@ internal readonly record struct HeldEvent(EventPosition Position, EventRecord Re
         [
             .. Encoding.UTF8.GetBytes(FairnessKeys.Of(partitionKey) ?? ""),
             0xFF,
-            .. Encoding.UTF8.GetBytes(message.Trace.For(partitionKey).FairnessKey ?? ""),
+            .. Encoding.UTF8.GetBytes(message.Context.For(partitionKey).FairnessKey ?? ""),
             0xFF,
             .. message.OrderingKey.Span,
+            .. TenantOf(message.Context),
         ];
+
+    // The stored slots of earlier records do not contain the tenant.
+    private static byte[] TenantOf(in WorkContext context) =>
+        context is { PrefersTags: true, Baggage.Scoped: { } tenant }
+            ? [0xFF, .. Encoding.UTF8.GetBytes(tenant)]
+            : [];
 
     /// <summary>Returns the last of the events of one key, with their earliest deadline.</summary>
     public static HeldEvent Merge(List<HeldEvent> events, long nowMs)
     {
         // The clock of a sender can be ahead.
-        var deadlineMs = events.Min(one => Math.Min(one.DeadlineMs, nowMs + one.DelayMaxMs));
+        var deadlineMs = events.Min(one => Math.Min(one.DeadlineMs, nowMs + one.Times.DelayMaxMs));
         var (position, last) = events[^1];
         var sentMs = Math.Min(last.CreatedMs, nowMs);
-        var times = Pack(events[^1].QuietMs, Math.Max(0, deadlineMs - sentMs));
         return new(
             position,
             last with
             {
                 CreatedMs = sentMs,
-                Cascade = last.Cascade with { BootId = times },
+                Timing = events[^1].Times with
+                {
+                    DelayMaxMs = (uint)Math.Max(0, deadlineMs - sentMs),
+                },
                 KeyRevision = last.KeyRevision == 0 ? position.Revision : last.KeyRevision,
                 Source = null,
             }
         );
     }
-
-    private static ulong Pack(long quietMs, long delayMaxMs) =>
-        ((ulong)quietMs << 32) | (uint)delayMaxMs;
 }

@@ -106,7 +106,7 @@ internal sealed class LaneBatch(
         }
 
         // The events of other keys have waited too, and must not wait again for each key.
-        var hasKeys = _keyed is not null || index.Room.ShareCount > 1;
+        var hasKeys = _keyed is not null || TenantOf(first) != default || index.Room.ShareCount > 1;
         _hasElapsed = hasKeys && events.Count < batch.Events && queue.AvailableCount > 0;
         queue.BatchSkips = Math.Clamp(
             queue.BatchSkips - events.Count(pending => !pending.FollowsSameKey),
@@ -152,7 +152,7 @@ internal sealed class LaneBatch(
     private bool CanMix(PendingEvent pending) =>
         _keyed is null
         && !policy.HasLimits
-        && !pending.Record.Trace.HasNamedKey
+        && !pending.Record.Context.HasNamedKey
         && !policy.IsKeyPaused(pending.Record.FairnessKey);
 
     private IEnumerable<LaneShare> SharesFor(PendingEvent first) =>
@@ -167,7 +167,8 @@ internal sealed class LaneBatch(
         var (canMix, key) = (CanMix(first), PartitionKeyOf(first));
         return other =>
             (other.Share!.Account == first.Share!.Account || (canMix && CanMix(other)))
-            && Equals(PartitionKeyOf(other), key);
+            && Equals(PartitionKeyOf(other), key)
+            && TenantOf(other) == TenantOf(first);
     }
 
     /// <summary>Returns the declared partition key, or the event itself if its key is only on disk.</summary>
@@ -176,4 +177,12 @@ internal sealed class LaneBatch(
         : pending is { LacksPayload: true, Record.Kind: EventKind.Message or EventKind.Timer }
             ? pending.Record.PartitionKey ?? (object)pending
         : WorkKeys.Of(_keyed, pending.Record);
+
+    // A batch has one service scope and one culture.
+    private (string?, string?) TenantOf(PendingEvent pending) =>
+        pending.Record.Context.Baggage is { IsEmpty: false } baggage
+        && parts.SeparatesTenants
+        && !ReferenceEquals(_batch, KeySet.Batch)
+            ? (baggage.Scoped, baggage[BaggageTag.Culture])
+            : default;
 }

@@ -44,11 +44,10 @@ internal sealed class PendingEvent
     /// Earliest time at which the event could run, in Unix milliseconds: the later of its creation
     /// time and its due time.
     /// </summary>
-    /// <remarks><see cref="DueSpill"/> keeps the negated due time of a message as its key revision.</remarks>
     public long SinceMs =>
         Math.Max(
             Math.Max(Record.CreatedMs, Position.DueMs),
-            Record.Kind == EventKind.Message ? -(long)Record.KeyRevision : 0
+            (Record.Timing as DueTiming)?.DueMs ?? 0
         );
 
     public EventState State { get; }
@@ -205,7 +204,11 @@ internal sealed class PendingEvent
     public bool IsOrdered => !OrderingKey.Utf8.IsEmpty;
 
     private static int BytesOf(EventRecord record) =>
-        OverheadBytes + record.Key.Length + record.Payload.Length + record.OrderingKey.Length;
+        OverheadBytes
+        + record.Context.Baggage.MemoryBytes
+        + record.Key.Length
+        + record.Payload.Length
+        + record.OrderingKey.Length;
 }
 
 /// <summary>Progress of an event in its lane. The first stage that occurs explains a key's wait.</summary>

@@ -353,6 +353,16 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
                 AddJobStatus(statuses, record, item.Target!.Value);
                 isDelayed = Accept(accept, item.Position, record, item.Target.Value);
             }
+            else if (item.Record.Span is [>= EventRecordCodec.VersionWithTags, ..])
+            {
+                await AcceptedAsync();
+                parts.Tasks.Health.Fail(
+                    WorkKind.Outbox,
+                    source,
+                    $"An event for {target} needs a later version of Waverless. Update this node."
+                );
+                return accepted;
+            }
 
             if (isDelayed && !isBounded)
             {

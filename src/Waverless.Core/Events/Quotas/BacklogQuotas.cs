@@ -119,7 +119,7 @@ internal sealed class BacklogQuotas(EventParts parts, FunctionQueues queues, lon
     }
 
     /// <summary>Returns the rejection of a bound message, or null. A running workflow gets all.</summary>
-    public CommitResult? Check(string app, Message message, in TraceRef sender) =>
+    public CommitResult? Check(string app, Message message, in WorkContext sender) =>
         sender.FollowsEvent || !message.TakesKey
             ? null
             : Check(message.Resolve(app), message.FairnessKeyWith(sender.FairnessKey));
@@ -207,7 +207,7 @@ internal sealed class BacklogQuotas(EventParts parts, FunctionQueues queues, lon
     private CommitResult Refuse(FunctionAddress address, string key, long count, long quota)
     {
         parts.Metrics.OverQuota(address);
-        var isHidden = SensitiveFields.HidesKeys(parts.Catalog.Current, address.App);
+        var isHidden = SensitiveFields.HidesKeys(parts.Catalog, address.App);
         return KvRejection.KeyBacklog(address, isHidden ? SensitiveFields.Mask : key, count, quota);
     }
 

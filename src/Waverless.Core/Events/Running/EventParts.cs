@@ -30,6 +30,9 @@ internal sealed record EventParts
     /// <summary>Whether the host declares named limits. Workflow steps can use no others.</summary>
     public bool HasHostLimits { get; init; }
 
+    /// <summary>Whether the events of a batch must have the same carried values and culture.</summary>
+    public bool SeparatesTenants { get; init; }
+
     public required CascadeRegistry Cascades { get; init; }
 
     public required TimeProvider Time { get; init; }

@@ -341,7 +341,7 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
             Key = cause.Key,
             KeyRevision = Revision,
             Cascade = cause.Cascade,
-            Trace = cause.Trace,
+            Context = cause.Context,
             PartitionKey = cause.PartitionKey,
             CreatedMs = TimeMs,
             LastError = isTooDeep ? CascadeLimits.DepthExceeded : null,
@@ -355,7 +355,7 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
                 Encoding.UTF8.GetBytes(function),
                 isTooDeep ? EventState.Dead : EventState.Ready,
                 dueMs: 0,
-                cause.Trace.Priority,
+                cause.Context.Priority,
                 record
             );
         }

@@ -104,7 +104,7 @@ internal sealed class DueSpill(
                 pending.Record with
                 {
                     Source = pending.Id,
-                    KeyRevision = (ulong)-pending.Position.DueMs,
+                    Timing = new DueTiming(pending.Position.DueMs),
                 }
             );
         }

@@ -53,30 +53,33 @@ internal static class EventInvocation
                 {
                     Depth = batch.Pending.Max(e => e.Record.Cascade.Depth),
                 },
-            Trace = TraceOf(pending, batch),
+            Context = ContextOf(pending, batch),
             HasOwnPriority =
-                record.Trace.Priority != pending.Position.Priority
+                record.Context.Priority != pending.Position.Priority
                 && WorkflowInput.Of(record) is null,
         };
     }
 
-    // A batch passes on a key or a priority only if all of its events have it.
-    private static TraceRef TraceOf(PendingEvent first, EventBatch? batch)
+    // A batch passes on a value only if all of its events have it.
+    private static WorkContext ContextOf(PendingEvent first, EventBatch? batch)
     {
         var (key, priority) = (first.Record.FairnessKey, first.Position.Priority);
+        var baggage = first.Record.Context.Baggage;
         for (var index = 0; index < batch?.Pending.Count; index++)
         {
             var other = batch.Pending[index];
+            baggage = baggage.Intersect(other.Record.Context.Baggage);
             key = other.Record.FairnessKey == key ? key : null;
             priority =
                 other.Position.Priority == priority ? priority : EventPosition.NormalPriority;
         }
 
-        return first.Record.Trace with
+        return first.Record.Context with
         {
             FairnessKey = key,
-            IsKeyImplied = key is not null && !first.Record.Trace.HasNamedKey,
+            IsKeyImplied = key is not null && !first.Record.Context.HasNamedKey,
             Priority = priority,
+            Baggage = baggage,
         };
     }
 

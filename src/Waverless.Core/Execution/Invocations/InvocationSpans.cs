@@ -107,7 +107,7 @@ internal sealed class InvocationSpans(uint node) : IDisposable
     /// </remarks>
     private static ActivityContext ParentOf(in TraceRef trace) =>
         Activity.Current is { IdFormat: ActivityIdFormat.W3C } around
-        && TraceRef.From(around.Context) == trace.WithFlowOf(default) with { Carried = null }
+        && TraceRef.From(around.Context) == trace
             ? around.Context
             : trace.ToContext();
 

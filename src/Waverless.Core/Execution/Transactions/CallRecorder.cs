@@ -30,7 +30,7 @@ internal sealed class CallRecorder(
         Payload payload,
         string? idempotencyKey,
         string? partitionKey,
-        TraceRef trace,
+        WorkContext context,
         InvocationRun run,
         CancellationToken ct
     )
@@ -79,7 +79,7 @@ internal sealed class CallRecorder(
                 callee,
                 payload,
                 idempotencyKey,
-                trace,
+                context,
                 slot,
                 ct
             );

@@ -1,9 +1,11 @@
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Invocations;
+using Waverless.Runtime;
 
 namespace Waverless.History;
 
-/// <summary>Decides what a replay knows about the caller. The history has no headers and no users.</summary>
+/// <summary>Decides what a replay has of the caller. The history has no HTTP headers or claims.</summary>
 internal static class RecordedCaller
 {
     /// <summary>Headers that clients and proxies add on their own, or that are meant for the node.</summary>
@@ -31,18 +33,42 @@ internal static class RecordedCaller
             ? call.PartitionKey
             : null;
 
-    /// <summary>Returns whether a guest could read something that its replay would lack.</summary>
-    public static bool IsIncomplete(DeployedFunction function, Invocation call, string? recordedKey)
+    /// <summary>
+    /// Returns the context to record. An implied key is omitted, because it can be sensitive.
+    /// </summary>
+    public static WorkContext ContextOf(Invocation call, bool propagates) =>
+        propagates
+            ? call.Context.Lasting with
+            {
+                FairnessKey = call.Context.HasNamedKey ? call.FairnessKey : null,
+            }
+            : new() { Baggage = call.Context.Baggage.With(BaggageTag.Scoped, null) };
+
+    /// <summary>Returns whether a function could read something that its replay would lack.</summary>
+    public static bool IsIncomplete(
+        DeployedFunction function,
+        Invocation call,
+        string? recordedKey,
+        bool checksAllRuntimes
+    )
     {
         var traits = function.App.Loaded.Traits;
-        if (!traits.ReplayNeedsCaller)
+        if (!traits.ReplayNeedsCaller && !checksAllRuntimes)
         {
             return false;
         }
 
-        return call.PartitionKey != recordedKey
-            || (traits.ReadsUser && call.User?.Identities.Any(user => user.IsAuthenticated) == true)
-            || call.HttpRequest?.Headers.All(IsRoutine) == false;
+        var needs = traits.RequestReaders.GetValueOrDefault(call.Address.Function);
+        return (traits.ReplayNeedsCaller && call.PartitionKey != recordedKey)
+            || (
+                (needs?.User ?? traits.ReadsUser)
+                && call.User?.Identities.Any(user => user.IsAuthenticated) == true
+            )
+            || (needs is not null && RequestInput.ValuesOf(call) is { Headers.IsEmpty: false })
+            || (
+                traits.Kind != InstanceKind.Managed
+                && call.HttpRequest?.Headers.All(IsRoutine) == false
+            );
     }
 
     private static bool IsRoutine(KeyValuePair<string, string> header) =>

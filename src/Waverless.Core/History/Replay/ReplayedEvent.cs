@@ -36,6 +36,7 @@ internal static class ReplayedEvent
             Payload = isOfKey ? default : bytes,
             OrderingKey = kind == EventKind.Message ? entry.Cause.Key : default,
             Source = source,
+            Context = entry.Context,
         };
         return new PendingEvent(home, default, EventState.Ready, record);
     }

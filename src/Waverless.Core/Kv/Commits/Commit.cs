@@ -69,7 +69,7 @@ public sealed class Commit
     /// </summary>
     internal bool IsRoot { get; set; }
 
-    /// <inheritdoc cref="Events.TraceRef.FollowsEvent"/>
+    /// <inheritdoc cref="Events.WorkContext.FollowsEvent"/>
     internal bool FollowsEvent { get; set; }
 
     /// <summary>

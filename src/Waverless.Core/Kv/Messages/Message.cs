@@ -85,6 +85,19 @@ internal sealed record Message(
     /// </summary>
     public long? ForwardedFromMs { get; init; }
 
+    /// <summary>
+    /// Baggage of the sender at the time of the send. Null for that of the commit's writer.
+    /// </summary>
+    public Baggage? SenderBaggage { get; init; }
+
+    public Baggage BaggageWith(Baggage writer) => Options.Baggage.Over(SenderBaggage ?? writer);
+
+    /// <summary>Rejects a message whose own and inherited headers together exceed a limit.</summary>
+    public CommitResult? CheckHeaders(Baggage writer) =>
+        Options.Baggage.NeedsTags && Baggage.FindError(BaggageWith(writer).Headers) is { } error
+            ? CommitResult.Rejected(CommitRejection.TooLarge, error)
+            : null;
+
     /// <summary>Creates a message after checking its address and options.</summary>
     /// <exception cref="ArgumentException">The address, a key or the delay is invalid.</exception>
     public static Message Create(

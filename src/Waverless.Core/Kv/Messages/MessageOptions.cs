@@ -1,3 +1,5 @@
+using Waverless.Events;
+
 namespace Waverless.Kv;
 
 /// <summary>Delay, priority and keys of a message. Immutable.</summary>
@@ -83,8 +85,17 @@ public sealed record MessageOptions
     /// <summary>Whether the message counts toward the limit of delayed messages.</summary>
     internal bool IsDeferred => Delay > TimeSpan.Zero || Debounce is not null;
 
-    /// <summary>Carried values from the scope of a typed client. Null if there are none.</summary>
-    internal string? Carried { get; init; }
+    /// <summary>Headers that are added to those of the sender. All following work inherits them.</summary>
+    /// <value>At most 64 headers and 8 KiB. Names ignore case. Default: none.</value>
+    /// <exception cref="ArgumentException">A header is invalid, or the headers exceed a limit.</exception>
+    public IReadOnlyDictionary<string, string> Headers
+    {
+        get => Baggage.Headers;
+        init => Baggage = Baggage.WithHeaders(value);
+    }
+
+    /// <summary>The values that replace those of the sender.</summary>
+    internal Baggage Baggage { get; init; }
 
     /// <summary>Returns options for a JSON payload.</summary>
     internal static MessageOptions ForJson(MessageOptions? options) =>

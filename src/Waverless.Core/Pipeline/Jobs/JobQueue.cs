@@ -17,12 +17,12 @@ internal sealed class JobQueue(CommitPipeline commits)
 {
     /// <summary>Enqueues a job.</summary>
     /// <param name="message">Message from <see cref="JobMessage"/>.</param>
-    /// <param name="trace">Trace that the job continues.</param>
+    /// <param name="context">Context of the job.</param>
     /// <param name="ct">Cancels the wait for the start of the commit.</param>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     public async ValueTask<QueuedJob> EnqueueAsync(
         Message message,
-        TraceRef trace,
+        WorkContext context,
         CancellationToken ct
     )
     {
@@ -62,7 +62,7 @@ internal sealed class JobQueue(CommitPipeline commits)
             );
         }
 
-        var origin = new CommitOrigin(null, default, trace) { Messages = [message] };
+        var origin = new CommitOrigin(null, default, context) { Messages = [message] };
         var result = await commits.CommitAsync(home.App, home, commit, origin, ct);
         if (once is null || result.Status != CommitStatus.ConditionFailed)
         {

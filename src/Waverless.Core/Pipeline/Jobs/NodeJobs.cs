@@ -1,14 +1,15 @@
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
-using Waverless.Flow;
+using Waverless.Invocations;
 using Waverless.Kv;
 
 namespace Waverless.Jobs;
 
 /// <summary>Gives host code access to the jobs of the whole cluster.</summary>
 internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadiness ready)
-    : IJobs,
+    : WorkSender,
+        IJobs,
         IHasLossPolicy
 {
     /// <summary>Maximum age of a job that may still be in transit from another partition.</summary>
@@ -37,6 +38,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
     )
     {
         CallerContext.Leave();
+        var context = commits.Contexts.OfHost(Scope);
         var chosen = options ?? JobOptions.Default;
         await commits.OpenAsync(
             ready,
@@ -45,8 +47,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         );
         var id = JobMessage.NewId(commits.Catalog, commits.Jobs, null, function, chosen, payload);
         var message = JobMessage.Create(id, function, payload.ToArray(), chosen);
-        var trace = FairnessScope.Trace;
-        var queued = await Queue.EnqueueAsync(message, trace with { Carried = chosen.Carried }, ct);
+        var queued = await Queue.EnqueueAsync(message, context, ct);
         return queued.Result.IsCommitted
             ? queued.Id?.ToString()
                 ?? throw new KvWriteException(

@@ -4,7 +4,7 @@ using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
-using Waverless.Flow;
+using Waverless.Events;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
@@ -19,7 +19,7 @@ internal sealed class AppKvStore(
     LockLeases locks,
     BlobStore blobs,
     NodeReadiness ready
-) : IIndexingStore, IHasLossPolicy
+) : WorkSender, IIndexingStore, IHasLossPolicy
 {
     public LossPolicy Losses => commits.Losses;
 
@@ -166,7 +166,8 @@ internal sealed class AppKvStore(
         using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(batch);
         Losses.Report(batch.Loss);
-        return IsOpen ? Commit(batch, ct) : CommitWhenReadyAsync(batch, ct);
+        var context = app == PartitionId.MetadataApp ? default : commits.Contexts.OfHost(Scope);
+        return IsOpen ? Commit(batch, context, ct) : CommitWhenReadyAsync(batch, context, ct);
     }
 
     public async ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default)
@@ -354,15 +355,13 @@ internal sealed class AppKvStore(
         }
     }
 
-    private ValueTask<CommitResult> Commit(KvBatch batch, CancellationToken ct)
+    private ValueTask<CommitResult> Commit(
+        KvBatch batch,
+        in WorkContext context,
+        CancellationToken ct
+    )
     {
-        var trace = FairnessScope.Trace.Named(batch.FairnessKey);
-        if (batch.Messages is [{ Options.Carried: { } carried }])
-        {
-            trace = trace with { Carried = carried };
-        }
-
-        var origin = new CommitOrigin(null, batch.Cascade, trace)
+        var origin = new CommitOrigin(null, batch.Cascade, context.Named(batch.FairnessKey))
         {
             Messages = batch.Messages,
             Timers = batch.Timers,
@@ -406,7 +405,11 @@ internal sealed class AppKvStore(
         return await GetAsync(key, into, ct);
     }
 
-    private async ValueTask<CommitResult> CommitWhenReadyAsync(KvBatch batch, CancellationToken ct)
+    private async ValueTask<CommitResult> CommitWhenReadyAsync(
+        KvBatch batch,
+        WorkContext context,
+        CancellationToken ct
+    )
     {
         await ready.EnsureOpen().OrCancelledAsync(ct);
         if (EarlyRead.Pending is { } early && await early.WaitAsync(ct) is { } loss)
@@ -417,6 +420,6 @@ internal sealed class AppKvStore(
         return
             commits.ChangingGateOf(app) is { } gate && await gate.WaitAsync(null, ct) is { } reason
             ? CommitResult.Rejected(CommitRejection.Unavailable, reason)
-            : await Commit(batch, ct);
+            : await Commit(batch, context, ct);
     }
 }

@@ -12,11 +12,11 @@ namespace Waverless.Kv;
 /// <param name="Cascade">
 /// Cascade and depth of the writer. The events of the commit are one level deeper.
 /// </param>
-/// <param name="Trace">Trace that the events continue.</param>
+/// <param name="Context">Context of the writer.</param>
 internal readonly record struct CommitOrigin(
     DeployedFunction? Function,
     CascadeRef Cascade,
-    TraceRef Trace
+    WorkContext Context
 )
 {
     /// <summary>Messages that the commit enqueues. Null if there are none.</summary>
@@ -27,6 +27,9 @@ internal readonly record struct CommitOrigin(
 
     /// <summary>Fairness keys for the events of single data keys. Null if there are none.</summary>
     public Dictionary<KvKey, string>? NamedKeys { get; init; }
+
+    /// <summary>Baggage for the events of single data keys. Null if all have that of the writer.</summary>
+    public Dictionary<KvKey, Baggage>? KeyBaggage { get; init; }
 
     /// <summary>Partition key that the messages and timers inherit. Null if there is none.</summary>
     public string? InheritedKey { get; init; }
@@ -57,4 +60,19 @@ internal readonly record struct CommitOrigin(
 
     /// <summary>Adds further conditions to the commit. Null if there are none.</summary>
     public ICommitGuard? Guard { get; init; }
+
+    /// <summary>Returns the context of the events of a changed key.</summary>
+    public WorkContext ContextOf(ReadOnlySpan<byte> changed)
+    {
+        if (NamedKeys is null && KeyBaggage is null)
+        {
+            return Context;
+        }
+
+        var key = new KvKey(changed.ToArray());
+        return Context.Named(NamedKeys?.GetValueOrDefault(key)) with
+        {
+            Baggage = KeyBaggage?.GetValueOrDefault(key, Context.Baggage) ?? Context.Baggage,
+        };
+    }
 }

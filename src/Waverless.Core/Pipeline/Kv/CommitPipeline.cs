@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv.Messages;
@@ -41,6 +42,8 @@ internal sealed class CommitPipeline(
     public required JobRecords Jobs { get; init; }
 
     public required LossPolicy Losses { get; init; }
+
+    public required ContextRule Contexts { get; init; }
 
     public required BacklogQuotas Quotas { get; init; }
 
@@ -164,10 +167,13 @@ internal sealed class CommitPipeline(
                 app,
                 origin.Timers,
                 origin.InheritedKey,
-                origin.Trace,
+                origin.Timers is { Count: > 0 }
+                    ? Contexts.Narrow(origin.Context, "A timer")
+                    : default,
                 commit,
                 nowMs
-            );
+            )
+            ?? Contexts.Formats.Check(commit, Jobs.Behaviors.PropagateContext);
         if (refusal is { } overloaded)
         {
             return new ValueTask<CommitResult>(overloaded);
@@ -185,7 +191,7 @@ internal sealed class CommitPipeline(
         }
 
         commit.Stamp(default, Math.Max(nowMs, commit.StoreTimeMs), snapshot.Version);
-        (commit.IsRoot, commit.FollowsEvent) = (origin.IsRoot, origin.Trace.FollowsEvent);
+        (commit.IsRoot, commit.FollowsEvent) = (origin.IsRoot, origin.Context.FollowsEvent);
         var rides = HasRoomToSpare(commit, origin);
         origin.Guard?.AppendTo(commit, partition);
         var finished = rides ? completions.TakeInto(commit, partition) : null;
@@ -193,18 +199,14 @@ internal sealed class CommitPipeline(
             ? partition
             : default(PartitionId?);
         var committing = engine.CommitAsync(partition, commit, ct);
-        if (delayed > 0 || touched is not null)
-        {
-            committing = AfterCommitAsync(committing, finished, touched, origin.Cascade, delayed);
-        }
-        else if (finished is not null)
-        {
-            committing = SettleAsync(committing, finished);
-        }
-
-        return commit.HasTransfers
-            ? Queues.Order.AfterDeliveryAsync(partition, committing)
+        var settling =
+            delayed > 0 || touched is not null
+                ? AfterCommitAsync(committing, finished, touched, origin.Cascade, delayed)
+            : finished is not null ? SettleAsync(committing, finished)
             : committing;
+        return commit.HasTransfers
+            ? Queues.Order.AfterDeliveryAsync(partition, settling)
+            : settling;
     }
 
     /// <summary>Commits conditions and mutations that trigger no functions.</summary>
@@ -389,7 +391,8 @@ internal sealed class CommitPipeline(
 
             var overloaded =
                 backlog.GetRejection(message.Resolve(app).App, origin.IsRoot)
-                ?? Quotas.Check(app, message, origin.Trace)
+                ?? message.CheckHeaders(origin.Context.Baggage)
+                ?? Quotas.Check(app, message, origin.Context)
                 ?? new DelayedLimit(engine, deferred).Check(
                     snapshot,
                     app,

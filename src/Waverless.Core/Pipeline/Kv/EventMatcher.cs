@@ -59,7 +59,7 @@ internal readonly ref struct EventMatcher(
                 var key = Append(target, operation).FairnessKey;
                 debounced += target.Debounce is null ? 0 : 1;
                 if (
-                    !origin.Trace.FollowsEvent
+                    !origin.Context.FollowsEvent
                     && pipeline.Quotas.Check(target.Function, key) is { } refusal
                 )
                 {
@@ -131,9 +131,7 @@ internal readonly ref struct EventMatcher(
                 : EventKind.KeyDelete,
             Key = isLocal ? operation.Key.ToArray() : Qualified(operation.Key),
             Cascade = origin.Cascade with { Depth = depth },
-            Trace = origin.Trace.Named(
-                origin.NamedKeys?.GetValueOrDefault(new(operation.Key.ToArray()))
-            ),
+            Context = origin.ContextOf(operation.Key),
             CreatedMs = nowMs,
             Payload = CarriesValue(target, operation) ? operation.Value.ToArray() : default,
             Flags =
@@ -158,7 +156,7 @@ internal readonly ref struct EventMatcher(
             _ => EventCondition.Always,
         };
         var state = depth > CascadeLimits.DepthMax ? EventState.Dead : EventState.Ready;
-        var (dueMs, priority) = (0L, record.Trace.Priority);
+        var (dueMs, priority) = (0L, record.Context.Priority);
         if (target.Debounce is { } debounce && state == EventState.Ready)
         {
             record = HeldEvent.Arriving(record, debounce, priority);

@@ -46,7 +46,7 @@ internal sealed class SetMatcher(
         var before = commit.EventCount;
         foreach (var target in app.KeySets)
         {
-            if (Match(target, origin.Trace.FollowsEvent ? null : quotas) is { } refused)
+            if (Match(target, origin.Context.FollowsEvent ? null : quotas) is { } refused)
             {
                 return refused;
             }
@@ -189,7 +189,6 @@ internal sealed class SetMatcher(
         {
             Depth = origin.Cascade.Depth + 1,
         };
-        var named = origin.NamedKeys?.GetValueOrDefault(changes.Items[^1].Key);
         var value = app.Declared.ValueIn(anchor.Span);
         var partitionKey = value.IsEmpty ? null : Encoding.UTF8.GetString(value);
         var record = new EventRecord
@@ -198,7 +197,7 @@ internal sealed class SetMatcher(
             Key = anchor.Utf8,
             Payload = changes.Encode(),
             Cascade = cascade.WantsResponse ? cascade with { Depth = 2 } : cascade,
-            Trace = origin.Trace.Named(named).For(partitionKey),
+            Context = origin.ContextOf(changes.Items[^1].Key.Span).For(partitionKey),
             PartitionKey = partitionKey,
             CreatedMs = nowMs,
         };

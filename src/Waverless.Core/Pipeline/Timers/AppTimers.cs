@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
-using Waverless.Flow;
+using Waverless.Invocations;
 using Waverless.Kv;
 
 namespace Waverless.Timers;
@@ -13,7 +13,7 @@ internal sealed class AppTimers(
     CommitPipeline commits,
     NodeReadiness ready,
     string? ownKey = null
-) : ITimers
+) : WorkSender, ITimers
 {
     public string App => app;
 
@@ -24,7 +24,7 @@ internal sealed class AppTimers(
     public ITimers ForKey(string partitionKey)
     {
         ArgumentException.ThrowIfNullOrEmpty(partitionKey);
-        return new AppTimers(app, commits, ready, partitionKey);
+        return (ITimers)new AppTimers(app, commits, ready, partitionKey).In(Scope);
     }
 
     public ValueTask<CommitResult> SetAsync(
@@ -231,11 +231,12 @@ internal sealed class AppTimers(
         CancellationToken ct
     )
     {
+        var context = commits.Contexts.OfHost(Scope);
         await commits.OpenAsync(ready, app, ct);
         var home = Locate(partition).Home;
         ThrowIfNumbered(partition);
 
-        var origin = new CommitOrigin(null, default, FairnessScope.Inherited)
+        var origin = new CommitOrigin(null, default, context)
         {
             Timers = batch.Timers,
             InheritedKey = NormalKey,

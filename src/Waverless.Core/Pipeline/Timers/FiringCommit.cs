@@ -54,7 +54,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
             Encoding.UTF8.GetBytes(timer.Function),
             EventState.Ready,
             dueMs: 0,
-            timer.Flow.Priority,
+            timer.Context.Priority,
             new EventRecord
             {
                 Kind = EventKind.Timer,
@@ -64,7 +64,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
                 Cascade = new CascadeRef(0, 0, 0, 1),
                 CreatedMs = nowMs,
                 PartitionKey = partitionKey,
-                Trace = timer.Flow.For(partitionKey),
+                Context = timer.Context.For(partitionKey),
             }
         );
     }

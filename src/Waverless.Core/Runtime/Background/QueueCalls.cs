@@ -38,7 +38,10 @@ public static class QueueCalls
             return;
         }
 
-        options = (options ?? MessageOptions.Default) with { Carried = caller.ReadCarried() };
+        options = (options ?? MessageOptions.Default) with
+        {
+            Baggage = caller.AddCarried(options?.Baggage ?? default),
+        };
         var store = caller.Resolve<IKvStore>(FunctionAddress.Parse(function).App);
         if (await store.EnqueueAsync(function, bytes, options, ct) is { IsCommitted: false } result)
         {
@@ -75,7 +78,7 @@ public static class QueueCalls
                     bytes,
                     (options ?? JobOptions.Default) with
                     {
-                        Carried = caller.ReadCarried(),
+                        Baggage = caller.AddCarried(options?.Baggage ?? default),
                     },
                     ct
                 );

@@ -94,8 +94,7 @@ internal struct InvocationResources(
         }
 
         (context.Host as INodeHost)?.ExpectLogs();
-        var fresh = environment.Scopes.CreateScope();
-        environment.Carried?.Write(fresh.ServiceProvider, call.Carried);
+        var fresh = environment.CreateScope(call);
         if (environment.HasClients)
         {
             fresh.ServiceProvider.GetRequiredService<FunctionCaller>().Context = context;
@@ -163,10 +162,10 @@ internal struct InvocationResources(
     public void DemandCarriedUnchanged()
     {
         if (
-            environment.Carried is { } carried
+            environment.Contexts.Carried is { } carried
             && !_isReleased
             && _scope is { } scope
-            && carried.FindChanged(scope.ServiceProvider, call.Carried) is { } name
+            && carried.FindChanged(scope.ServiceProvider, call.Context.Baggage.Scoped) is { } name
         )
         {
             throw new InvalidOperationException(

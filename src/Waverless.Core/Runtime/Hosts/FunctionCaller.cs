@@ -7,6 +7,7 @@ using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
+using Waverless.Events;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 
@@ -161,8 +162,9 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
             ct
         );
 
-    /// <summary>Returns the carried values in the caller's scope. Null if there are none.</summary>
-    internal string? ReadCarried() => Scope?.GetService<CarriedServices>()?.Read(Scope);
+    /// <summary>Adds the carried values in the caller's scope.</summary>
+    internal Baggage AddCarried(Baggage named) =>
+        named.With(BaggageTag.Scoped, Scope?.GetService<CarriedServices>()?.Read(Scope));
 
     /// <summary>Returns a service of the host.</summary>
     /// <param name="key">Key of the service. Null if it has none.</param>
@@ -264,7 +266,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
                 new InvocationRequest(function, payload)
                 {
                     User = User,
-                    Carried = ReadCarried(),
+                    Baggage = AddCarried(default),
                     PartitionKey = PartitionKey,
                 },
                 ct

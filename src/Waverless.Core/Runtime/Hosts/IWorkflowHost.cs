@@ -82,7 +82,7 @@ internal interface IWorkflowHost
     ValueTask CheckpointAsync(KvBatch batch, ISharedTransaction? transaction);
 
     /// <summary>Replaces the fairness key and the priority that the turn passes on.</summary>
-    void SetFlow(in TraceRef flow);
+    void SetContext(in WorkContext context);
 
     /// <summary>The pauses that operators have set.</summary>
     FlowRules Rules { get; }

@@ -66,11 +66,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             call.HasMiddleware && host is INodeHost { Middleware.IsForeign: true }
                 ? null
                 : functions[call.FunctionIndex];
-        if (function is not null && (call.Request?.Filter ?? function.Filter) is { } filter)
-        {
-            MiddlewarePipeline.AddFilter(filter, environment, call, (INodeHost)host, ct);
-        }
-
+        AddFilter(function, call, host, ct);
         var context = new FunctionContext(environment, call, host, ct)
         {
             Placeholders = function?.Placeholders ?? KeyPlaceholders.None,
@@ -78,12 +74,12 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         using var held = HeldLimits.Enter(call.Function.LimitedBy);
         LoggerCapture.Begin(host);
         (host as INodeHost)?.ObserveStores();
-        FairnessScope.Enter(call.Inherited);
         Task? leftBehind = null;
         WatchedRun? watched = null;
         InvocationResult result;
         try
         {
+            context.EnterContext();
             if (UsesSql(host))
             {
                 await PrepareSqlAsync((INodeHost)host, context);
@@ -177,7 +173,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         }
 
         // A loop that the function has started can serve other keys.
-        FairnessScope.Replace(default);
+        AmbientContext.Replace(default);
         return result;
     }
 
@@ -205,6 +201,19 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         if (context.Call.FirstClaims is { } claims)
         {
             await host.TakeAsync(claims, context.Resources.InterruptToken);
+        }
+    }
+
+    private void AddFilter(
+        ManagedFunction? function,
+        Invocation call,
+        IInvocationHost host,
+        CancellationToken ct
+    )
+    {
+        if (function is not null && (call.Request?.Filter ?? function.Filter) is { } filter)
+        {
+            MiddlewarePipeline.AddFilter(filter, environment, call, (INodeHost)host, ct);
         }
     }
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Compatibility;
+using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
 
@@ -32,8 +33,15 @@ internal sealed record ManagedEnvironment(
 
     public Behaviors Behaviors { get; init; } = new();
 
-    /// <summary>Services whose values functions receive from their callers. Null if there are none.</summary>
-    public Invocations.CarriedServices? Carried { get; init; }
+    public ContextRule Contexts { get; init; } = new(new());
+
+    /// <summary>Creates a service scope with the carried values of an invocation.</summary>
+    public IServiceScope CreateScope(Invocation call)
+    {
+        var scope = Scopes.CreateScope();
+        Contexts.Carried?.Write(scope.ServiceProvider, call.Context.Baggage.Scoped);
+        return scope;
+    }
 
     /// <summary>
     /// Executes the ASP.NET Core <c>IResult</c> values that functions return.

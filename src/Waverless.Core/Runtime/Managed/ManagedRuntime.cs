@@ -44,7 +44,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
         {
             Behaviors = services.GetService<Behaviors>() ?? new(),
             Results = services.GetService<HostResults>() ?? new HostResults(),
-            Carried = services.GetService<Invocations.CarriedServices>(),
+            Contexts = services.GetService<Invocations.ContextRule>() ?? new(new()),
             HasClients = _knownServices?.IsService(typeof(Invocations.FunctionCaller)) == true,
             HasTransactions = _knownServices?.IsService(typeof(ITransactionScope)) == true,
         };

@@ -34,6 +34,12 @@ public sealed class MiddlewareContext
     /// <inheritdoc cref="Invocation.FairnessKey"/>
     public string? FairnessKey => Run.Call.FairnessKey;
 
+    /// <inheritdoc cref="Invocation.Headers"/>
+    public IReadOnlyDictionary<string, string> Headers => Run.Call.Headers;
+
+    /// <inheritdoc cref="Invocation.CallerId"/>
+    public string? CallerId => Run.Call.CallerId;
+
     /// <summary>Whether the run has a transaction. False with <c>commit: immediate</c>.</summary>
     public bool IsAtomic { get; internal init; }
 

@@ -50,7 +50,7 @@ public static class StorageRules
 
     /// <summary>Returns whether an operation adds an event that contains its key's previous value.</summary>
     public static bool NeedsOldValue(in CommitOperation operation) =>
-        operation.Tag == CommitTag.Event && EventRecord.WantsOldValue(operation.Value);
+        operation.Tag == CommitTag.Event && EventRecordCodec.WantsOldValue(operation.Value);
 
     /// <summary>Returns the record to store for an operation that adds or moves an event.</summary>
     /// <param name="operation">The operation.</param>
@@ -60,7 +60,7 @@ public static class StorageRules
     /// </param>
     public static byte[] RecordOf(in CommitOperation operation, byte[]? oldValue) =>
         NeedsOldValue(operation)
-            ? EventRecord.WithOldValue(
+            ? EventRecordCodec.WithOldValue(
                 operation.Value,
                 oldValue?.Length <= EventRecord.ValueBytesMax ? oldValue : null
             )

@@ -72,7 +72,7 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
     {
         var target = message.Resolve(call.Address.App);
         if (
-            (FairnessScope.NamedKey ?? call.FairnessKey) is not { } key
+            (AmbientContext.Current?.NamedKey ?? call.FairnessKey) is not { } key
             || node is not INodeHost { Workflows: var host }
             || !host.Rules.IsPaused(target, key)
             || !host.Catalog.Apps.TryGetValue(target.App, out var app)

@@ -37,12 +37,17 @@ internal static class WorkflowJson
                 json.WriteNumber("undoneLast", undone.Last);
             }
 
-            if (workflow.Flow.Priority != EventPosition.NormalPriority)
+            if (workflow.Context.Priority != EventPosition.NormalPriority)
             {
-                json.WriteNumber("priority", workflow.Flow.Priority);
+                json.WriteNumber("priority", workflow.Context.Priority);
             }
 
-            Write(json, "fairnessKey", workflow.Flow.FairnessKey);
+            if (workflow.Context.Baggage is { IsEmpty: false } baggage)
+            {
+                json.WriteBase64String("baggage", ContextCodec.Encode(new() { Baggage = baggage }));
+            }
+
+            Write(json, "fairnessKey", workflow.Context.FairnessKey);
             Write(json, "key", workflow.Key);
             Write(json, "anchor", workflow.Anchor);
             Write(json, "error", workflow.Error);
@@ -93,8 +98,12 @@ internal static class WorkflowJson
                     ? new StepRange(first.GetInt64(), json.GetProperty("undoneLast").GetInt64())
                     : null,
                 Key = Text(json, "key"),
-                Flow = new()
+                Context = new()
                 {
+                    Baggage = json.TryGetProperty("baggage", out var baggage)
+                        ? ContextCodec.Decode(baggage.GetBytesFromBase64())?.Baggage
+                            ?? throw new FormatException()
+                        : default,
                     FairnessKey = Text(json, "fairnessKey"),
                     Priority = json.TryGetProperty("priority", out var priority)
                         ? priority.GetByte()

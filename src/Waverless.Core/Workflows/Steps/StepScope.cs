@@ -63,7 +63,13 @@ internal sealed class StepScope(FunctionContext context, bool isOfStep)
     /// Sets this object as the current step scope for the calling asynchronous method and the code
     /// that it calls.
     /// </summary>
-    public void Enter() => Running.Value = this;
+    public void Enter()
+    {
+        Running.Value = this;
+
+        // Sets a tenant in an AsyncLocal, also for a step that requests no service.
+        _ = context.Call.Context.Baggage.Scoped is null ? null : Services;
+    }
 
     /// <summary>
     /// Opens the database connection asynchronously, so that the step does not block its thread to

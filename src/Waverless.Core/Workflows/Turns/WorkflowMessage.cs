@@ -129,8 +129,8 @@ internal static class WorkflowMessage
             HasFinalKey = true,
             Options = message.Options with
             {
-                FairnessKey = workflow.Flow.FairnessKey ?? workflow.PartitionKey,
-                Priority = (MessagePriority)workflow.Flow.Priority,
+                FairnessKey = workflow.Context.FairnessKey ?? workflow.PartitionKey,
+                Priority = (MessagePriority)workflow.Context.Priority,
             },
         };
 

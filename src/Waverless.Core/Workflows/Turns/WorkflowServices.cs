@@ -23,7 +23,7 @@ internal sealed class SingletonTypes
         [typeof(IServiceScopeFactory)] = ServiceLifetime.Singleton,
     };
 
-    public SingletonTypes(IServiceCollection services)
+    public SingletonTypes(IEnumerable<ServiceDescriptor> services)
     {
         foreach (var service in services.Where(service => !service.IsKeyedService))
         {

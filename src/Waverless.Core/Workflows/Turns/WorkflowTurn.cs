@@ -56,9 +56,10 @@ internal sealed class WorkflowTurn(
 
             if (status is not null && !turn.Input.IsStart)
             {
-                turn.Host.SetFlow(status.Flow);
+                turn.Host.SetContext(status.Context);
             }
 
+            ContextRule.ApplyCulture(turn.Call.Context.Baggage);
             (journal, var loaded) = await LoadAsync(turn, status, definition.Cache, store);
             if (
                 status is { HasEnded: false }
@@ -350,10 +351,13 @@ internal sealed class WorkflowTurn(
             return false;
         }
 
-        var flow = turn.Call.Inherited.For(journal.Status.Key) with { FollowsEvent = false };
-        if (flow != journal.Status.Flow)
+        var context = turn.Call.Inherited.For(journal.Status.Key).Lasting with
         {
-            journal.Status = journal.Status with { Flow = flow };
+            PrefersTags = false,
+        };
+        if (context != journal.Status.Context)
+        {
+            journal.Status = journal.Status with { Context = context };
             journal.IsStatusOutdated = true;
         }
 

@@ -40,7 +40,7 @@ internal sealed class QueuesView(Node node, TimeProvider time)
             select new QueueInfo(
                 queue.Function.ToString(),
                 Describe(queue.Function, queue.Total),
-                SensitiveFields.HidesKeys(node.Catalog.Current, queue.Function.App)
+                SensitiveFields.HidesKeys(node.Catalog, queue.Function.App)
                     ? []
                     : [.. queue.Keys.Select(key => Describe(queue.Function, key))],
                 queue.IsComplete

@@ -205,7 +205,7 @@ internal sealed class WaitingView(Node node)
                 pending.Id.ToString(),
                 at.ToString(),
                 FlowDescriptions.NameOf(record.Kind),
-                SensitiveFields.HidesKeys(node.Catalog.Current, partition.App)
+                SensitiveFields.HidesKeys(node.Catalog, partition.App)
                     ? SensitiveFields.Mask
                     : record.FairnessKey,
                 pending.Job is { Caller: null } job

@@ -144,7 +144,7 @@ public sealed class DebounceTests
                 _work = call =>
                 {
                     Assert.Equal("x", call.Invocation.FairnessKey);
-                    Assert.Equal((byte)MessagePriority.Low, call.Invocation.Trace.Priority);
+                    Assert.Equal((byte)MessagePriority.Low, call.Invocation.Context.Priority);
                     Assert.Equal(default, call.Invocation.Cascade);
                     return Task.CompletedTask;
                 };

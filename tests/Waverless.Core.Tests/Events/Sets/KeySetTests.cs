@@ -144,7 +144,7 @@ public sealed class KeySetTests
             var run = Assert.Single(_runs);
             Assert.Equal(
                 ("acme", (byte)MessagePriority.High),
-                (run.FairnessKey, run.Trace.Priority)
+                (run.FairnessKey, run.Context.Priority)
             );
         });
 

@@ -40,7 +40,7 @@ internal sealed class AttemptFactory(InvocationIds ids, TimeProvider time)
             Replay = replay,
             ResponseDeadline = deadline,
             Cascade = cascade?.Root ?? default,
-            Trace = request.ToTrace(),
+            Context = request.ToContext(),
             IsFromOutside = request.Hops > 0 || IsServerRootSpan(request),
         };
     }
@@ -49,7 +49,7 @@ internal sealed class AttemptFactory(InvocationIds ids, TimeProvider time)
         Caller caller,
         DeployedFunction function,
         Payload payload,
-        TraceRef trace,
+        WorkContext context,
         long now,
         bool sharesPlace
     ) =>
@@ -68,7 +68,7 @@ internal sealed class AttemptFactory(InvocationIds ids, TimeProvider time)
                 .After(now, time, function.Manifest.Limits.Timeout)
                 .Earlier(caller.Deadline),
             Cascade = caller.Cascade,
-            Trace = trace,
+            Context = context,
             CallDepth = caller.CallDepth + 1,
             Parent = caller.Invocation,
             RemoteCaller = caller.Invocation is null
@@ -119,6 +119,7 @@ internal sealed class AttemptFactory(InvocationIds ids, TimeProvider time)
                 HttpHead = head,
             },
             Replay = replay,
+            Context = entry.Context,
             Trace = TraceRef.From(Activity.Current?.Context ?? default),
         };
     }

@@ -138,7 +138,10 @@ internal sealed class DetachedCalls(
             return new DetachedCall(default, FormerPrincipal.Withheld(request.Function));
         }
 
-        var queued = earlier ?? await jobs.EnqueueAsync(message, request.InScope().ToTrace(), ct);
+        var context = commits.Contexts.WithFormat(
+            commits.Contexts.Apply(request, null).ToContext()
+        );
+        var queued = earlier ?? await jobs.EnqueueAsync(message, context, ct);
         return queued.Result switch
         {
             { IsCommitted: true } => new DetachedCall(queued.Event, null, queued.Id),

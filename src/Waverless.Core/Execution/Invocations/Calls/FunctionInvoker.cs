@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Kv;
 using Waverless.Runtime;
 
@@ -16,7 +17,7 @@ internal sealed class FunctionInvoker(
     CallAdmission admission,
     NodeReadiness ready,
     ICallRouter? router
-) : INodeInvoker
+) : WorkSender, INodeInvoker
 {
     /// <summary>Maximum number of times that a call is redirected because its partition moved.</summary>
     private const int RedirectsMax = 3;
@@ -25,6 +26,8 @@ internal sealed class FunctionInvoker(
     public NodeActivity? Activity { get; init; }
 
     public required LossPolicy Losses { get; init; }
+
+    public required ContextRule Contexts { get; init; }
 
     public CatalogSnapshot Catalog => finder.Catalog;
 
@@ -37,7 +40,27 @@ internal sealed class FunctionInvoker(
     {
         using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(request);
-        request = request.InScope();
+        request = Contexts.Apply(request, Scope);
+        return AmbientContext.Current?.Sender?.Isolation is { } isolation
+            ? IsolateAsync(isolation, request, ct)
+            : BeginAsync(request, ct);
+    }
+
+    // An asynchronous method restores the execution context of its caller.
+    private async ValueTask<InvocationResult> IsolateAsync(
+        ExecutionContext isolation,
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
+        var span = System.Diagnostics.Activity.Current;
+        ExecutionContext.Restore(isolation);
+        System.Diagnostics.Activity.Current = span;
+        return await BeginAsync(request, ct);
+    }
+
+    private ValueTask<InvocationResult> BeginAsync(InvocationRequest request, CancellationToken ct)
+    {
         return Activity is { } activity
             ? TrackAsync(activity, request, ct)
             : RouteAsync(request, ct);

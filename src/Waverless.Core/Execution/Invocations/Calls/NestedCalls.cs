@@ -35,7 +35,7 @@ internal sealed class NestedCalls(
         FunctionAddress callee,
         Payload payload,
         string? idempotencyKey,
-        TraceRef trace,
+        WorkContext context,
         ResultSlot? slot,
         CancellationToken ct
     )
@@ -112,9 +112,8 @@ internal sealed class NestedCalls(
                     PartitionKey = caller.PartitionKey,
                     IdempotencyKey = idempotencyKey,
                     Hops = caller.Hops,
-                    Trace = trace.ToContext(),
-                    Carried = trace.Carried,
-                    Flow = trace,
+                    Trace = context.Trace.ToContext(),
+                    Context = context,
                 };
                 forwarded = await ForwardNestedAsync(place, function!, caller, request, ct);
                 if (forwarded.Result is { } answered)
@@ -124,7 +123,7 @@ internal sealed class NestedCalls(
             }
 
             return forwarded.Resolve(
-                await CallLocalAsync(caller, function!, payload, idempotencyKey, trace, slot, ct)
+                await CallLocalAsync(caller, function!, payload, idempotencyKey, context, slot, ct)
             );
         }
         finally
@@ -152,7 +151,7 @@ internal sealed class NestedCalls(
         DeployedFunction function,
         Payload payload,
         string? idempotencyKey,
-        TraceRef trace,
+        WorkContext context,
         ResultSlot? slot,
         CancellationToken ct
     )
@@ -195,7 +194,7 @@ internal sealed class NestedCalls(
             }
 
             var now = time.GetTimestamp();
-            var nested = attempts.Nested(caller, function, payload, trace, now, !hasSlot);
+            var nested = attempts.Nested(caller, function, payload, context, now, !hasSlot);
             if (idempotencyKey is null)
             {
                 return await starter.RunAsync(function, nested, slot, now, ct);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
@@ -37,6 +38,9 @@ internal sealed class AtomicBuffer(FunctionCall call)
 
     /// <inheritdoc cref="CommitOrigin.NamedKeys"/>
     public Dictionary<KvKey, string>? NamedKeys { get; set; }
+
+    /// <inheritdoc cref="CommitOrigin.KeyBaggage"/>
+    public Dictionary<KvKey, Baggage>? KeyBaggage { get; private set; }
 
     private Commit Buffered => _commit ??= new Commit();
 
@@ -92,14 +96,17 @@ internal sealed class AtomicBuffer(FunctionCall call)
     }
 
     /// <summary>Adds a batch. Call <see cref="Check"/> first.</summary>
-    public void Add(Commit batch, IReadOnlyList<Message> messages)
+    /// <param name="batch">The writes.</param>
+    /// <param name="messages">The messages.</param>
+    /// <param name="baggage">Baggage of their events. Null for that of the run.</param>
+    public void Add(Commit batch, IReadOnlyList<Message> messages, Baggage? baggage = null)
     {
         DropFailed();
         if (_savepoint is null || _savepoint.Begin(Buffered, Messages.Count))
         {
-            TrackWrites(batch);
+            TrackWrites(batch, baggage);
             Buffered.Append(batch);
-            (_messages ??= []).AddRange(messages);
+            (_messages ??= []).AddRange(baggage is { } own ? From(own, messages) : messages);
         }
     }
 
@@ -212,11 +219,14 @@ internal sealed class AtomicBuffer(FunctionCall call)
     {
         if (_written is not null)
         {
-            _savepoint?.DropFailed(Buffered, _written, _messages);
+            _savepoint?.DropFailed(Buffered, _written, _messages, KeyBaggage);
         }
     }
 
-    private void TrackWrites(Commit batch)
+    private static IEnumerable<Message> From(Baggage sender, IEnumerable<Message> messages) =>
+        messages.Select(message => message with { SenderBaggage = sender });
+
+    private void TrackWrites(Commit batch, Baggage? baggage)
     {
         _written ??= new SortedDictionary<KvKey, byte[]?>(KeyOrder.Instance);
         var reader = batch.Read();
@@ -229,18 +239,23 @@ internal sealed class AtomicBuffer(FunctionCall call)
 
             if (operation.Tag.IsPut())
             {
-                TrackWrites(new KvKey(operation.Key.ToArray()), operation.Value.ToArray());
+                TrackWrites(new KvKey(operation.Key.ToArray()), operation.Value.ToArray(), baggage);
             }
             else if (operation.Tag is CommitTag.Delete or CommitTag.DeleteIfRevision)
             {
-                TrackWrites(new KvKey(operation.Key.ToArray()), null);
+                TrackWrites(new KvKey(operation.Key.ToArray()), null, baggage);
             }
         }
     }
 
-    private void TrackWrites(KvKey key, byte[]? value)
+    private void TrackWrites(KvKey key, byte[]? value, Baggage? baggage)
     {
-        _savepoint?.SavePrevious(key, _written!);
+        _savepoint?.SavePrevious(key, _written!, KeyBaggage);
         _written![key] = value;
+        KeyBaggage?.Remove(key);
+        if (baggage is { } own)
+        {
+            (KeyBaggage ??= [])[key] = own;
+        }
     }
 }

@@ -11,7 +11,10 @@ namespace Waverless.Invocations;
 internal sealed class BatchSavepoint(EventBatch batch)
 {
     // Previous values of the keys that were written for the current event.
-    private readonly Dictionary<KvKey, (bool WasThere, byte[]? Value)> _overwritten = [];
+    private readonly Dictionary<
+        KvKey,
+        (bool WasThere, byte[]? Value, Baggage? Baggage)
+    > _overwritten = [];
     private CommitMark _mark;
     private int _messages;
     private bool _isDirty;
@@ -37,17 +40,25 @@ internal sealed class BatchSavepoint(EventBatch batch)
     }
 
     /// <summary>Saves the previous value of a key before it is written.</summary>
-    public void SavePrevious(KvKey key, SortedDictionary<KvKey, byte[]?> written)
+    public void SavePrevious(
+        KvKey key,
+        SortedDictionary<KvKey, byte[]?> written,
+        Dictionary<KvKey, Baggage>? baggage
+    )
     {
         var wasThere = written.TryGetValue(key, out var value);
-        _overwritten.TryAdd(key, (wasThere, value));
+        _overwritten.TryAdd(
+            key,
+            (wasThere, value, baggage?.TryGetValue(key, out var own) == true ? own : null)
+        );
     }
 
     /// <summary>Removes the writes of the current event if it has failed.</summary>
     public void DropFailed(
         Commit commit,
         SortedDictionary<KvKey, byte[]?> written,
-        List<Message>? messages
+        List<Message>? messages,
+        Dictionary<KvKey, Baggage>? baggage
     )
     {
         if (batch.Succeeded(_event) || !_isDirty)
@@ -60,6 +71,12 @@ internal sealed class BatchSavepoint(EventBatch batch)
         messages?.RemoveRange(_messages, messages.Count - _messages);
         foreach (var (key, before) in _overwritten)
         {
+            baggage?.Remove(key);
+            if (before.Baggage is { } own)
+            {
+                baggage![key] = own;
+            }
+
             if (before.WasThere)
             {
                 written[key] = before.Value;

@@ -86,6 +86,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
                 {
                     Messages = transaction.Writes.Messages,
                     NamedKeys = transaction.Writes.NamedKeys,
+                    KeyBaggage = transaction.Writes.KeyBaggage,
                 },
                 CancellationToken.None
             );

@@ -403,7 +403,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
             Traffic = run.Traffic,
             Keys = run.UsedKeys,
             Stores = _stores?.Apps ?? default,
-            Trace = run.Trace,
+            Trace = run.Context.Trace,
             Lines = run.UsedLog?.Lines,
             Buffered = run.UsedLog?.Buffered,
         };

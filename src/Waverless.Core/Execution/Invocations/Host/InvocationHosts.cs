@@ -87,7 +87,7 @@ internal sealed class InvocationHosts(
                 function,
                 payload,
                 idempotencyKey,
-                run.Trace.Named(run.ScopedKey),
+                run.Outgoing(),
                 null,
                 ct
             );
@@ -100,7 +100,7 @@ internal sealed class InvocationHosts(
             payload,
             idempotencyKey,
             partitionKey,
-            run.Trace.Named(run.ScopedKey),
+            run.Outgoing(),
             run,
             ct
         );

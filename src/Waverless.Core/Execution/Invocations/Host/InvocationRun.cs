@@ -45,7 +45,7 @@ internal sealed class InvocationRun : IDisposable
         var trace = activity is null
             ? listeners.Recorder?.TraceOf(Call) ?? Call.Trace
             : TraceRef.From(activity.Context);
-        Trace = trace.WithFlowOf(Call.Inherited) with { Carried = Call.Carried };
+        Inherit(trace);
         IsAtomic = function.Commit == CommitMode.Atomic;
         IsEarly = call.RunsEarly;
         if (
@@ -98,13 +98,17 @@ internal sealed class InvocationRun : IDisposable
     /// <summary>Span of the run. Null if the run is not traced.</summary>
     public Activity? Activity => _isTraced ? _ambientActivity : null;
 
-    public TraceRef Trace { get; set; }
+    /// <summary>The context that the run has inherited, with the run's own span.</summary>
+    public WorkContext Context { get; private set; }
 
-    /// <summary>Key of the scope that the function's code has begun. Null if there is none.</summary>
-    public string? ScopedKey =>
-        FairnessScope.NamedKey is { } key
-        && _function.App.Loaded.Traits.Kind == InstanceKind.Managed
-            ? key
+    /// <summary>Null for a guest without middleware, which can run in its caller's context.</summary>
+    public AmbientContext? Ambient =>
+        AmbientContext.Current is { } ambient
+        && (
+            _function.App.Loaded.Traits.Kind == InstanceKind.Managed
+            || ambient.Sender?.InvocationId == Call.Id
+        )
+            ? ambient
             : null;
 
     public bool IsAtomic { get; }
@@ -210,7 +214,7 @@ internal sealed class InvocationRun : IDisposable
     }
 
     public CommitOrigin Origin() =>
-        new(Function, Call.Cascade, Trace)
+        new(Function, Call.Cascade, Context)
         {
             AfterMicros = MicrosSinceBegin,
             IsTransaction = IsAtomic,
@@ -218,6 +222,29 @@ internal sealed class InvocationRun : IDisposable
             Writer = Listeners.Recorder?.IdOf(Call),
             Guard = Locks is { IsEmpty: false } held ? held : null,
         };
+
+    public void Inherit(in TraceRef span)
+    {
+        var rule = Commits.Contexts;
+        if (Call.Function is { IsWorkflow: true } or { Batch: not null })
+        {
+            Call.Context = rule.Narrow(Call.Context, "A batch or a workflow");
+        }
+
+        Context = rule.WithFormat(Call.Inherited) with { Trace = span };
+    }
+
+    /// <summary>Returns the context of work that the function's code starts now.</summary>
+    public WorkContext Outgoing()
+    {
+        var (rule, ambient) = (Commits.Contexts, Ambient);
+        return Context.Named(ambient?.NamedKey) with
+        {
+            Baggage = rule.ReadsScopes
+                ? rule.Read(Call.CurrentBaggage, ambient?.Sender?.Scope())
+                : Call.CurrentBaggage,
+        };
+    }
 
     public HeldLocks EnsureLocks()
     {

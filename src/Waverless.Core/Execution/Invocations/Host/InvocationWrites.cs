@@ -81,7 +81,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
                 Messages = batch.Messages,
                 Timers = batch.Timers,
                 NamedKeys = batch.NamedKeys,
-                Trace = run.Trace.Named(batch.FairnessKey ?? run.ScopedKey),
+                Context = run.Outgoing().Named(batch.FairnessKey),
             };
             local.GuestThreads = run.Waiter.CurrentPool;
             committing = MayContinueEarly(function, batch, reachesOther)
@@ -178,7 +178,8 @@ internal readonly struct InvocationWrites(InvocationRun run)
     private CommitResult Buffer(Transaction transaction, Commit writes, KvBatch batch)
     {
         var mark = writes.Mark();
-        var named = batch.FairnessKey ?? run.ScopedKey;
+        var named = batch.FairnessKey ?? run.Ambient?.NamedKey;
+        var context = run.Outgoing().Named(named);
         try
         {
             if (
@@ -188,7 +189,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
                     run.Function.Address.App,
                     batch.Timers,
                     run.Call.PartitionKey,
-                    run.Trace.Named(named),
+                    run.Commits.Contexts.Narrow(context, "A timer"),
                     writes,
                     run.Commits.Jobs.NowMs
                 )
@@ -198,7 +199,11 @@ internal readonly struct InvocationWrites(InvocationRun run)
                 return ProcessResult(refused, writes, conditions: 0);
             }
 
-            transaction.Writes.Add(writes, batch.MessagesWith(named));
+            transaction.Writes.Add(
+                writes,
+                batch.MessagesWith(named),
+                context.Baggage == run.Context.Baggage ? null : context.Baggage
+            );
             transaction.Writes.NamedKeys = batch.AddNamedKeys(transaction.Writes.NamedKeys, named);
             return CommitResult.Committed(default);
         }

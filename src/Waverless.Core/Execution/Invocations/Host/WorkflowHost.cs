@@ -42,11 +42,11 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
 
     public required FlowRules Rules { get; init; }
 
-    public void SetFlow(in TraceRef flow)
+    public void SetContext(in WorkContext context)
     {
-        run.Call.SetFlow(flow);
-        run.Trace = run.Trace.WithFlowOf(run.Call.Inherited);
-        FairnessScope.Replace(run.Call.Inherited);
+        run.Call.Context = context with { Trace = run.Call.Trace };
+        run.Inherit(run.Context.Trace);
+        AmbientContext.Replace(run.Call.Inherited);
     }
 
     public required Lazy<StepQueues> StepQueues { get; init; }
@@ -128,6 +128,7 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
                 {
                     Messages = batch.Messages,
                     NamedKeys = batch.NamedKeys,
+                    Context = run.Context with { Baggage = run.Outgoing().Baggage },
                 },
                 CancellationToken.None
             );

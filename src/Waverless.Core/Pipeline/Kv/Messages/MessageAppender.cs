@@ -89,18 +89,24 @@ internal readonly ref struct MessageAppender(
                     ? options.PartitionKey
                     : null
             );
-        var priority = (byte?)options.NamedPriority ?? origin.Trace.Priority;
-        var sender = message.HasFinalKey ? origin.Trace with { FairnessKey = null } : origin.Trace;
+        var priority = (byte?)options.NamedPriority ?? origin.Context.Priority;
+        var sender = message.HasFinalKey
+            ? origin.Context with
+            {
+                FairnessKey = null,
+            }
+            : origin.Context;
         var passesPriority =
             jobs.Behaviors.InheritPriority
-            || priority == origin.Trace.Priority
+            || priority == origin.Context.Priority
             || options.FairnessKey is not null
             || sender.HasNamedKey
             || deployed.Manifest.IsKeyed;
-        var trace = sender
+        var context = sender
             .Named(options.FairnessKey)
             .OrImplied(message.PartitionKey ?? options.PartitionKey) with
         {
+            Baggage = message.BaggageWith(sender.Baggage),
             Priority = passesPriority ? priority : EventPosition.NormalPriority,
         };
         var record = new EventRecord
@@ -110,7 +116,7 @@ internal readonly ref struct MessageAppender(
             Payload = message.Payload,
             OrderingKey = options.OrderingKey is { } key ? Encoding.UTF8.GetBytes(key) : default,
             Cascade = isRoot ? default : origin.Cascade with { Depth = depth },
-            Trace = trace.For(partitionKey),
+            Context = context.For(partitionKey),
             CreatedMs = message.ForwardedFromMs ?? nowMs,
             PartitionKey = partitionKey,
             LastError = isTooDeep ? CascadeLimits.DepthExceeded : null,

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Waverless.Invocations;
 
 /// <summary>Copies values from the scoped services of a caller to those of a function. Thread-safe.</summary>
@@ -9,25 +7,26 @@ internal sealed class CarriedServices(IEnumerable<CarriedService> services)
     /// <summary>Maximum length of all encoded values together, in characters.</summary>
     public const int CharsMax = 2048;
 
-    /// <summary>Returns the values in a scope. Null if all are null.</summary>
+    /// <summary>Returns the values in a scope, or else the inherited ones. Null if there are none.</summary>
     /// <exception cref="InvalidOperationException">The values are too long.</exception>
-    public string? Read(IServiceProvider scope)
+    public string? Read(IServiceProvider scope, string? inherited = null)
     {
-        var text = new StringBuilder();
+        List<string> pairs = [.. inherited?.Split('&') ?? []];
         foreach (var service in services)
         {
             if (service.Get(scope) is { } value)
             {
-                text.Append(text.Length > 0 ? "&" : "")
-                    .Append(PrefixOf(service))
-                    .Append(Uri.EscapeDataString(value));
+                var prefix = PrefixOf(service);
+                pairs.RemoveAll(pair => pair.StartsWith(prefix, StringComparison.Ordinal));
+                pairs.Add(prefix + Uri.EscapeDataString(value));
             }
         }
 
+        var text = string.Join('&', pairs);
         return text.Length switch
         {
             0 => null,
-            <= CharsMax => text.ToString(),
+            <= CharsMax => text,
             _ => throw new InvalidOperationException(
                 $"The values of CarryScoped() have {text.Length} characters; expected at most {CharsMax}. "
                     + "Carry an id instead of the data."
@@ -39,6 +38,15 @@ internal sealed class CarriedServices(IEnumerable<CarriedService> services)
     public void Write(IServiceProvider scope, string? values)
     {
         foreach (var (service, value) in Parse(values))
+        {
+            service.Set(scope, value);
+        }
+    }
+
+    /// <summary>Sets the values again that a service keeps in an <see cref="AsyncLocal{T}"/>.</summary>
+    public void Restore(IServiceProvider scope, string? values)
+    {
+        foreach (var (service, value) in Parse(values).Where(one => one.Service.Get(scope) is null))
         {
             service.Set(scope, value);
         }

@@ -1,0 +1,57 @@
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Compatibility;
+using Waverless.Flow;
+using Waverless.Hosting;
+using Waverless.Invocations;
+
+namespace Waverless.AspNetCore.Endpoints;
+
+/// <summary>Passes the scope and the user of each HTTP request to the work that the request starts.</summary>
+internal sealed class RequestSenders : IStartupFilter
+{
+    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) =>
+        app =>
+        {
+            var services = app.ApplicationServices;
+            var behaviors = services.GetRequiredService<Behaviors>();
+            var isolation =
+                behaviors.HideHttpContext && services.GetService<IHttpContextAccessor>() is not null
+                    ? ContextServices.OnNewThread(ExecutionContext.Capture)
+                    : null;
+            var hasUsers =
+                behaviors.PropagateContext
+                && services.GetService<IAuthenticationSchemeProvider>() is not null;
+            if (
+                isolation is not null
+                || hasUsers
+                || services.GetRequiredService<ContextRule>().ReadsScopes
+            )
+            {
+                app.Use((http, rest) => RunAsync(http, rest, isolation));
+            }
+
+            next(app);
+        };
+
+    private static async Task RunAsync(
+        HttpContext http,
+        RequestDelegate next,
+        ExecutionContext? isolation
+    )
+    {
+        AmbientContext.Enter(default, new(() => http.RequestServices, () => http.User, isolation));
+        try
+        {
+            await next(http);
+        }
+        finally
+        {
+            // The server reuses the HttpContext for another request.
+            AmbientContext.Replace(default);
+        }
+    }
+}

@@ -1,0 +1,78 @@
+using System.Security.Claims;
+using Waverless.Events;
+
+namespace Waverless.Flow;
+
+/// <summary>The function or HTTP request that the calling code and its tasks belong to.</summary>
+internal sealed class AmbientContext
+{
+    private static readonly AsyncLocal<AmbientContext?> Running = new();
+
+    private readonly AmbientContext? _outer;
+    private readonly AmbientContext _root;
+
+    // Null for the context of an invocation or a request.
+    private readonly string? _key;
+    private WorkContext _context;
+    private AmbientSender? _sender;
+
+    private AmbientContext(string? key, AmbientContext? outer) =>
+        (_key, _outer, _root) = (key, outer, outer?._root ?? this);
+
+    /// <summary>Null if the calling code inherits nothing.</summary>
+    public static AmbientContext? Current => Running.Value;
+
+    public WorkContext Inherited =>
+        _root._context.Named(_key) with
+        {
+            Baggage = Sender?.Baggage?.Invoke() ?? _root._context.Baggage,
+        };
+
+    public AmbientSender? Sender => _root._sender;
+
+    /// <summary>Key of the innermost <c>FairnessScope</c>. Null if there is none.</summary>
+    public string? NamedKey => _key;
+
+    public static AmbientContext BeginKey(string key) => Running.Value = new(key, Running.Value);
+
+    /// <summary>Applies to the calling asynchronous method, and to the code that it calls.</summary>
+    public static void Enter(in WorkContext context, AmbientSender? sender = null) =>
+        Running.Value =
+            context.IsEmpty && sender is null
+                ? null
+                : new(null, null) { _context = context, _sender = sender };
+
+    /// <summary>Replaces the context and forgets the sender, also for tasks that are still running.</summary>
+    public static void Replace(in WorkContext context)
+    {
+        if (Running.Value?._root is { } root)
+        {
+            (root._context, root._sender) = (context, null);
+        }
+    }
+
+    public void EndKey()
+    {
+        if (Running.Value == this)
+        {
+            Running.Value = _outer;
+        }
+    }
+}
+
+/// <summary>A running function or HTTP request, as a source of values for the work that it starts.</summary>
+/// <param name="Scope">Returns the service scope.</param>
+/// <param name="User">Returns the user of a request. Null for a function.</param>
+/// <param name="Isolation">The execution context in which called functions begin. Null to share it.</param>
+internal sealed record AmbientSender(
+    Func<IServiceProvider?> Scope,
+    Func<ClaimsPrincipal?>? User = null,
+    ExecutionContext? Isolation = null
+)
+{
+    /// <summary>0 for a request.</summary>
+    public ulong InvocationId { get; init; }
+
+    /// <summary>Returns the baggage of a function, which changes with the events of a batch.</summary>
+    public Func<Baggage>? Baggage { get; init; }
+}

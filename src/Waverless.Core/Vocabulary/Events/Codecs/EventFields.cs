@@ -1,0 +1,90 @@
+using System.Buffers.Binary;
+using Waverless.Binary;
+
+namespace Waverless.Events;
+
+/// <summary>The tagged fields at the end of an event record of version 4.</summary>
+internal static class EventFields
+{
+    private const int PartitionKey = 17;
+
+    /// <summary>The due time in Unix milliseconds (8 bytes).</summary>
+    private const int Due = 18;
+
+    /// <summary>The priority (1 byte), the quiet period (4) and the longest delay (4).</summary>
+    private const int Debounce = 19;
+    private const int DebounceBytes = 9;
+
+    /// <summary>Writes the fields, and returns their length. An empty span only measures them.</summary>
+    public static int Write(Span<byte> to, EventRecord record)
+    {
+        var fields = new FieldWriter(to);
+        Span<byte> value = stackalloc byte[DebounceBytes];
+        fields.Write(PartitionKey, record.PartitionKey);
+        switch (record.Timing)
+        {
+            case DueTiming due:
+                BinaryPrimitives.WriteInt64LittleEndian(value, due.DueMs);
+                fields.Write(Due, value[..sizeof(long)]);
+                break;
+            case DebounceTiming debounce:
+                value[0] = debounce.Priority;
+                BinaryPrimitives.WriteUInt32LittleEndian(value[1..], debounce.QuietMs);
+                BinaryPrimitives.WriteUInt32LittleEndian(value[5..], debounce.DelayMaxMs);
+                fields.Write(Debounce, value);
+                break;
+        }
+
+        ContextCodec.Write(ref fields, record.Context);
+        return fields.Length;
+    }
+
+    public static bool TryRead(ReadOnlySpan<byte> encoded, ref EventFrame frame)
+    {
+        if (ContextCodec.Decode(encoded, (1 << PartitionKey) | (1 << Debounce)) is not { } context)
+        {
+            return false;
+        }
+
+        frame.Context = context with
+        {
+            Trace = frame.Context.Trace with { State = context.TraceState },
+        };
+        for (var fields = new FieldReader(encoded); fields.MoveNext(); )
+        {
+            var value = fields.Value;
+            switch (fields.Tag)
+            {
+                case PartitionKey:
+                    frame.PartitionKey = fields.Text;
+                    break;
+                case Due when value.Length == sizeof(long):
+                    frame.Timing = new DueTiming(BinaryPrimitives.ReadInt64LittleEndian(value));
+                    break;
+                case Debounce when value.Length == DebounceBytes:
+                    frame.Timing = new DebounceTiming(
+                        value[0],
+                        BinaryPrimitives.ReadUInt32LittleEndian(value[1..]),
+                        BinaryPrimitives.ReadUInt32LittleEndian(value[5..])
+                    );
+                    break;
+                case Debounce:
+                    return false;
+            }
+        }
+
+        return true;
+    }
+}
+
+/// <summary>The parts of a record under construction whose encoding depends on the version.</summary>
+internal struct EventFrame
+{
+    public WorkContext Context;
+    public CascadeRef Cascade;
+    public ulong KeyRevision;
+    public ReadOnlyMemory<byte> OrderingKey;
+    public EventFlags Flags;
+    public string? PartitionKey;
+    public EventTiming? Timing;
+}

@@ -1,0 +1,157 @@
+using System.Collections.ObjectModel;
+using System.Text;
+
+namespace Waverless.Events;
+
+/// <summary>Stored tags of the values in <see cref="Baggage"/>. A reader must know the odd ones.</summary>
+internal enum BaggageTag : ushort
+{
+    /// <summary>The values of <c>CarryScoped</c>, such as the tenant, as a query string.</summary>
+    Scoped = 33,
+
+    /// <summary>A header, as its name, a space and its value. The tag can repeat.</summary>
+    Header = 35,
+
+    Caller = 36,
+
+    /// <summary>The names of the culture and the UI culture, with a space between them.</summary>
+    Culture = 38,
+}
+
+/// <summary>The values of a <see cref="WorkContext"/> that the node passes on without using them.</summary>
+internal readonly record struct Baggage
+{
+    public const int HeadersMax = 64;
+
+    /// <summary>Maximum size of the names and values of all headers in UTF-8.</summary>
+    public const int HeaderBytesMax = 8 * 1024;
+
+    // Sorted values, each after its tag and length as two characters. One string has value equality.
+    private readonly string? _packed;
+
+    public Baggage(IEnumerable<(BaggageTag Tag, string Text)> values)
+    {
+        var parts = values.Select(one =>
+            $"{(char)one.Tag}{checked((char)one.Text.Length)}{one.Text}"
+        );
+        _packed = string.Concat(parts.Order(StringComparer.Ordinal)) is not "" and var packed
+            ? packed
+            : null;
+    }
+
+    public bool IsEmpty => _packed is null;
+
+    public int MemoryBytes => sizeof(char) * (_packed?.Length ?? 0);
+
+    public string? Scoped => this[BaggageTag.Scoped];
+
+    /// <summary>Whether there is a required value that only tagged fields can store.</summary>
+    public bool NeedsTags =>
+        !IsEmpty && Values.Any(one => (int)one.Tag % 2 == 1 && one.Tag != BaggageTag.Scoped);
+
+    public IReadOnlyDictionary<string, string> Headers =>
+        this[BaggageTag.Header] is null
+            ? ReadOnlyDictionary<string, string>.Empty
+            : CopyHeaders().AsReadOnly();
+
+    public IEnumerable<(BaggageTag Tag, string Text)> Values
+    {
+        get
+        {
+            for (var at = 0; at < _packed?.Length; at += 2 + _packed[at + 1])
+            {
+                yield return ((BaggageTag)_packed[at], _packed.Substring(at + 2, _packed[at + 1]));
+            }
+        }
+    }
+
+    public string? this[BaggageTag tag]
+    {
+        get
+        {
+            for (var at = 0; at < _packed?.Length; at += 2 + _packed[at + 1])
+            {
+                if (_packed[at] == (char)tag)
+                {
+                    return _packed.Substring(at + 2, _packed[at + 1]);
+                }
+            }
+
+            return null;
+        }
+    }
+
+    /// <summary>Returns why headers cannot be sent, or null.</summary>
+    public static string? FindError(IEnumerable<KeyValuePair<string, string>> headers)
+    {
+        var (names, bytes) = (new HashSet<string>(StringComparer.OrdinalIgnoreCase), 0L);
+        foreach (var (name, value) in headers)
+        {
+            bytes += name.Length + Encoding.UTF8.GetByteCount(value ?? "");
+            var error =
+                name is "" || name.AsSpan().ContainsAnyExceptInRange('!', '~')
+                    ? "has an invalid name; expected visible ASCII characters"
+                : !names.Add(name) ? "is given twice. Names ignore case"
+                : names.Count > HeadersMax ? $"exceeds the limit of {HeadersMax} headers"
+                : bytes > HeaderBytesMax
+                    ? $"exceeds the limit of {HeaderBytesMax} bytes for all headers. Use the payload"
+                : value is null || Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(value)) != value
+                    ? "is null or has half of a surrogate pair; expected text"
+                : null;
+            if (error is not null)
+            {
+                return $"The header '{name}' {error}.";
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Replaces a value. Null removes the value.</summary>
+    public Baggage With(BaggageTag tag, string? text) =>
+        this[tag] == text ? this : Replace(tag, text is null ? [] : [text]);
+
+    /// <summary>Replaces all headers.</summary>
+    /// <exception cref="ArgumentException">A header is invalid, or the headers exceed a limit.</exception>
+    public Baggage WithHeaders(IEnumerable<KeyValuePair<string, string>>? headers) =>
+        FindError(headers ??= []) is { } error
+            ? throw new ArgumentException(error)
+            : Replace(BaggageTag.Header, headers.Select(one => $"{one.Key} {one.Value}"));
+
+    public Dictionary<string, string> CopyHeaders()
+    {
+        var headers = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        foreach (var (tag, text) in Values)
+        {
+            if (tag == BaggageTag.Header && text.Split(' ', 2) is [var name, var value])
+            {
+                headers[name] = value;
+            }
+        }
+
+        return headers;
+    }
+
+    /// <summary>Adds the inherited values and headers that this baggage does not name.</summary>
+    public Baggage Over(Baggage inherited) =>
+        IsEmpty ? inherited
+        : inherited.IsEmpty ? this
+        : new(
+            Values.UnionBy(
+                inherited.Values,
+                one =>
+                    (
+                        one.Tag,
+                        one.Tag == BaggageTag.Header
+                            ? one.Text.Split(' ', 2)[0].ToUpperInvariant()
+                            : ""
+                    )
+            )
+        );
+
+    public Baggage Intersect(Baggage other) =>
+        this == other ? this : new(Values.Intersect(other.Values));
+
+    private Baggage Replace(BaggageTag tag, IEnumerable<string> texts) =>
+        new(Values.Where(one => one.Tag != tag).Concat(texts.Select(text => (tag, text))));
+}

@@ -1,0 +1,104 @@
+using Waverless.Flow;
+
+namespace Waverless.Events;
+
+/// <summary>
+/// Everything that a call, event, timer or workflow inherits from the code that started it.
+/// </summary>
+internal readonly record struct WorkContext
+{
+    // The parts of the trace are inline, and rare parts share a field, to keep invocations and records small.
+    private readonly ulong _traceHigh;
+    private readonly ulong _traceLow;
+    private readonly ulong _span;
+    private readonly byte _traceFlags;
+    private readonly object? _keyOrRare;
+
+    public TraceRef Trace
+    {
+        get => new(_traceHigh, _traceLow, _span, _traceFlags) { State = TraceState };
+        init
+        {
+            (_traceHigh, _traceLow, _span, _traceFlags) = value;
+            _keyOrRare = Pack(FairnessKey, value.State, Baggage);
+        }
+    }
+
+    /// <summary>The tenant, the caller, the culture and the headers.</summary>
+    public Baggage Baggage
+    {
+        get => (_keyOrRare as Rare)?.Baggage ?? default;
+        init => _keyOrRare = Pack(FairnessKey, TraceState, value);
+    }
+
+    /// <summary>Fairness key that was named or inherited. Null if there is none.</summary>
+    public string? FairnessKey
+    {
+        get => _keyOrRare as string ?? (_keyOrRare as Rare)?.Key;
+        init => (_keyOrRare, IsKeyImplied) = (Pack(value, TraceState, Baggage), false);
+    }
+
+    /// <summary>Whether the fairness key comes from a partition key. Setting a key resets this.</summary>
+    public bool IsKeyImplied { get; init; }
+
+    public bool HasNamedKey => FairnessKey is not null && !IsKeyImplied;
+
+    /// <summary>Priority that was named or inherited, as in <see cref="EventPosition"/>.</summary>
+    public byte Priority
+    {
+        get => (byte)(field ^ EventPosition.NormalPriority);
+        init => field = (byte)(value ^ EventPosition.NormalPriority);
+    }
+
+    /// <summary>Whether an event has started the work, which exempts it from quotas. Not stored.</summary>
+    public bool FollowsEvent { get; init; }
+
+    /// <summary>Whether records have tagged fields, even if an earlier version could store them.</summary>
+    public bool PrefersTags { get; init; }
+
+    /// <summary>Whether there is a fairness key, or a priority other than normal.</summary>
+    public bool HasFlow => FairnessKey is not null || Priority != EventPosition.NormalPriority;
+
+    /// <summary>Whether there is nothing to pass on besides the trace.</summary>
+    public bool IsEmpty => !HasFlow && !FollowsEvent && Baggage.IsEmpty;
+
+    /// <summary>The context of a timer or workflow, which outlives the trace of its creator.</summary>
+    public WorkContext Lasting => this with { Trace = default, FollowsEvent = false };
+
+    public string? TraceState => (_keyOrRare as Rare)?.TraceState;
+
+    /// <summary>Returns the context with a key that a sender has named. Null keeps the key.</summary>
+    public WorkContext Named(string? fairnessKey) =>
+        fairnessKey is null ? this : this with { FairnessKey = fairnessKey };
+
+    /// <summary>Returns the context for a record, without a key that repeats the partition key.</summary>
+    public WorkContext For(string? partitionKey) =>
+        FairnessKey is { } key && key == FairnessKeys.Of(partitionKey)
+            ? this with
+            {
+                FairnessKey = null,
+            }
+            : this;
+
+    /// <summary>Sets the fairness key that a partition key implies, unless there is a key.</summary>
+    public WorkContext OrImplied(string? partitionKey) =>
+        FairnessKey is null && FairnessKeys.Of(partitionKey) is { } key
+            ? this with
+            {
+                FairnessKey = key,
+                IsKeyImplied = true,
+            }
+            : this;
+
+    // Headers and callers do not belong in logs.
+    public override string ToString() => $"key '{FairnessKey}', priority {Priority}";
+
+    private object? Pack(string? key, string? state, Baggage baggage) =>
+        state is null && baggage.IsEmpty ? key
+        : _keyOrRare is Rare same
+        && (same.Key, same.TraceState, same.Baggage) == (key, state, baggage)
+            ? same
+        : new Rare(key, state, baggage);
+
+    private sealed record Rare(string? Key, string? TraceState, Baggage Baggage);
+}

@@ -1,0 +1,13 @@
+namespace Waverless.Events;
+
+/// <summary>Times of an event that its position in the store does not contain.</summary>
+internal abstract record EventTiming;
+
+/// <summary>The due time of a delayed message that was stored again as a ready one.</summary>
+internal sealed record DueTiming(long DueMs) : EventTiming;
+
+/// <summary>The priority and times of a debounced event. All are 0 once it is in its lane.</summary>
+internal sealed record DebounceTiming(byte Priority, uint QuietMs, uint DelayMaxMs) : EventTiming
+{
+    public static DebounceTiming Released { get; } = new(0, 0, 0);
+}

@@ -1,0 +1,102 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Waverless.Compatibility;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Timers;
+using Waverless.Workflows;
+
+namespace Waverless.Hosting;
+
+/// <summary>Connects the <see cref="ContextRule"/> to the services of a host.</summary>
+internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
+{
+    private static readonly Type[] Senders =
+    [
+        typeof(IFunctionInvoker),
+        typeof(IKvStore),
+        typeof(IJobs),
+        typeof(IWorkflows),
+        typeof(ITimers),
+    ];
+
+    private readonly ConcurrentDictionary<(ServiceDescriptor, object?), object> _singletons = new();
+
+    public static ContextRule CreateRule(IServiceProvider services)
+    {
+        var behaviors = services.GetRequiredService<Behaviors>();
+        return new(behaviors)
+        {
+            Services = services,
+            Carried = services.GetService<CarriedServices>(),
+            Hooks = [.. services.GetServices<HeaderHook>()],
+            HostCultures = behaviors.PropagateContext
+                ? OnNewThread(() => (CultureInfo.CurrentCulture, CultureInfo.CurrentUICulture))
+                : null,
+        };
+    }
+
+    /// <summary>Reads a value without the execution context of the caller.</summary>
+    public static T OnNewThread<T>(Func<T> read)
+    {
+        var value = default(T)!;
+        var thread = new Thread(() => value = read());
+        thread.UnsafeStart();
+        thread.Join();
+        return value;
+    }
+
+    /// <summary>Lets the services that start work read the scope from which they are resolved.</summary>
+    public static void BindSenders(IServiceCollection services)
+    {
+        services.TryAddSingleton<ContextServices>();
+        for (var index = 0; index < services.Count; index++)
+        {
+            var one = services[index];
+            Delegate? factory = one.IsKeyedService
+                ? one.KeyedImplementationFactory
+                : one.ImplementationFactory;
+            if (
+                one.Lifetime == ServiceLifetime.Singleton
+                && Senders.Contains(one.ServiceType)
+                && factory?.Target?.GetType().Assembly == typeof(ContextServices).Assembly
+            )
+            {
+                services.AddSingleton(new Unbound(one));
+                services[index] = new(
+                    one.ServiceType,
+                    one.ServiceKey,
+                    (scope, key) =>
+                        scope.GetRequiredService<ContextServices>().Resolve(one, key, scope),
+                    ServiceLifetime.Transient
+                );
+            }
+        }
+    }
+
+    /// <summary>Returns the services, with the senders as singletons unless they depend on a scope.</summary>
+    public static IEnumerable<ServiceDescriptor> EffectiveOf(
+        IServiceCollection services,
+        IServiceProvider provider
+    ) =>
+        provider.GetRequiredService<ContextRule>().ReadsScopes
+            ? services
+            : services.Concat(provider.GetServices<Unbound>().Select(one => one.Service));
+
+    private object Resolve(ServiceDescriptor service, object? key, IServiceProvider scope)
+    {
+        var single = _singletons.GetOrAdd(
+            (service, key),
+            _ =>
+                service.IsKeyedService
+                    ? service.KeyedImplementationFactory!(root, key)
+                    : service.ImplementationFactory!(root)
+        );
+        return rule.ReadsScopes && scope != root ? ((WorkSender)single).In(scope) : single;
+    }
+
+    private sealed record Unbound(ServiceDescriptor Service);
+}

@@ -1,0 +1,172 @@
+using System.Collections.Concurrent;
+using Google.Protobuf;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.AspNetCore.Hosts;
+using Waverless.Cluster;
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Nodes;
+using Waverless.Runtime;
+using NodeRecord = Waverless.Cluster.Messages.Wire.NodeRecord;
+
+namespace Waverless.AspNetCore.Functions;
+
+/// <summary>Includes the code of docs/guides/context.md.</summary>
+public sealed class WorkHeaderTests
+{
+    private readonly ConcurrentQueue<string> _seen = new();
+
+    [Fact]
+    public async Task A_receiver_has_the_headers_of_the_hook_and_of_the_options()
+    {
+        await using var node = await WebNode.StartAsync(waverless =>
+        {
+            waverless.UseWorkHeaders((services, headers) => headers.TryAdd("region", "north"));
+            waverless.AddFunction(
+                "a/log",
+                (FunctionContext c) => _seen.Enqueue(c.Headers["REGION"] + c.Headers["source"]),
+                f => f.OnMessage()
+            );
+        });
+        var store = node.Services.GetRequiredKeyedService<IKvStore>("a");
+
+        var headers = new Dictionary<string, string> { ["source"] = "import" };
+        await store.EnqueueTextAsync("log", "text", new MessageOptions { Headers = headers });
+
+        await Eventually.HoldsAsync(() => _seen.Contains("northimport"));
+    }
+
+    [Fact]
+    public async Task Each_event_of_a_batch_passes_on_its_own_headers()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddFunction(
+                    "a/batch",
+                    (FunctionContext c) =>
+                        c.ForEachAsync(async one =>
+                        {
+                            await c.SetTextAsync($"k_{one.Headers["h"]}", "");
+                            await c.EnqueueTextAsync("log", $"m_{c.Headers["h"]}");
+                            await c
+                                .Services.GetRequiredKeyedService<IKvStore>("a")
+                                .EnqueueTextAsync("log", $"s_{one.Headers["h"]}");
+                        }),
+                    f =>
+                        f.OnMessage().Batch(2, TimeSpan.FromSeconds(10)).Writes("k_{}").Sends("log")
+                )
+                .AddFunction(
+                    "a/log",
+                    (string text, FunctionContext c) => _seen.Enqueue(text + c.Headers["h"]),
+                    f => f.OnMessage()
+                )
+                .AddFunction(
+                    "a/key",
+                    (FunctionContext c) => _seen.Enqueue($"{c.Events[0].Key}{c.Headers["h"]}"),
+                    f => f.OnSet("k_{}")
+                )
+        );
+
+        await node
+            .Services.GetRequiredKeyedService<IKvStore>("a")
+            .CommitAsync(
+                new KvBatch()
+                    .Enqueue("batch", [], With("h", "1"))
+                    .Enqueue("batch", [], With("h", "2"))
+            );
+
+        await Eventually.HoldsAsync(() => _seen.Count == 6);
+        Assert.Equal(["k_11", "k_22", "m_11", "m_22", "s_11", "s_22"], _seen.Order());
+    }
+
+    [Fact]
+    public async Task Invalid_headers_and_headers_above_the_limits_are_refused()
+    {
+        var most = new string('x', Baggage.HeaderBytesMax - 1);
+        Assert.Throws<ArgumentException>(() => With("a b", ""));
+        Assert.Throws<ArgumentException>(() => With("h", "\ud800"));
+        Assert.Throws<ArgumentException>(() => With("h", most + "x"));
+        Assert.Throws<ArgumentException>(() =>
+            new MessageOptions
+            {
+                Headers = Enumerable
+                    .Range(0, Baggage.HeadersMax + 1)
+                    .ToDictionary(n => $"{n}", _ => ""),
+            }
+        );
+        await using var node = await WebNode.StartAsync(w =>
+            w.UseWorkHeaders((_, headers) => headers["h"] = "")
+                .AddFunction("a/log", () => { }, f => f.OnMessage())
+        );
+        var store = node.Services.GetRequiredKeyedService<IKvStore>("a");
+
+        Assert.True((await store.EnqueueTextAsync("log", "", With("H", most))).IsCommitted);
+        Assert.Equal(
+            CommitRejection.TooLarge,
+            (await store.EnqueueTextAsync("log", "", With("g", most))).Rejection
+        );
+    }
+
+    [FullRunFact]
+    public async Task Headers_are_refused_until_the_last_node_is_updated()
+    {
+        await using var cluster = await WebCluster.StartAsync(
+            2,
+            w => w.AddFunction("a/log", () => { }, f => f.OnMessage())
+        );
+        var store = cluster.ServicesOf(1).GetRequiredKeyedService<IKvStore>("a");
+        var metadata = cluster.ServicesOf(1).GetRequiredService<Node>().Cluster!.Metadata;
+        var record = new NodeRecord { Node = 2, CanRemoveApps = true };
+
+        await Eventually.HoldsAsync(async () =>
+            (await SendAsync()).Reason?.Contains("headers yet. Node 2") == true
+        );
+        Assert.True((await store.EnqueueTextAsync("log", "")).IsCommitted);
+
+        record.FormatLevel = (int)FormatGate.Level;
+        await Eventually.HoldsAsync(async () => (await SendAsync()).IsCommitted);
+
+        async Task<CommitResult> SendAsync()
+        {
+            await metadata.SetAsync("node/2", record.ToByteArray());
+            return await store.EnqueueTextAsync(
+                "log",
+                "",
+                With("h", "1") with
+                {
+                    IdempotencyKey = "once",
+                }
+            );
+        }
+    }
+
+    [Fact]
+    public async Task An_app_does_not_show_the_sensitive_key_of_another_app()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.UseDefaults("1.2")
+                .AddFunction(
+                    "a/send",
+                    (string mail, FunctionContext c) => c.EnqueueTextAsync("b/log", ""),
+                    f => f.Get().PartitionBy("mail").Sensitive("mail").Sends("b/log")
+                )
+                .AddFunction("b/log", () => { }, f => f.OnMessage())
+        );
+        await node.Services.GetRequiredService<Node>().Triggers.PauseAsync();
+        await node.Client.GetStringAsync("/a/send?mail=secret");
+
+        var shown = "";
+        await Eventually.HoldsAsync(async () =>
+            (
+                shown = await node.Client.GetStringAsync(
+                    "/_waverless/api/v1/flow/waiting?function=b/log"
+                )
+            ).Contains("message")
+        );
+
+        Assert.DoesNotContain("secret", shown);
+    }
+
+    private static MessageOptions With(string name, string value) =>
+        new() { Headers = new Dictionary<string, string> { [name] = value } };
+}
