@@ -30,5 +30,6 @@ internal static class JavaScriptEngine
     {
         options.CacheFolder = Path.GetFullPath("../../../script-cache", AppContext.BaseDirectory);
         options.Timeout = TimeSpan.FromMinutes(1);
+        options.PreparationTimeout = TimeSpan.FromMinutes(3);
     }
 }

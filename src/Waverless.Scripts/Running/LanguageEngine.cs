@@ -134,7 +134,8 @@ internal sealed class LanguageEngine(
         }
         catch (Exception failure)
         {
-            if (!stopping.IsCancellationRequested)
+            // The host can dispose the WebAssembly engine before this runtime.
+            if (!stopping.IsCancellationRequested && failure is not ObjectDisposedException)
             {
                 Log.EngineFailed(logger, failure, language.Name);
                 health.GiveUp(Starting, _subject, failure.Message);

@@ -40,6 +40,9 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     // Targets that have a loop of their own, with the last event that the shared loop has left to it.
     private readonly Dictionary<PartitionId, EventPosition> _lagging = [];
 
+    // Lagging targets whose last delivery has failed. A busy target can lag for long without failing.
+    private readonly HashSet<PartitionId> _failing = [];
+
     // 0: idle. 1: sending. 2: sending, and new events have been added.
     private int _state;
     private int _pageMax = PageMax;
@@ -193,6 +196,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             lock (_lock)
             {
                 _lagging.Add(target, events.Last().Position);
+                _failing.Add(target);
             }
 
             parts.Tasks.Start(() => CatchUpAsync(target, after, delivery));
@@ -235,6 +239,11 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             var own = left.FindAll(item => item.Target?.Partition == target);
             var accepted = await DeliverAsync(target, own);
             await DeleteAsync(accepted);
+            if (own.Count > 0)
+            {
+                Report(target, isFailing: accepted.Count < own.Count);
+            }
+
             if (accepted.Count < own.Count)
             {
                 limit = 1;
@@ -263,15 +272,26 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             }
 
             _lagging.Remove(target);
+            _failing.Remove(target);
             return null;
         }
+    }
+
+    private void Report(PartitionId target, bool isFailing)
+    {
+        lock (_lock)
+        {
+            _ = isFailing ? _failing.Add(target) : _failing.Remove(target);
+        }
+
+        ClearHealth();
     }
 
     private void ClearHealth()
     {
         lock (_lock)
         {
-            if (_lagging.Count == 0 || IsStopped)
+            if (_failing.Count == 0 || IsStopped)
             {
                 parts.Tasks.Health.Clear(WorkKind.Outbox, source);
             }

@@ -14,7 +14,7 @@ namespace Waverless.Events;
 /// <param name="delays">Clock of the timeout, which also runs in the test host.</param>
 /// <param name="peers">The other nodes. Null without a cluster.</param>
 /// <param name="metrics">Counts the messages that can be overtaken.</param>
-/// <param name="logger">Receives a warning for each late target.</param>
+/// <param name="logger">Receives the warnings about late targets.</param>
 /// <param name="stopping">Ends all waits.</param>
 internal sealed class SendOrder(
     BackgroundTasks tasks,
@@ -30,6 +30,8 @@ internal sealed class SendOrder(
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
 
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
+
     private readonly Lock _lock = new();
     private readonly Dictionary<(PartitionId Source, ulong Revision), OpenSend> _open = [];
 
@@ -38,6 +40,7 @@ internal sealed class SendOrder(
     private volatile bool _hasOpen;
     private volatile bool _hasLate;
     private ITimer? _timer;
+    private long? _warnedAt;
 
     /// <summary>Returns whether an event is an ordered message. Replies to workflows have no order.</summary>
     public static bool IsOrdered(EventRecord record) =>
@@ -254,7 +257,7 @@ internal sealed class SendOrder(
                 {
                     if (send.IsKnown)
                     {
-                        Log.OrderNotKept(logger, send.Source);
+                        Warn(send.Source);
                     }
 
                     End(send);
@@ -275,7 +278,7 @@ internal sealed class SendOrder(
                 _late.Add((send.Source, target));
                 if (_late.Add((null, target)))
                 {
-                    Log.OrderNotKept(logger, target);
+                    Warn(target);
                 }
 
                 _hasLate = true;
@@ -287,6 +290,16 @@ internal sealed class SendOrder(
         if (send.Targets.Count == 0)
         {
             End(send);
+        }
+    }
+
+    // Behind a long backlog, a target becomes late again after each page.
+    private void Warn(PartitionId late)
+    {
+        if (_warnedAt is not { } last || delays.GetElapsedTime(last) >= WarningInterval)
+        {
+            _warnedAt = delays.GetTimestamp();
+            Log.OrderNotKept(logger, late);
         }
     }
 
