@@ -28,6 +28,18 @@ internal sealed class DatabaseCommit(
     /// <summary>Commits the transaction and the invocation's writes together, or rolls both back.</summary>
     public async ValueTask<FunctionOutcome> FinishAsync(InvocationResult result)
     {
+        if (result.IsCompleted && run.Call.Batch is { FirstFailure: { } failed } batch)
+        {
+            // The transaction can contain the SQL of the failed event. The events run again one by one.
+            result =
+                batch.Pending.Count == 1
+                    ? failed
+                    : InvocationResult.Fail(
+                        InvocationStatus.Failed,
+                        failed.Error ?? "An event failed."
+                    );
+        }
+
         var final = new FinalCommit(run, shared);
         var mustWait = false;
         try
