@@ -29,8 +29,9 @@ internal static class WebServices
         services.AddSingleton<IUserAuthorization>(provider =>
             provider.GetRequiredService<MappedRules>()
         );
-        services.AddSingleton(provider => new FunctionCatalog(
-            provider.GetRequiredService<MappedRules>()
+        services.AddTransient(provider => new FunctionCatalog(
+            provider.GetRequiredService<MappedRules>(),
+            provider
         ));
         services.AddSingleton(new PackageSection("Http", HttpSettings.CreateShape));
         services.AddSingleton(HostTelemetry.Section);

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
 using Waverless.Functions;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -23,6 +24,7 @@ internal sealed class FilteredCall(
     );
     private readonly string? _values = carried?.Read(http.RequestServices);
     private TaskCompletionSource? _filtering;
+    private ResponseState? _initial;
 
     public bool HasAccepted { get; private set; }
 
@@ -57,14 +59,18 @@ internal sealed class FilteredCall(
 
         var isCheck = run.Call is { IsDryRun: true, Request.Filter: not null };
         Task<object?>? code = null;
+        ResponseState? accepted = null;
         object? value;
         int status;
         var filtering = Begin();
         try
         {
+            // A run that was rolled back must leave no status or cookie.
+            _initial?.Restore();
+            _initial ??= new(http.Response);
             value = await chain(new FilterContext(http, arguments, NextAsync));
             status = http.Response.StatusCode;
-            run.Call.CanRunAgain &= !http.Response.HasStarted;
+            run.Call.CanRunAgain &= !http.Response.HasStarted || (code is null && status >= 400);
         }
         catch (Exception) when (isCheck && HasAccepted)
         {
@@ -73,6 +79,8 @@ internal sealed class FilteredCall(
         }
         finally
         {
+            // In a check, later headers were derived from an empty result.
+            accepted?.Restore();
             filtering.SetResult();
 
             // The run must not end, or commit, while the function is running.
@@ -84,6 +92,15 @@ internal sealed class FilteredCall(
             result.HttpStatus == 200 && status != 200
                 ? result.WithHttp(status, result.HttpHeaders)
                 : result;
+        if (
+            code is { IsCompletedSuccessfully: true, Result: { } returned }
+            && result.HttpStatus < 400
+            && !ReferenceEquals(value, returned)
+        )
+        {
+            ThrowIfRetyped(run.Call, ReturnTypes.ValueOf(call.Function.Method), value);
+        }
+
         if (FailureOf(run.Call, code, result) is { } failure)
         {
             run.Fail(failure);
@@ -94,12 +111,38 @@ internal sealed class FilteredCall(
         async ValueTask<object?> NextAsync(EndpointFilterInvocationContext _)
         {
             Accept(run.Call, code is not null || filtering.Task.IsCompleted);
+            accepted = isCheck ? new(http.Response) : null;
             code = isCheck ? Task.FromResult<object?>(Results.Empty) : CallAsync(run, call);
             return await Task.WhenAny(code, _ended.Task) == code ? await code : throw Ended();
         }
     }
 
     private static OperationCanceledException Ended() => new("The call has ended.");
+
+    // Calling code reads the declared type, and would get an empty object from an envelope.
+    private static void ThrowIfRetyped(Invocation call, Type declared, object? value)
+    {
+        var isAwaited =
+            call.Trigger is TriggerKind.Rpc or TriggerKind.Host
+            || JobTag.Of(call.Event)?.Caller is not null;
+        value =
+            value is IValueHttpResult wrapped && !declared.IsInstanceOfType(value)
+                ? wrapped.Value
+                : value;
+        if (
+            isAwaited
+            && call.Request?.Filter is null
+            && declared != typeof(void)
+            && value is not null
+            && !declared.IsInstanceOfType(value)
+        )
+        {
+            throw new InvalidOperationException(
+                $"A filter of '{call.Address}' replaced its {declared.Name} with another type in a call from "
+                    + "code. Add the filter with AddEndpointFilter(), which applies only to HTTP requests."
+            );
+        }
+    }
 
     private static async ValueTask<IList<object?>?> BindAsync(DeferredCall call) =>
         call.Function.CanDeferCall
@@ -220,5 +263,21 @@ internal sealed class FilteredCall(
         }
 
         HasAccepted = true;
+    }
+
+    private sealed class ResponseState(HttpResponse response)
+    {
+        private readonly int _status = response.StatusCode;
+        private readonly KeyValuePair<string, StringValues>[] _headers = [.. response.Headers];
+
+        public void Restore()
+        {
+            if (!response.HasStarted)
+            {
+                response.StatusCode = _status;
+                response.Headers.Clear();
+                Array.ForEach(_headers, header => response.Headers[header.Key] = header.Value);
+            }
+        }
     }
 }

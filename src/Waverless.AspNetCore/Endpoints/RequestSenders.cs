@@ -20,7 +20,7 @@ internal sealed class RequestSenders : IStartupFilter
             var behaviors = services.GetRequiredService<Behaviors>();
             var isolation =
                 behaviors.HideHttpContext && services.GetService<IHttpContextAccessor>() is not null
-                    ? ContextServices.OnNewThread(ExecutionContext.Capture)
+                    ? ContextServices.EmptyContext
                     : null;
             var hasUsers =
                 behaviors.PropagateContext

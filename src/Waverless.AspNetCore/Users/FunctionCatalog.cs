@@ -8,8 +8,10 @@ namespace Waverless.AspNetCore.Users;
 public sealed class FunctionCatalog
 {
     private readonly MappedRules _rules;
+    private readonly IServiceProvider? _scope;
 
-    internal FunctionCatalog(MappedRules rules) => _rules = rules;
+    internal FunctionCatalog(MappedRules rules, IServiceProvider scope) =>
+        (_rules, _scope) = (rules, rules.IsRoot(scope) ? null : scope);
 
     /// <summary>Returns all deployed functions, ordered by address, without any authorization.</summary>
     /// <param name="ct">Cancels the wait until the node is ready.</param>
@@ -29,13 +31,13 @@ public sealed class FunctionCatalog
         return new(_rules, new(request.User, request));
     }
 
-    /// <summary>Acts for a user without a request.</summary>
+    /// <summary>Acts for a user without a request, with the tenant of the scope of this catalog.</summary>
     /// <param name="user">
     /// The user. If a policy names schemes, only identities with such an authentication type count.
     /// </param>
     public UserFunctions For(ClaimsPrincipal user)
     {
         ArgumentNullException.ThrowIfNull(user);
-        return new(_rules, new(user, null));
+        return new(_rules, new(user, null) { Scope = _scope });
     }
 }

@@ -157,6 +157,7 @@ internal sealed class FunctionTarget
             var ticket = user.Identity is { IsAuthenticated: true }
                 ? AuthenticateResult.Success(new(user, "context.User"))
                 : AuthenticateResult.NoResult();
+            ExposeToAccessor(resource);
             var result = await evaluator.AuthorizeAsync(policy, ticket, resource, resource);
             return result.Succeeded ? user : null;
         }
@@ -174,6 +175,25 @@ internal sealed class FunctionTarget
                     + "method itself, and rebuild its library with this version of Waverless."
                 : $"The user is not authorized to call '{Function.Address}'."
         );
+
+    /// <summary>
+    /// Makes a policy that uses the accessor check this call, and not the surrounding request.
+    /// </summary>
+    private void ExposeToAccessor(HttpContext resource)
+    {
+        if (
+            _services.GetService<IHttpContextAccessor>() is { } accessor
+            && accessor.HttpContext != resource
+        )
+        {
+            // In the request's execution context, the setter would also clear the request's accessor.
+            var carried = _services.GetService<CarriedServices>();
+            var values = carried?.Read(resource.RequestServices);
+            ExecutionContext.Restore(ContextServices.EmptyContext);
+            accessor.HttpContext = resource;
+            carried?.Restore(resource.RequestServices, values);
+        }
+    }
 
     private static bool IsRule(object item) =>
         item is AuthorizationPolicy || EndpointMetadata.IsRequirement(item);

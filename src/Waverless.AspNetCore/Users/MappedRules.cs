@@ -17,6 +17,8 @@ internal sealed class MappedRules(IServiceProvider services) : IUserAuthorizatio
 
     public void Add(FunctionRules rules) => _mapped.Add(rules);
 
+    public bool IsRoot(IServiceProvider scope) => scope == services;
+
     public AsyncServiceScope CreateScope() => services.CreateAsyncScope();
 
     /// <summary>Waits until the node is ready, and returns the rules.</summary>

@@ -14,6 +14,9 @@ namespace Waverless.AspNetCore.Users;
 /// <param name="Request">The request that the user has sent to the host. Null if there is none.</param>
 internal sealed record UserCaller(ClaimsPrincipal User, HttpContext? Request)
 {
+    /// <summary>The service scope of the host code. Null if it has none.</summary>
+    public IServiceProvider? Scope { get; init; }
+
     /// <summary>Returns the identities that belong to the schemes of a policy.</summary>
     public async ValueTask<ClaimsPrincipal> AuthenticateAsync(
         AuthorizationPolicy policy,
@@ -70,7 +73,7 @@ internal sealed record UserCaller(ClaimsPrincipal User, HttpContext? Request)
         var http = new DefaultHttpContext
         {
             User = User,
-            RequestServices = Request?.RequestServices ?? scope,
+            RequestServices = Request?.RequestServices ?? Scope ?? scope,
             RequestAborted = ct,
         };
         var own = http.Request;

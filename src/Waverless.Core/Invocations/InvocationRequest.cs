@@ -105,7 +105,7 @@ public sealed class InvocationRequest
     /// </summary>
     /// <value>
     /// At most 1,024 bytes. Default: null. Calls without a principal share one set of idempotency
-    /// keys per trigger kind.
+    /// keys per trigger kind. With the defaults of 1.2, each <see cref="User"/> has its own set.
     /// </value>
     public string? Principal { get; init; }
 

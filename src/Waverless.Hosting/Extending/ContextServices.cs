@@ -25,6 +25,9 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
 
     private readonly ConcurrentDictionary<(ServiceDescriptor, object?), object> _singletons = new();
 
+    /// <summary>An execution context without any <see cref="AsyncLocal{T}"/> values.</summary>
+    public static ExecutionContext EmptyContext => field ??= OnNewThread(ExecutionContext.Capture)!;
+
     public static ContextRule CreateRule(IServiceProvider services)
     {
         var behaviors = services.GetRequiredService<Behaviors>();
@@ -40,7 +43,7 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
     }
 
     /// <summary>Reads a value without the execution context of the caller.</summary>
-    public static T OnNewThread<T>(Func<T> read)
+    private static T OnNewThread<T>(Func<T> read)
     {
         var value = default(T)!;
         var thread = new Thread(() => value = read());

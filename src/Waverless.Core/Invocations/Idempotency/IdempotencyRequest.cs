@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Kv;
 
 namespace Waverless.Invocations.Idempotency;
@@ -60,7 +61,7 @@ internal readonly record struct IdempotencyRequest(
     /// caller and an app with the same name would share their idempotency keys.
     /// </summary>
     public static string PrincipalOf(InvocationRequest request) =>
-        request.Principal is { } principal
+        (request.Principal ?? UserOf(request)) is { } principal
             ? $"{request.Trigger}:{principal}"
             : $"{request.Trigger}:";
 
@@ -100,6 +101,12 @@ internal readonly record struct IdempotencyRequest(
         var whole = payload.With($"{Method}\n{Query}");
         return IsFurtherMethod ? whole : whole with { Normalized = payload.With(Query).Normalized };
     }
+
+    // One user must not receive the stored response of another.
+    private static string? UserOf(InvocationRequest request) =>
+        request is { Trigger: TriggerKind.Host, User: not null }
+            ? request.Baggage[BaggageTag.Caller]
+            : null;
 
     private static bool IsFurther(DeployedFunction function, string? method) =>
         method is "POST" or "PUT" or "PATCH" or "DELETE"
