@@ -76,15 +76,7 @@ internal sealed class ClusterMember : IClusterMember
         Moves?.Serve(_requests);
         if (connection.Parts.CreateDepot?.Invoke(services) is { } depot)
         {
-            var formats = new NodeFormats(
-                Metadata,
-                Members,
-                Owners,
-                services.Tasks,
-                connection.Stopping
-            );
-            services.Parts.Contexts.Formats.FindOldest = formats.FindOldest;
-            _followers = [formats, Erasures];
+            _followers = [NodeFormats.Attach(Metadata, connection, services), Erasures];
             Triggers = new ClusterTriggerSwitch(
                 Metadata,
                 services.Triggers,

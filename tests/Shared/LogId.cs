@@ -28,6 +28,7 @@ internal static class LogId
     public const int OrderNotKept = 1118;
     public const int FunctionOutput = 1200;
     public const int TrapMet = 1300;
+    public const int FormatRefused = 1301;
     public const int FunctionThrew = 1400;
     public const int FunctionAbandoned = 1401;
     public const int AbandonedFunctionThrew = 1402;

@@ -5,6 +5,7 @@ using Waverless.Cluster.Placement;
 using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Nodes;
 
 namespace Waverless.Cluster.Updates;
 
@@ -29,8 +30,27 @@ internal sealed class NodeFormats(
     >.Empty;
     private volatile Finding? _last;
 
-    /// <inheritdoc cref="FormatGate.Oldest"/>
-    public OutdatedNode? FindOldest()
+    /// <summary>Creates a follower that supplies the node's <see cref="FormatGate"/>.</summary>
+    public static NodeFormats Attach(
+        IKvStore metadata,
+        ClusterConnection cluster,
+        NodeServices node
+    )
+    {
+        var formats = new NodeFormats(
+            metadata,
+            cluster.Members,
+            cluster.Owners,
+            node.Tasks,
+            cluster.Stopping
+        );
+        var gate = node.Parts.Contexts.Formats;
+        gate.FindOldest = formats.FindOldest;
+        gate.Logger = node.Parts.Loggers.CreateLogger("Waverless.Cluster");
+        return formats;
+    }
+
+    private OutdatedNode? FindOldest()
     {
         var (isLoaded, outdated) = (IsLoaded, _outdated);
         if (!isLoaded || outdated.IsEmpty)

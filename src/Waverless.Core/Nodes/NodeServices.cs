@@ -67,6 +67,7 @@ internal sealed class NodeServices(
     public void PartitionArrived(PartitionId partition)
     {
         writes.Collector.OnPartitionArrived(partition);
+        timers.Setup.OnArrived(partition);
         AppChanged(partition.App);
     }
 

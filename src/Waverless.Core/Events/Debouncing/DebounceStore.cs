@@ -48,6 +48,7 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
     {
         var slot = SlotOf(events[0].Record);
         var waiting = await RequirePointerAsync(commit, slot);
+        waiting ??= await TakeEarlierSlotAsync(commit, events[0].Record);
         var isQueued = false;
         if (waiting is { DueMs: 0 } queued)
         {
@@ -204,6 +205,33 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
             revision,
             BinaryPrimitives.ReadInt32BigEndian(bytes[OrdinalOffset..])
         );
+
+    /// <summary>Removes the slot of a tenant's message that was stored before slots had the tenant.</summary>
+    private async ValueTask<EventPosition?> TakeEarlierSlotAsync(Commit commit, EventRecord record)
+    {
+        if (
+            record
+            is not {
+                Kind: EventKind.Message,
+                Context: { PrefersTags: true, Baggage.Scoped: { } tenant }
+            }
+        )
+        {
+            return null;
+        }
+
+        var slot = SlotOf(record with { Context = record.Context with { PrefersTags = false } });
+        if (
+            await FindAsync(await ReadPointerAsync(slot)) is not { Position.DueMs: > 0 } quiet
+            || quiet.Record.Context.Baggage.Scoped != tenant
+        )
+        {
+            return null;
+        }
+
+        commit.DeleteIfRevision(slot, quiet.Position.Revision, KeyArea.System);
+        return quiet.Position;
+    }
 
     private byte[] SlotOf(EventRecord record) =>
         [.. "debounce/"u8, .. _function, .. "/k/"u8, .. SHA256.HashData(KeyOf(record).Span)];

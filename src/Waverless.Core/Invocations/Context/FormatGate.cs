@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -24,9 +26,14 @@ internal enum FormatLevel
 internal sealed record OutdatedNode(FormatLevel Level, string Reason);
 
 /// <summary>Refuses work that a node of the cluster would misread. Thread-safe.</summary>
-internal sealed class FormatGate
+internal sealed partial class FormatGate
 {
     public const FormatLevel Level = FormatLevel.Tagged;
+
+    private readonly ConcurrentDictionary<string, bool> _logged = new();
+
+    /// <summary>Receives one warning for each feature and outdated node.</summary>
+    public ILogger? Logger { get; set; }
 
     /// <summary>Set by a cluster before the node starts.</summary>
     public Func<OutdatedNode?>? FindOldest { get; set; }
@@ -103,6 +110,17 @@ internal sealed class FormatGate
         : baggage.Scoped is not null && level < FormatLevel.Carried ? "CarryScoped()"
         : null;
 
-    private static string? ErrorOf(string? feature, OutdatedNode node) =>
-        feature is null ? null : $"The cluster cannot use {feature} yet. {node.Reason}";
+    [LoggerMessage(1301, LogLevel.Warning, "Work was refused. {Error}")]
+    private static partial void LogRefused(ILogger logger, string error);
+
+    private string? ErrorOf(string? feature, OutdatedNode node)
+    {
+        var error = feature is null ? null : $"The cluster cannot use {feature} yet. {node.Reason}";
+        if (error is not null && Logger is not null && _logged.TryAdd(error, true))
+        {
+            LogRefused(Logger, error);
+        }
+
+        return error;
+    }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
@@ -16,6 +17,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Gate _gate = new(concurrency: 1, queueMax: int.MaxValue);
+    private readonly ConcurrentDictionary<PartitionId, bool> _arrived = new();
     private volatile bool _started;
 
     /// <summary>
@@ -50,6 +52,11 @@ internal sealed class TimerSetup(DeadlineParts parts)
             parts.Tasks.Start(() => RetryAsync(app));
         }
     }
+
+    /// <summary>
+    /// Lets the next setup restore the alarms of timers that the former owner could not read.
+    /// </summary>
+    public void OnArrived(PartitionId partition) => _arrived[partition] = true;
 
     /// <summary>Called when a pause has ended. Null stands for all apps.</summary>
     public void OnResumed(string? app)
@@ -104,6 +111,10 @@ internal sealed class TimerSetup(DeadlineParts parts)
             foreach (var partition in stored.OrderBy(partition => partition.Number))
             {
                 done &= await ResumeAsync(partition);
+                if (done)
+                {
+                    _arrived.TryRemove(partition, out _);
+                }
             }
 
             Failpoints.Hit(Failpoint.TimersSetUp);
@@ -209,7 +220,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
     private async ValueTask<bool> ResumeAsync(PartitionId partition)
     {
         var marker = await ReadAsync(partition, TimerKeys.Suspended);
-        if (!marker.Found)
+        if (!marker.Found && !_arrived.ContainsKey(partition))
         {
             return true;
         }
@@ -217,13 +228,16 @@ internal sealed class TimerSetup(DeadlineParts parts)
         var (commit, hasPaused) = (new Commit(), false);
         await foreach (var entry in TimerScan.ReadAsync(parts.Engine, partition, "timer/"))
         {
-            if (TimerRecord.Decode(entry.Value.Span) is not { } timer)
+            if (
+                TimerRecord.Decode(entry.Value.Span) is not { } timer
+                || !(marker.Found || (timer.Context.PrefersTags && timer.NextMs <= parts.NowMs))
+            )
             {
                 continue;
             }
 
             var alarm = TimerKeys.AlarmOf(entry.Key.Span);
-            if (parts.Rules.Holds(partition.App, entry.Key.Span, timer))
+            if (marker.Found && parts.Rules.Holds(partition.App, entry.Key.Span, timer))
             {
                 hasPaused = true;
             }
@@ -247,7 +261,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
 
         // Delete the marker that indicates suspended timers in the partition. The revision check
         // keeps the marker if another timer was suspended in the meantime.
-        if (!hasPaused)
+        if (marker.Found && !hasPaused)
         {
             commit.DeleteIfRevision(TimerKeys.Suspended, marker.Number, KeyArea.System);
         }

@@ -32,7 +32,10 @@ public sealed class WorkHeaderTests
         var store = node.Services.GetRequiredKeyedService<IKvStore>("a");
 
         var headers = new Dictionary<string, string> { ["source"] = "import" };
-        await store.EnqueueTextAsync("log", "text", new MessageOptions { Headers = headers });
+        var options = new MessageOptions { Headers = headers };
+        var result = await store.EnqueueTextAsync("log", "text", options);
+
+        Assert.True(result.IsCommitted);
 
         await Eventually.HoldsAsync(() => _seen.Contains("northimport"));
     }
@@ -108,6 +111,7 @@ public sealed class WorkHeaderTests
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.FormatRefused)]
     public async Task Headers_are_refused_until_the_last_node_is_updated()
     {
         await using var cluster = await WebCluster.StartAsync(

@@ -45,6 +45,23 @@ public sealed class DebounceTests
         );
 
     [Fact]
+    public void A_tagged_message_replaces_the_earlier_record_of_its_tenant() =>
+        Run(
+            ["new@4"],
+            async () =>
+            {
+                var earlier = Burst with { Baggage = new([(BaggageTag.Scoped, "tenant=a")]) };
+                var tagged = earlier with
+                {
+                    Headers = new Dictionary<string, string> { ["h"] = "" },
+                };
+                await CommitAsync(new KvBatch().Enqueue("work", "old"u8, earlier));
+                await _sim.DelayAsync(1_000);
+                await CommitAsync(new KvBatch().Enqueue("work", "new"u8, tagged));
+            }
+        );
+
+    [Fact]
     public void Messages_during_a_run_cause_one_more_run_afterwards() =>
         Run(
             ["a@0", "d@5"],
