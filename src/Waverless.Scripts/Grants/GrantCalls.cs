@@ -121,7 +121,7 @@ internal sealed class GrantCalls(OperationContext context)
         var watched = threads?.CreateRun(context.Ending);
         try
         {
-            function.EnterContext();
+            function.Resources.EnterContext(function);
             watched?.Begin();
             var invoking = InvokeAsync(grant, operation, function);
             watched?.Suspend();

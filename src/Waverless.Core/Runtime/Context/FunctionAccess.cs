@@ -2,7 +2,6 @@ using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Events;
-using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
@@ -65,43 +64,6 @@ internal static class FunctionAccess
     /// </exception>
     public static void DemandTransaction(this FunctionContext context) =>
         (context.Host as INodeHost)?.DemandTransaction();
-
-    /// <summary>Gives the calling asynchronous method the context of the invocation.</summary>
-    public static void EnterContext(this FunctionContext context)
-    {
-        var call = context.Call;
-        AmbientContext.Enter(call.Inherited);
-
-        // A workflow has its own context, which the turn loads.
-        if (call.Function.IsWorkflow && call.Event is not null)
-        {
-            return;
-        }
-
-        ContextRule.ApplyCulture(call.Context.Baggage);
-
-        // A tenant in an AsyncLocal would be lost if a nested asynchronous method created the scope.
-        var scope = context.Resources.Environment.Contexts.ReadsScopes ? context.Services : null;
-        if (scope is not null)
-        {
-            context.RestoreCarried(scope);
-        }
-
-        if (scope is not null || call.IsBatch)
-        {
-            AmbientContext.Enter(call.Inherited, SenderOf(call, scope));
-        }
-
-        static AmbientSender SenderOf(Invocation call, IServiceProvider? scope) =>
-            new(() => scope) { InvocationId = call.Id, Baggage = () => call.CurrentBaggage };
-    }
-
-    /// <inheritdoc cref="CarriedServices.Restore"/>
-    public static void RestoreCarried(this FunctionContext context, IServiceProvider scope) =>
-        context.Resources.Environment.Contexts.Carried?.Restore(
-            scope,
-            context.Call.Context.Baggage.Scoped
-        );
 
     /// <summary>Creates a service scope that is separate from the invocation's scope.</summary>
     public static AsyncServiceScope CreateScope(this FunctionContext context)

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;
 using Waverless.Runtime.Managed;
@@ -114,6 +115,39 @@ internal struct InvocationResources(
         fresh.Dispose();
         return first;
     }
+
+    /// <summary>Gives the calling asynchronous method the context of the invocation.</summary>
+    public readonly void EnterContext(FunctionContext context)
+    {
+        AmbientContext.Enter(call.Inherited);
+
+        // A workflow has its own context, which the turn loads.
+        if (call.Function.IsWorkflow && call.Event is not null)
+        {
+            return;
+        }
+
+        ContextRule.ApplyCulture(call.Context.Baggage);
+
+        // A tenant in an AsyncLocal would be lost if a nested asynchronous method created the scope.
+        var scope = environment.Contexts.ReadsScopes ? context.Services : null;
+        if (scope is not null)
+        {
+            RestoreCarried(scope);
+        }
+
+        if (scope is not null || call.IsBatch)
+        {
+            AmbientContext.Enter(call.Inherited, SenderOf(call, scope));
+        }
+
+        static AmbientSender SenderOf(Invocation call, IServiceProvider? scope) =>
+            new(() => scope) { InvocationId = call.Id, Baggage = () => call.CurrentBaggage };
+    }
+
+    /// <inheritdoc cref="CarriedServices.Restore"/>
+    public readonly void RestoreCarried(IServiceProvider scope) =>
+        environment.Contexts.Carried?.Restore(scope, call.Context.Baggage.Scoped);
 
     /// <summary>Uses the scope of another context of the run, which also disposes the scope.</summary>
     public void Borrow(IServiceScope scope) => (_scope, _isBorrowed) = (scope, true);

@@ -79,7 +79,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         InvocationResult result;
         try
         {
-            context.EnterContext();
+            context.Resources.EnterContext(context);
             if (UsesSql(host))
             {
                 await PrepareSqlAsync((INodeHost)host, context);

@@ -71,7 +71,7 @@ internal sealed class TurnContext
     public IServiceProvider ScopeOf(Type? type)
     {
         var services = (_ownScope ??= new StepScope(Function, isOfStep: false)).Services;
-        Function.RestoreCarried(services);
+        Function.Resources.RestoreCarried(services);
         UsesScope |= type is null || services.GetService<SingletonTypes>()?.Contains(type) != true;
         return services;
     }

@@ -10,7 +10,7 @@ using Waverless.Nodes;
 using Waverless.Runtime;
 using NodeRecord = Waverless.Cluster.Messages.Wire.NodeRecord;
 
-namespace Waverless.AspNetCore.Functions;
+namespace Waverless.AspNetCore.Extending;
 
 /// <summary>Includes the code of docs/guides/context.md.</summary>
 public sealed class WorkHeaderTests
