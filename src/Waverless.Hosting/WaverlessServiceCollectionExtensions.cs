@@ -31,7 +31,6 @@ using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Scheduling;
 using Waverless.Storage;
-using Waverless.Timers;
 using Waverless.Wasm;
 using Waverless.Wasm.Outbound;
 using Waverless.Wasm.Settings;
@@ -121,7 +120,6 @@ public static class WaverlessServiceCollectionExtensions
         AddFolders(services);
         AddRuntimes(services);
         AddStore(services);
-        AddTimers(services);
         AddHealth(services);
         services.AddSingleton(provider =>
             ThreadMetrics.Observe(
@@ -165,10 +163,7 @@ public static class WaverlessServiceCollectionExtensions
                 : provider.GetRequiredService<Node>().Invoker
         );
         services.AddSingleton(provider => provider.GetRequiredService<Node>().DeadLetters);
-        services.AddSingleton<IJobs>(provider => provider.GetRequiredService<Node>().Jobs);
-        services.AddSingleton<IWorkflows>(provider =>
-            provider.GetRequiredService<Node>().Workflows
-        );
+        InjectedServices.Add(services);
         services.AddSingleton(provider => new SingletonTypes(
             ContextServices.EffectiveOf(services, provider)
         ));
@@ -358,19 +353,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton(provider => new StoreHealth(
             provider.GetRequiredService<IStorageEngine>().As<RocksDbStorageEngine>()
         ));
-        services.AddKeyedSingleton<IKvStore>(
-            KeyedService.AnyKey,
-            (provider, app) =>
-                provider.GetRequiredService<Node>().Store(app as string ?? NotAnApp(app))
-        );
     }
-
-    private static void AddTimers(IServiceCollection services) =>
-        services.AddKeyedSingleton<ITimers>(
-            KeyedService.AnyKey,
-            (provider, app) =>
-                provider.GetRequiredService<Node>().Timers(app as string ?? NotAnApp(app))
-        );
 
     private static void AddHealth(IServiceCollection services) =>
         services
@@ -384,10 +367,4 @@ public static class WaverlessServiceCollectionExtensions
 
     private static string ContentRoot(IServiceProvider provider) =>
         provider.GetService<IHostEnvironment>()?.ContentRootPath ?? Directory.GetCurrentDirectory();
-
-    private static string NotAnApp(object? key) =>
-        throw new InvalidOperationException(
-            $"A keyed service was requested with the key '{key}'; expected the name of an app as "
-                + "a string."
-        );
 }

@@ -84,6 +84,9 @@ internal sealed record Behaviors
     /// </summary>
     public bool PropagateContext { get; init; }
 
+    /// <summary>Whether injected stores, jobs, workflows and timers join the current transaction.</summary>
+    public bool JoinServices { get; init; }
+
     /// <summary>Maximum size of a partition's change log. Null if only a quota limits the size.</summary>
     public long? ChangeLogBytesMax { get; init; }
 

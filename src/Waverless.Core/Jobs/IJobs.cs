@@ -4,7 +4,7 @@ namespace Waverless.Jobs;
 
 /// <summary>
 /// Runs functions as background jobs and tracks their status. Available through dependency injection.
-/// Inside a function, call <c>EnqueueJobAsync</c> on the <c>FunctionContext</c> instead. Thread-safe.
+/// With the defaults of 1.2, it joins the transaction of a running function. Thread-safe.
 /// </summary>
 /// <remarks>
 /// A job is a message with a status. The status is kept for 7 days after the job has ended, unless
@@ -81,4 +81,9 @@ public interface IJobs
     /// The node that has the job cannot be reached, or the store failed.
     /// </exception>
     ValueTask<bool> CancelAsync(string id, CancellationToken ct = default);
+
+    /// <summary>Returns a copy of this service that joins no transaction and commits at once.</summary>
+    /// <remarks>Its changes remain if the calling function fails, and repeat if it runs again.</remarks>
+    IJobs OutsideTransaction() =>
+        throw new NotSupportedException($"{GetType().Name} does not implement OutsideTransaction.");
 }

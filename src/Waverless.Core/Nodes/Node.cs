@@ -185,6 +185,8 @@ internal sealed class Node : IAsyncDisposable
     /// </summary>
     public NodeReadiness Readiness => _node.Readiness;
 
+    public CommitPipeline Commits => _writes.Commits;
+
     /// <summary>Whether the node serves calls.</summary>
     public bool IsReady => Readiness.IsReady && Volatile.Read(ref _stops) == 0;
 

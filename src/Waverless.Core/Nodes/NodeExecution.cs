@@ -142,15 +142,16 @@ internal sealed class NodeExecution
             calls,
             parts.Middleware,
             parts.WatchThreads,
-            run => new WorkflowHost(run)
-            {
-                Behaviors = parts.Settings.Behaviors,
-                Middleware = parts.Middleware,
-                Retries = events.Retries,
-                Reports = Listeners.Workflows,
-                Rules = node.Rules,
-                StepQueues = steps,
-            }
+            (run, hosts) =>
+                new WorkflowHost(run, hosts)
+                {
+                    Behaviors = parts.Settings.Behaviors,
+                    Middleware = parts.Middleware,
+                    Retries = events.Retries,
+                    Reports = Listeners.Workflows,
+                    Rules = node.Rules,
+                    StepQueues = steps,
+                }
         );
     }
 

@@ -429,7 +429,7 @@ public sealed class FunctionContext : IInputErrors
     /// The key is not declared, the wait timed out, or the invocation holds too many locks.
     /// </exception>
     public ValueTask<FunctionLock> LockAsync(KvKey key, LockMode mode = LockMode.Write) =>
-        this.AcquireLockAsync(key, mode);
+        this.AcquireLockAsync(key, mode, default);
 
     /// <summary>
     /// Writes a message to the function's log. Messages are truncated at 8 KiB, and the log at 1

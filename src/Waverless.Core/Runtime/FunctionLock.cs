@@ -9,13 +9,12 @@ namespace Waverless.Runtime;
 /// </summary>
 public sealed class FunctionLock : IDisposable
 {
-    private readonly int _id;
     private FunctionContext? _context;
 
     internal FunctionLock(FunctionContext context, LockGrant grant)
     {
         _context = context;
-        _id = grant.Id;
+        Id = grant.Id;
         Token = grant.Token;
     }
 
@@ -25,11 +24,13 @@ public sealed class FunctionLock : IDisposable
     /// </summary>
     public Revision Token { get; }
 
+    internal int Id { get; }
+
     /// <summary>Releases the lock.</summary>
     public void Dispose()
     {
         var holder = _context;
         _context = null;
-        holder?.Unlock(_id);
+        holder?.Unlock(Id);
     }
 }

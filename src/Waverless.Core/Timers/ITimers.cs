@@ -9,7 +9,7 @@ namespace Waverless.Timers;
 /// <remarks>
 /// Timers are durable: a timer fires once for each occurrence, even after a restart.
 /// <see cref="Apps.MisfirePolicy"/> determines what happens with missed occurrences. To set a timer
-/// in the same commit as data, or inside a function, use <see cref="KvBatch.SetTimer"/>. All
+/// in the same commit as data, use <see cref="KvBatch.SetTimer"/>. All
 /// methods wait until the node is ready. Thread-safe.
 /// </remarks>
 public interface ITimers
@@ -73,4 +73,9 @@ public interface ITimers
         int partition = 0,
         CancellationToken ct = default
     );
+
+    /// <summary>Returns a copy of this service that joins no transaction and commits at once.</summary>
+    /// <remarks>Its changes remain if the calling function fails, and repeat if it runs again.</remarks>
+    ITimers OutsideTransaction() =>
+        throw new NotSupportedException($"{GetType().Name} does not implement OutsideTransaction.");
 }

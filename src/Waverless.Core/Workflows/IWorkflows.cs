@@ -4,8 +4,8 @@ namespace Waverless.Workflows;
 
 /// <summary>
 /// Starts workflows, sends events to them and reads their status. Get this service through
-/// dependency injection. Inside a function, start workflows and send events through the function's
-/// context instead. Thread-safe.
+/// dependency injection. With the defaults of 1.2, it joins the transaction of a running function.
+/// Thread-safe.
 /// </summary>
 /// <remarks>
 /// A workflow is identified by its function (<c>app/function</c>) and its id. The status of an
@@ -152,4 +152,9 @@ public interface IWorkflows
         ReadOnlyMemory<byte>? input = null,
         CancellationToken ct = default
     );
+
+    /// <summary>Returns a copy of this service that joins no transaction and commits at once.</summary>
+    /// <remarks>Its changes remain if the calling function fails, and repeat if it runs again.</remarks>
+    IWorkflows OutsideTransaction() =>
+        throw new NotSupportedException($"{GetType().Name} does not implement OutsideTransaction.");
 }

@@ -354,7 +354,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         return WorkflowTimeline.Of(history.Concat(records.Waiting));
     }
 
-    private static Message ControlMessage(
+    public static Message ControlMessage(
         string function,
         string id,
         WorkflowInputKind kind,
@@ -405,7 +405,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     private WorkflowLocation LocationOf(FunctionAddress function, string id) =>
         new(commits.Engine, LayoutOf(function.App), function, id);
 
-    private static FunctionAddress AddressOf(string function) =>
+    public static FunctionAddress AddressOf(string function) =>
         FunctionAddress.TryParse(function, out var address)
             ? address
             : throw new ArgumentException(

@@ -47,6 +47,11 @@ internal static class BehaviorSettings
                 options.Compatibility.InheritPriority,
                 isLatest
             ),
+            JoinServices = Choose(
+                nameof(Behaviors.JoinServices),
+                options.Compatibility.JoinServices,
+                isLatest
+            ),
             PropagateContext = Choose(
                 nameof(Behaviors.PropagateContext),
                 options.Compatibility.PropagateContext,

@@ -63,6 +63,10 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? PropagateContext { get; set; }
 
+    /// <summary>Whether injected stores, jobs, workflows and timers join the current transaction.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? JoinServices { get; set; }
+
     /// <summary>Whether the unfiltered list of timers omits the waits of workflows.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? HideWorkflowTimers { get; set; }

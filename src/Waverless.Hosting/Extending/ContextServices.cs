@@ -24,6 +24,8 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
     ];
 
     private readonly ConcurrentDictionary<(ServiceDescriptor, object?), object> _singletons = new();
+    private readonly bool _hasOutbox =
+        root.GetService<IServiceProviderIsService>()?.IsService(typeof(IWorkOutbox)) == true;
 
     /// <summary>An execution context without any <see cref="AsyncLocal{T}"/> values.</summary>
     public static ExecutionContext EmptyContext => field ??= OnNewThread(ExecutionContext.Capture)!;
@@ -98,7 +100,9 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
                     ? service.KeyedImplementationFactory!(root, key)
                     : service.ImplementationFactory!(root)
         );
-        return rule.ReadsScopes && scope != root ? ((WorkSender)single).In(scope) : single;
+        return (rule.ReadsScopes || _hasOutbox) && scope != root
+            ? ((WorkSender)single).In(scope)
+            : single;
     }
 
     private sealed record Unbound(ServiceDescriptor Service);

@@ -199,6 +199,36 @@ public sealed class ReplayRoutesTests
         Assert.Equal(before, _ran);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_dry_run_writes_nothing_through_an_injected_store(bool leaves)
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.UseDefaults("1.2")
+                .AddFunction(
+                    "shop/count",
+                    async (IKvStore store) =>
+                    {
+                        await (leaves ? store.OutsideTransaction() : store).SetTextAsync(
+                            "runs",
+                            $"{++_ran}"
+                        );
+                    },
+                    f => f.Post().Writes("runs")
+                )
+        );
+        await CallAsync(node, "shop/count", "");
+
+        var dry = await ReplayAsync(
+            node,
+            $"/{await IdOfAsync(node, "shop/count")}/replay?dryRun=true"
+        );
+
+        Assert.Equal((2, !leaves), (_ran, dry.GetProperty("outcome").ValueEquals("completed")));
+        Assert.Equal("1", await node.Services.GetRequiredService<IKvStore>().GetTextAsync("runs"));
+    }
+
     [Fact]
     public async Task Redacted_input_is_absent_from_the_history_and_must_be_supplied_for_a_replay()
     {

@@ -129,7 +129,9 @@ internal sealed class EntityKind<T> : EntityKind
         CancellationToken ct
     )
     {
-        var source = HostEntityStore.For<T>(store, ct);
+        // A build changes no entity, and needs many commits.
+        var source = (HostEntityStore)
+            HostEntityStore.For<T>((store as IIndexingStore)?.OutsideTransaction() ?? store, ct);
         var (read, converted) = (0L, 0L);
         KeyPartitioner layout;
         do

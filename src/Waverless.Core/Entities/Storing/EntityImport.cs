@@ -11,7 +11,7 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
     private const int OperationsPerCommit = 2_000;
     private const int BytesPerCommit = 2 * 1024 * 1024;
 
-    private readonly HostEntityStore _entities = HostEntityStore.For<T>(store, ct);
+    private readonly IEntitySource _entities = HostEntityStore.For<T>(store, ct);
     private readonly List<Pending> _pending = [];
     private KvBatch? _spare;
     private long _bytes;

@@ -12,19 +12,19 @@ namespace Waverless.Entities.Storing;
 /// </summary>
 internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IEntitySource
 {
-    private static readonly ConditionalWeakTable<IKvStore, EntityCache> Caches = [];
+    private static readonly ConditionalWeakTable<object, EntityCache> Caches = [];
 
     public LossPolicy Losses => LossPolicy.Of(store);
 
     public string? PartitionKey => null;
 
     /// <summary>Opens a store to write or query the entities of a type.</summary>
-    public static HostEntityStore For<T>(IKvStore store, CancellationToken ct)
+    public static IEntitySource For<T>(IKvStore store, CancellationToken ct)
         where T : class, IEntity<T>
     {
         Register<T>(store);
         return T.Entity.Partition is null || store is IIndexingStore
-            ? new HostEntityStore(store, ct)
+            ? (store as IIndexingStore)?.JoinedEntities ?? new HostEntityStore(store, ct)
             : throw new NotSupportedException(
                 $"{typeof(T).Name} is partitioned, but {store.GetType().Name} gives no access to partitions. "
                     + "Use the IKvStore of the host or of the test host."
@@ -50,10 +50,13 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
 
     public IEntityStore Open(KeyPartitioner layout, int number, bool isDetached = false)
     {
+        // The app of an injected store can depend on the caller.
+        var app = (object?)(store as IIndexingStore)?.Entities ?? store;
+
         // Revision numbers of different layouts cannot be compared.
-        if (!Caches.TryGetValue(store, out var cache) || cache.Epoch != layout.Epoch)
+        if (!Caches.TryGetValue(app, out var cache) || cache.Epoch != layout.Epoch)
         {
-            Caches.AddOrUpdate(store, cache = new EntityCache { Epoch = layout.Epoch });
+            Caches.AddOrUpdate(app, cache = new EntityCache { Epoch = layout.Epoch });
         }
 
         return new Partition(store, layout, number, cache, ct);
@@ -122,4 +125,7 @@ internal interface IIndexingStore : IPartitionedStore
 {
     /// <summary>The entity types of the app. Null for a store that contains no entities.</summary>
     AppEntities? Entities { get; }
+
+    /// <summary>The entities in the transaction that the store has joined. Null if there is none.</summary>
+    IEntitySource? JoinedEntities => null;
 }

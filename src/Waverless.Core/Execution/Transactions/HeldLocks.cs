@@ -67,6 +67,15 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
             : WaitAsync(holder, run, ct);
     }
 
+    /// <summary>Returns a lock that is held. Null if the lock was released.</summary>
+    public LockHolder? Find(int lockId)
+    {
+        lock (_lock)
+        {
+            return _held?.GetValueOrDefault(lockId);
+        }
+    }
+
     public bool Release(int lockId)
     {
         LockHolder? holder;

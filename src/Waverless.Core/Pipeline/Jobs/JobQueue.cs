@@ -53,13 +53,7 @@ internal sealed class JobQueue(CommitPipeline commits)
 
         if (once is not null)
         {
-            commit.RequireAbsent(once, KeyArea.System);
-            commit.PutFor(
-                NameKeyOf(once),
-                Encoding.UTF8.GetBytes(id.Key),
-                (long)commits.Retention.TotalMilliseconds,
-                KeyArea.System
-            );
+            Claim(commit, once, id);
         }
 
         var origin = new CommitOrigin(null, default, context) { Messages = [message] };
@@ -89,6 +83,22 @@ internal sealed class JobQueue(CommitPipeline commits)
     {
         message = Bind(message, out var home, out var scope);
         return await FindFormerAsync(message, ct) ?? await FindAtAsync(home, scope, message, ct);
+    }
+
+    /// <summary>Returns the record of a job's idempotency key. The message must be bound.</summary>
+    public byte[] RecordOf(Message message) =>
+        IdempotencyScope.OfMessage(Bind(message, out var home, out var scope), home.App, scope);
+
+    /// <summary>Makes a commit fail if the key is in use, and stores the job's id under the key.</summary>
+    public void Claim(Commit commit, byte[] once, JobId id)
+    {
+        commit.RequireAbsent(once, KeyArea.System);
+        commit.PutFor(
+            NameKeyOf(once),
+            Encoding.UTF8.GetBytes(id.Key),
+            (long)commits.Retention.TotalMilliseconds,
+            KeyArea.System
+        );
     }
 
     private static QueuedJob RanAsCall =>

@@ -25,6 +25,8 @@ internal sealed class AppKvStore(
 
     public string App => app;
 
+    public IKvStore OutsideTransaction() => this;
+
     /// <summary>The entity types of the app. Null for a store that contains no entities.</summary>
     public AppEntities? Entities { get; init; }
 
@@ -109,7 +111,23 @@ internal sealed class AppKvStore(
         );
     }
 
-    public async ValueTask<KvScanPage> ScanAsync(KvScan scan, CancellationToken ct = default)
+    public ValueTask<KvScanPage> ScanAsync(KvScan scan, CancellationToken ct = default)
+    {
+        using var outside = CallerContext.Suspend();
+        return ScanAsync(
+            scan,
+            range =>
+                StorePartition.ScanAsync(commits, app, Layouts, scan.NamedPartition, range, ct),
+            ct
+        );
+    }
+
+    /// <summary>Handles the continuation tokens of a scan whose pages come from a delegate.</summary>
+    public async ValueTask<KvScanPage> ScanAsync(
+        KvScan scan,
+        Func<KvRange, ValueTask<KvPage>> read,
+        CancellationToken ct
+    )
     {
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(scan);
@@ -126,14 +144,7 @@ internal sealed class AppKvStore(
         var range = scan.Continuation is { } text
             ? tokens.Parse(scan.Range, text, commits.Limits.KeyBytesMax)
             : scan.Range;
-        var page = await StorePartition.ScanAsync(
-            commits,
-            app,
-            layouts,
-            scan.NamedPartition,
-            range,
-            ct
-        );
+        var page = await read(range);
         return new KvScanPage(
             page.Entries,
             page.Next is null ? null : tokens.Create(scan.Range, page.Entries[^1].Key)

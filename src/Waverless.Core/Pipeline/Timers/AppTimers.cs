@@ -19,7 +19,8 @@ internal sealed class AppTimers(
 
     private KeyPartitioner? Layout => commits.Catalog.Apps.GetValueOrDefault(app)?.Partitions;
 
-    private string? NormalKey => ownKey is null ? null : PartitionKeyText.Encode(ownKey);
+    public string? NormalKey { get; init; } =
+        ownKey is null ? null : PartitionKeyText.Encode(ownKey);
 
     public ITimers ForKey(string partitionKey)
     {
@@ -209,7 +210,7 @@ internal sealed class AppTimers(
         || commits.Catalog.Apps.GetValueOrDefault(app) is not { Manifest.IsKeyed: true }
         || TimerRecord.Decode(stored)?.PartitionKey == NormalKey;
 
-    private static TimerState? State(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored) =>
+    public static TimerState? State(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored) =>
         TimerRecord.Decode(stored) is { } record
             ? new TimerState(
                 new NamedTimer(TimerKeys.NameOf(key), record.Function, record.When)
@@ -255,7 +256,7 @@ internal sealed class AppTimers(
         }
     }
 
-    private (PartitionId Home, string? Scope) Locate(int number)
+    public (PartitionId Home, string? Scope) Locate(int number)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(number, "partition");
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(

@@ -41,6 +41,27 @@ public static class FunctionContextJobExtensions
         ArgumentNullException.ThrowIfNull(context);
         var chosen = options ?? JobOptions.Default;
         var id = context.Host.NewJobId(function, chosen, payload);
+        if (
+            chosen.IdempotencyKey is not null
+            && context.Host is INodeHost node
+            && JobId.TryParse(id, out var parsed)
+        )
+        {
+            context.Resources.DemandCarriedUnchanged();
+            await context.Gate.WaitAsync(context.Address);
+            try
+            {
+                return await node.EnqueueOnceAsync(
+                    JobMessage.Create(parsed, function, payload.ToArray(), chosen),
+                    context.Resources.WaitToken
+                );
+            }
+            finally
+            {
+                context.Gate.Leave();
+            }
+        }
+
         var batch = new KvBatch().EnqueueJob(id, function, payload.Span, chosen);
         var result = await context.CommitAsync(batch);
         return result.IsCommitted

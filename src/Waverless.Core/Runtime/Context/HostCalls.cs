@@ -55,16 +55,24 @@ internal static class HostCalls
     public static async ValueTask<FunctionLock> AcquireLockAsync(
         this FunctionContext context,
         KvKey key,
-        LockMode mode
+        LockMode mode,
+        CancellationToken ct
     )
     {
+        using var linked = ct.CanBeCanceled
+            ? CancellationTokenSource.CreateLinkedTokenSource(ct, context.Resources.InterruptToken)
+            : null;
         await context.BeginConcurrentAsync();
         try
         {
             ValueTask<LockGrant> locking;
             try
             {
-                locking = context.Host.LockAsync(key, mode, context.Resources.InterruptToken);
+                locking = context.Host.LockAsync(
+                    key,
+                    mode,
+                    linked?.Token ?? context.Resources.InterruptToken
+                );
             }
             finally
             {

@@ -16,10 +16,19 @@ internal struct InvocationResources(
     CancellationToken caller
 )
 {
+    private static readonly AsyncLocal<FunctionContext?> Entered = new();
+
     private DeadlineSource? _deadline;
     private IServiceScope? _scope;
     private bool _isReleased;
     private bool _isBorrowed;
+
+    /// <summary>The invocation that has started the calling code. It may have ended.</summary>
+    public static FunctionContext? Running
+    {
+        get => Entered.Value;
+        set => Entered.Value = value;
+    }
 
     public readonly ManagedEnvironment Environment => environment;
 
@@ -119,6 +128,7 @@ internal struct InvocationResources(
     /// <summary>Gives the calling asynchronous method the context of the invocation.</summary>
     public readonly void EnterContext(FunctionContext context)
     {
+        Running = context;
         AmbientContext.Enter(call.Inherited);
 
         // A workflow has its own context, which the turn loads.

@@ -50,7 +50,10 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
         public async ValueTask<bool> ContainsAsync(KvKey key) =>
             (
                 context.Services.GetKeyedService<IKvStore>(context.Address.App) is { } committed
-                && await committed.GetAsync(key) is not null
+                && await (
+                    (committed as IIndexingStore)?.OutsideTransaction() ?? committed
+                ).GetAsync(key)
+                    is not null
             ) || await GetAsync(key) is not null;
 
         public ValueTask<KvPage> ScanAsync(KvRange range) =>

@@ -5,6 +5,7 @@ using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
 using Waverless.Runtime.Middleware;
 
 namespace Waverless.Runtime;
@@ -99,4 +100,7 @@ internal interface INodeHost : IInvocationHost
         Action<int>? onRead,
         CancellationToken ct
     );
+
+    /// <summary>Enqueues a job with an idempotency key, and returns the id of the key's first job.</summary>
+    ValueTask<string> EnqueueOnceAsync(Message job, CancellationToken ct);
 }

@@ -78,12 +78,33 @@ internal interface IWorkflowHost
     /// </summary>
     /// <param name="batch">Writes and messages.</param>
     /// <param name="transaction">Database transaction that is part of the commit. Null for none.</param>
+    /// <param name="step">The step whose writes are part of the commit. Null for none.</param>
     /// <exception cref="InvocationRefusedException">The batch was not committed.</exception>
-    ValueTask CheckpointAsync(KvBatch batch, ISharedTransaction? transaction);
+    ValueTask CheckpointAsync(
+        KvBatch batch,
+        ISharedTransaction? transaction,
+        IStepTransaction? step = null
+    );
+
+    /// <summary>Begins the transaction of one attempt of a step.</summary>
+    IStepTransaction BeginStep(CancellationToken ct);
+
+    /// <summary>Makes the turn run again, without using an attempt. Throw the result.</summary>
+    InvocationRefusedException MarkConflicted();
 
     /// <summary>Replaces the fairness key and the priority that the turn passes on.</summary>
     void SetContext(in WorkContext context);
 
     /// <summary>The pauses that operators have set.</summary>
     FlowRules Rules { get; }
+}
+
+/// <summary>The reads, writes and locks of one attempt of a step. Disposal discards them.</summary>
+internal interface IStepTransaction : IDisposable
+{
+    IInvocationHost Host { get; }
+
+    bool HasWrites { get; }
+
+    bool IsConflicted { get; }
 }

@@ -91,6 +91,8 @@ internal abstract class MiddlewareRun(MiddlewarePipeline pipeline, Invocation ca
 
         async Task RunAllAsync()
         {
+            // The callbacks of a called function must not join the transaction of its caller.
+            InvocationResources.Running = null;
             foreach (var callback in callbacks)
             {
                 await LogFailureAsync(() => callback(outcome));

@@ -4,8 +4,9 @@ using Waverless.Invocations;
 namespace Waverless.Kv;
 
 /// <summary>
-/// Gives host code access to the keys of one app. Injected as a keyed service:
-/// <c>[FromKeyedServices("word_count")] IKvStore</c>.
+/// Gives access to the keys of one app. Inject <c>IKvStore</c> for the app of the running function or the
+/// host's only app, and <c>[FromKeyedServices("shop")] IKvStore</c> for any app. With the defaults of 1.2,
+/// the store joins the transaction of a running function.
 /// </summary>
 /// <remarks>
 /// A write by host code triggers functions in the same way as a write by a function. Host code can
@@ -179,4 +180,9 @@ public interface IKvStore
     /// <param name="ct">Cancels the operation.</param>
     ValueTask<int> GetPartitionCountAsync(CancellationToken ct = default) =>
         throw new NotSupportedException($"{GetType().Name} gives no access to partitions.");
+
+    /// <summary>Returns a copy of this service that joins no transaction and commits at once.</summary>
+    /// <remarks>Its changes remain if the calling function fails, and repeat if it runs again.</remarks>
+    IKvStore OutsideTransaction() =>
+        throw new NotSupportedException($"{GetType().Name} does not implement OutsideTransaction.");
 }

@@ -182,12 +182,17 @@ internal sealed class StepAttempt : IDisposable
 /// <summary>The outcome of one attempt to run a step.</summary>
 /// <param name="Name">Name of the step.</param>
 /// <param name="Outcome">Result or error of the attempt.</param>
-/// <param name="Sql">
+/// <param name="Writes">
 /// Service scope whose database transaction must be committed with the result. Null if there is
 /// none.
 /// </param>
 /// <param name="Thrown">Exception of the attempt. Null if there is none.</param>
-internal sealed record StepEnd(string Name, HistoryItem Outcome, StepScope? Sql, Exception? Thrown)
+internal sealed record StepEnd(
+    string Name,
+    HistoryItem Outcome,
+    StepScope? Writes,
+    Exception? Thrown
+)
 {
     /// <summary>Middleware that waits for the commit of the result. Null if there is none.</summary>
     public StepMiddleware? Middleware { get; init; }
@@ -195,7 +200,7 @@ internal sealed record StepEnd(string Name, HistoryItem Outcome, StepScope? Sql,
     /// <summary>Ends an attempt whose result this turn does not commit.</summary>
     public async ValueTask DiscardAsync(InvocationStatus status)
     {
-        await (Sql?.ReleaseAsync() ?? default);
+        await (Writes?.ReleaseAsync() ?? default);
         await (Middleware?.ReportAsync(new(status)) ?? default);
     }
 }

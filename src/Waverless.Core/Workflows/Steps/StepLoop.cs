@@ -139,7 +139,7 @@ internal sealed class StepLoop(
             await Running.WaitAsync(orForMessage: false);
             var end = Running.TakeEnd();
             await (end?.DiscardAsync(InvocationStatus.Unavailable) ?? default);
-            if (end is { Sql: null, Outcome.Kind: HistoryKind.Completed })
+            if (end is { Writes: null, Outcome.Kind: HistoryKind.Completed })
             {
                 progress.Keep(end.Outcome);
             }
@@ -154,7 +154,14 @@ internal sealed class StepLoop(
     {
         if (end.Outcome.Kind != HistoryKind.Completed && turn.StoppingToken.IsCancellationRequested)
         {
+            await end.DiscardAsync(InvocationStatus.Cancelled);
             return false;
+        }
+
+        if (end.Writes?.Store is { IsConflicted: true })
+        {
+            await end.DiscardAsync(InvocationStatus.Conflict);
+            throw turn.Host.MarkConflicted();
         }
 
         var outcome = end.Outcome;
@@ -186,7 +193,7 @@ internal sealed class StepLoop(
 
         if (end.Middleware is not { } middleware)
         {
-            await AcceptAsync(outcome, end.Sql);
+            await AcceptAsync(outcome, end.Writes);
             return true;
         }
 
@@ -196,8 +203,8 @@ internal sealed class StepLoop(
                 : InvocationStatus.TooLarge;
         try
         {
-            await AcceptAsync(outcome, end.Sql);
-            await (end.Sql is null ? CommitHistoryAsync() : default);
+            await AcceptAsync(outcome, end.Writes);
+            await (end.Writes is null ? CommitHistoryAsync() : default);
             return true;
         }
         catch (Exception failure)
@@ -211,8 +218,8 @@ internal sealed class StepLoop(
         }
     }
 
-    private ValueTask AcceptAsync(HistoryItem outcome, StepScope? sql) =>
-        sql is null ? progress.AcceptAsync(outcome, null) : CommitWithSqlAsync(outcome, sql);
+    private ValueTask AcceptAsync(HistoryItem outcome, StepScope? writes) =>
+        writes is null ? progress.AcceptAsync(outcome, null) : CommitWithStepAsync(outcome, writes);
 
     private async ValueTask CommitHistoryAsync()
     {
@@ -223,18 +230,16 @@ internal sealed class StepLoop(
         }
     }
 
-    private async ValueTask CommitWithSqlAsync(HistoryItem outcome, StepScope scope)
+    private async ValueTask CommitWithStepAsync(HistoryItem outcome, StepScope scope)
     {
         try
         {
-            // The step's result is committed together with the step's database transaction, and must
+            // The step's result is committed together with the step's writes, and must
             // be the first history item in that commit. Commit all earlier history items first.
             await CommitHistoryAsync();
             progress.Add(outcome);
             progress.Save();
-            await progress.CheckpointAsync(
-                outcome.Kind == HistoryKind.Completed ? scope.Transaction : null
-            );
+            await progress.CheckpointAsync(outcome.Kind == HistoryKind.Completed ? scope : null);
         }
         finally
         {

@@ -53,7 +53,7 @@ internal sealed class StepRunner(
                 attempt.Cancel();
             }
 
-            var scope = new StepScope(turn.Function, isOfStep: true);
+            var scope = new StepScope(turn.Function, isOfStep: true, attempt.Token);
             if (turn.Host.Middleware is { } pipeline)
             {
                 attempt.Middleware = new(pipeline, turn, step, scope, attempt.Token);
@@ -80,7 +80,7 @@ internal sealed class StepRunner(
     {
         HistoryItem outcome;
         Exception? thrown = null;
-        var hasChangedRows = false;
+        var commits = false;
         try
         {
             if (!step.Limits.IsEmpty && Limits.FindError(step) is { } invalid)
@@ -99,8 +99,8 @@ internal sealed class StepRunner(
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
             {
                 definition.AddSqlStep(step.Item.Name);
-                hasChangedRows = await transaction.CompleteAsync();
-                if (!hasChangedRows)
+                scope.ChangedRows = await transaction.CompleteAsync() ? transaction : null;
+                if (scope.ChangedRows is null)
                 {
                     await transaction.CommitAsync();
                 }
@@ -111,7 +111,14 @@ internal sealed class StepRunner(
                 }
             }
 
+            await scope.CloseAsync();
+            commits = outcome.Kind == HistoryKind.Completed && scope.HasWrites;
             attempt.Permit?.Succeeded();
+        }
+        catch (Exception failure) when (scope.Store is { IsConflicted: true })
+        {
+            // The turn runs again, and does not record this outcome.
+            (outcome, thrown, commits) = (Failure(step.Number, failure.Message), failure, true);
         }
         catch (Exception failure) when (Throttle.Of(failure, turn.Host.Time) is { } later)
         {
@@ -120,14 +127,14 @@ internal sealed class StepRunner(
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            (outcome, thrown, hasChangedRows) = (OutcomeOf(step, attempt, failure), failure, false);
+            (outcome, thrown, commits) = (OutcomeOf(step, attempt, failure), failure, false);
         }
         finally
         {
             attempt.Permit?.Release();
         }
 
-        if (!hasChangedRows)
+        if (!commits)
         {
             await scope.ReleaseAsync();
         }
@@ -140,7 +147,7 @@ internal sealed class StepRunner(
             );
         }
 
-        var end = new StepEnd(step.Item.Name, outcome, hasChangedRows ? scope : null, thrown)
+        var end = new StepEnd(step.Item.Name, outcome, commits ? scope : null, thrown)
         {
             Middleware = attempt.Middleware is { HasCallbacks: true } waiting ? waiting : null,
         };

@@ -13,14 +13,55 @@ namespace Waverless.Workflows;
 /// <param name="isOfStep">
 /// Whether the scope belongs to a step. Only steps can have a database transaction.
 /// </param>
-internal sealed class StepScope(FunctionContext context, bool isOfStep)
+/// <param name="ct">Cancels the attempt.</param>
+internal sealed class StepScope(
+    FunctionContext context,
+    bool isOfStep,
+    CancellationToken ct = default
+)
 {
     private static readonly AsyncLocal<StepScope?> Running = new();
 
     private readonly Lock _lock = new();
     private AsyncServiceScope? _scope;
     private ITransactionScope? _database;
+    private FunctionContext? _own;
+    private bool _isClosed;
     private bool _isReleased;
+
+    /// <summary>The step's transaction in the store. Null if no service has joined the step.</summary>
+    public IStepTransaction? Store { get; private set; }
+
+    /// <summary>The database transaction, if the step has ended and its SQL must be committed.</summary>
+    public ISharedTransaction? ChangedRows { get; set; }
+
+    public bool HasWrites =>
+        ChangedRows is not null || Store is { HasWrites: true } or { IsConflicted: true };
+
+    /// <summary>The context through which services join the step. Null if the step has ended.</summary>
+    public FunctionContext? Context
+    {
+        get
+        {
+            lock (_lock)
+            {
+                if (_isClosed || context.Gate.IsClosed)
+                {
+                    return null;
+                }
+
+                if (_own is null)
+                {
+                    Store = ((INodeHost)context.Host).Workflows.BeginStep(ct);
+                    _own = new(context.Resources.Environment, context.Call, Store.Host, ct);
+                    _ = Services;
+                    _own.Resources.Borrow(_scope!.Value);
+                }
+
+                return _own;
+            }
+        }
+    }
 
     /// <summary>Database transaction of the step. Null if the step has not requested one.</summary>
     public ISharedTransaction? Transaction => _database?.Transaction;
@@ -78,11 +119,22 @@ internal sealed class StepScope(FunctionContext context, bool isOfStep)
     public ValueTask ConnectAsync(CancellationToken ct) =>
         Services.GetRequiredService<ITransactionScope>().ConnectAsync(ct);
 
+    /// <summary>Waits for the running operations of services, and refuses further ones.</summary>
+    public ValueTask CloseAsync()
+    {
+        lock (_lock)
+        {
+            _isClosed = true;
+            return _own?.Gate.CloseAsync(isCancelled: false) ?? default;
+        }
+    }
+
     /// <summary>
     /// Disposes the service scope. A transaction that was not committed is rolled back.
     /// </summary>
     public async ValueTask ReleaseAsync()
     {
+        await CloseAsync();
         lock (_lock)
         {
             if (_isReleased)
@@ -93,6 +145,8 @@ internal sealed class StepScope(FunctionContext context, bool isOfStep)
             _isReleased = true;
         }
 
+        Store?.Dispose();
+        await (_own?.Resources.ReleaseAsync() ?? default);
         if (Transaction is { WhenIdle.IsCompleted: false } committing)
         {
             // Dispose the scope later. Closing the connection now could cancel a commit that is

@@ -4,7 +4,6 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
-using Waverless.Kv.Logs;
 using Waverless.Runtime;
 
 namespace Waverless.Workflows;
@@ -79,10 +78,10 @@ internal sealed class TurnContext
     public ValueTask ReleaseAsync() => _ownScope?.ReleaseAsync() ?? default;
 
     /// <summary>Commits the outbox without completing the message.</summary>
-    public async ValueTask CommitBatchAsync(ISharedTransaction? transaction)
+    public async ValueTask CommitBatchAsync(StepScope? step)
     {
         using var use = Function.UseHost();
-        await Host.CheckpointAsync(Outbox.Batch, transaction);
+        await Host.CheckpointAsync(Outbox.Batch, step?.ChangedRows, step?.Store);
         Outbox.Batch.Clear();
     }
 }

@@ -1,7 +1,6 @@
 using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Jobs;
-using Waverless.Kv.Logs;
 
 namespace Waverless.Workflows;
 
@@ -216,8 +215,8 @@ internal sealed class TurnProgress(
     /// Commits the workflow's progress without completing the message that started this turn. After
     /// a crash, the workflow resumes from this checkpoint.
     /// </summary>
-    /// <param name="transaction">Database transaction that is part of the commit. Null for none.</param>
-    public async ValueTask CheckpointAsync(ISharedTransaction? transaction = null)
+    /// <param name="step">The step whose writes are part of the commit. Null for none.</param>
+    public async ValueTask CheckpointAsync(StepScope? step = null)
     {
         if (journal.IsStatusOutdated)
         {
@@ -225,7 +224,7 @@ internal sealed class TurnProgress(
         }
 
         journal.Records.WriteTo(turn.Outbox.Batch.Commit);
-        await turn.CommitBatchAsync(transaction);
+        await turn.CommitBatchAsync(step);
         turn.Outbox.ResetSize();
         _completed.ForEach(message => message.IsConsumed = true);
         _completed.Clear();

@@ -128,7 +128,7 @@ internal sealed class WorkflowJournal(
             {
                 // The batch has reached the message limit for one commit, so commit it now. Do not
                 // save the history, because it does not contain this turn's inputs yet.
-                await turn.CommitBatchAsync(transaction: null);
+                await turn.CommitBatchAsync(step: null);
             }
         }
     }

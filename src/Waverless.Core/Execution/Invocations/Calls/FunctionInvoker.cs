@@ -40,6 +40,14 @@ internal sealed class FunctionInvoker(
     {
         using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(request);
+        if (
+            InvocationResources.Running is
+            { Call.IsDryRun: true, Gate.IsClosed: false, Behaviors.JoinServices: true } dry
+        )
+        {
+            throw CommitPreview.Forbidden(dry.Address, "calls another function");
+        }
+
         request = Contexts.Apply(request, Scope);
         return AmbientContext.Current?.Sender?.Isolation is { } isolation
             ? IsolateAsync(isolation, request, ct)

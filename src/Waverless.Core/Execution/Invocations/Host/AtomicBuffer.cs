@@ -42,7 +42,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
     /// <inheritdoc cref="CommitOrigin.KeyBaggage"/>
     public Dictionary<KvKey, Baggage>? KeyBaggage { get; private set; }
 
-    private Commit Buffered => _commit ??= new Commit();
+    public Commit Buffered => _commit ??= new Commit();
 
     /// <summary>Checks whether a batch can be added to the buffered writes.</summary>
     /// <exception cref="InvocationRefusedException">

@@ -7,6 +7,7 @@ using Waverless.History;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
 using Waverless.Locks;
 using Waverless.Runtime;
 using Waverless.Runtime.Middleware;
@@ -18,6 +19,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
     : INodeHost
 {
     private InvocationBlobs? _blobs;
+    private IdempotentJobs? _jobs;
     private DatabaseCommit? _database;
     private StoreUse? _stores;
     private bool _hasWaited;
@@ -120,6 +122,9 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         _stores = run is { RecordsKeys: true, StoresLines: true } ? StoreUse.Begin() : null;
 
     public void ExpectLogs() => run.ExpectLogs();
+
+    public ValueTask<string> EnqueueOnceAsync(Message job, CancellationToken ct) =>
+        (_jobs ??= new(run)).EnqueueAsync(job, ct);
 
     public void ReportProgress(double value, string? text)
     {

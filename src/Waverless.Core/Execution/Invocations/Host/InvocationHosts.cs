@@ -21,7 +21,7 @@ internal sealed class InvocationHosts(
     Lazy<NestedCalls> calls,
     MiddlewarePipeline? middleware,
     Func<TimeSpan, IFunctionThreads>? watchThreads,
-    Func<InvocationRun, IWorkflowHost> openWorkflows
+    Func<InvocationRun, InvocationHosts, IWorkflowHost> openWorkflows
 )
 {
     public PayloadBudget Budget => budget;
@@ -57,7 +57,7 @@ internal sealed class InvocationHosts(
 
     public InvocationBlobs OpenBlobs(InvocationRun run) => new(run, blobs);
 
-    public IWorkflowHost OpenWorkflows(InvocationRun run) => openWorkflows(run);
+    public IWorkflowHost OpenWorkflows(InvocationRun run) => openWorkflows(run, this);
 
     /// <summary>Returns the tracker of a function's threads. Null if the node uses no thread pool.</summary>
     public IFunctionThreads? ThreadsOf(DeployedFunction function) =>
@@ -77,7 +77,7 @@ internal sealed class InvocationHosts(
     )
     {
         run.ThrowIfDeleted();
-        if (!run.IsAtomic)
+        if (!run.IsAtomic || run.IsStep)
         {
             return calls.Value.CallAsync(
                 Caller.Of(run.Call) with

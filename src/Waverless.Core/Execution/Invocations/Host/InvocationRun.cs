@@ -36,9 +36,11 @@ internal sealed class InvocationRun : IDisposable
         ThreadWaiter waiter,
         DeployedFunction function,
         in FunctionCall call,
-        Activity? activity
+        Activity? activity,
+        InvocationRun? turn = null
     )
     {
+        (IsStep, _log) = (turn is not null, turn?.Log);
         (Commits, Contention, Listeners, Waiter) = (commits, contention, listeners, waiter);
         (_function, _call, _isTraced) = (function, call, activity is not null);
         _ambientActivity = activity ?? Activity.Current;
@@ -51,6 +53,7 @@ internal sealed class InvocationRun : IDisposable
         if (
             contention.Hot.Count > 0
             && IsAtomic
+            && !IsStep
             && Commits.Engine is IEarlyEvents { AnnouncesEarly: true }
         )
         {
@@ -68,6 +71,9 @@ internal sealed class InvocationRun : IDisposable
     }
 
     public Contention Contention { get; }
+
+    /// <summary>Whether the run is one attempt of a step, inside the run of a workflow.</summary>
+    public bool IsStep { get; }
 
     public InvocationListeners Listeners { get; }
 

@@ -14,7 +14,7 @@ using Waverless.Runtime.Middleware;
 namespace Waverless.Invocations;
 
 /// <summary>Gives a turn of a workflow access to the node.</summary>
-internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
+internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IWorkflowHost
 {
     public CatalogSnapshot Catalog => run.Commits.Catalog;
 
@@ -108,11 +108,31 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
         run.EnsureTransaction().Writes.Check(batch.Commit, run.Commits);
     }
 
-    public async ValueTask CheckpointAsync(KvBatch batch, ISharedTransaction? transaction)
+    public async ValueTask CheckpointAsync(
+        KvBatch batch,
+        ISharedTransaction? transaction,
+        IStepTransaction? step = null
+    )
     {
         run.ThrowIfDryRun("records a step");
         var function = run.Function;
-        var commit = batch.Commit;
+        var (commit, reads) = (batch.Commit, 0);
+        var origin = run.Origin() with
+        {
+            Messages = batch.Messages,
+            NamedKeys = batch.NamedKeys,
+            Context = run.Context with { Baggage = run.Outgoing().Baggage },
+        };
+        var joined = step is StepTransaction { HasWrites: true } writer ? writer : null;
+        if (joined is not null)
+        {
+            // The batch can contain writes that follow the step.
+            commit = await joined.CompleteAsync();
+            reads = commit.ConditionCount;
+            commit.Append(batch.Commit);
+            origin = joined.AddTo(origin, batch);
+        }
+
         commit.Ownership = run.Attempt.Lane?.Partition.Ownership;
         commit.Transaction = transaction;
         commit.MayBlock = Thread.CurrentThread.IsThreadPoolThread;
@@ -124,18 +144,19 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
                 function.Address.App,
                 run.Call.Home,
                 commit,
-                run.Origin() with
-                {
-                    Messages = batch.Messages,
-                    NamedKeys = batch.NamedKeys,
-                    Context = run.Context with { Baggage = run.Outgoing().Baggage },
-                },
+                origin,
                 CancellationToken.None
             );
         }
         catch (StorageException failure)
         {
             throw CommitFailures.ToException(failure);
+        }
+
+        if (result.Status == CommitStatus.ConditionFailed && result.FailedCondition < reads)
+        {
+            joined!.Run.Transaction!.RecordConflict(reads - result.FailedCondition);
+            throw MarkConflicted();
         }
 
         if (!result.IsCommitted)
@@ -155,4 +176,8 @@ internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
         CommitFailures.ToException(failure);
 
     public void MaskLines(Func<InvocationSecrets> secretsOf) => run.UsedLog?.MaskLines(secretsOf);
+
+    public IStepTransaction BeginStep(CancellationToken ct) => new StepTransaction(run, node, ct);
+
+    public InvocationRefusedException MarkConflicted() => run.EnsureTransaction().MarkConflicted();
 }

@@ -90,7 +90,7 @@ internal sealed class Contention(
     /// </summary>
     private bool MayQueue(InvocationRun run) =>
         Hot.Count > 0
-        && !run.Call.Function.IsWorkflow
+        && (!run.Call.Function.IsWorkflow || run.IsStep)
         && run.Call.Replay?.Preview is null
         && run.Attempt.Rerun?.Turn is not { IsHeld: true };
 

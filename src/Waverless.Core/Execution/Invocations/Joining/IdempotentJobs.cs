@@ -1,0 +1,84 @@
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Messages;
+
+namespace Waverless.Invocations;
+
+/// <summary>Enqueues the jobs of a run that have idempotency keys.</summary>
+internal sealed class IdempotentJobs(InvocationRun run)
+{
+    private readonly JobQueue _queue = new(run.Commits);
+
+    // The position of each job among the transaction's messages, by the record of its key.
+    private readonly Dictionary<KvKey, (int Index, Message Job)> _buffered = [];
+
+    public async ValueTask<string> EnqueueAsync(Message job, CancellationToken ct)
+    {
+        job = job.Bind(run.Catalog, run.Call.Address.App, run.Call.PartitionKey);
+        var batch = new KvBatch();
+        batch.Add(job);
+        OutgoingMessages.Validate(run.Catalog, run.Function, batch, 0, run.Call.PartitionKey);
+        try
+        {
+            return run.IsAtomic
+                ? await BufferAsync(job, batch, ct)
+                : IdOf(await _queue.EnqueueAsync(job, run.Outgoing(), ct), job);
+        }
+        catch (StorageException failure)
+        {
+            throw CommitFailures.ToException(failure);
+        }
+    }
+
+    private async ValueTask<string> BufferAsync(Message job, KvBatch batch, CancellationToken ct)
+    {
+        var home = run.Call.Home;
+        if (job.PartitionIn(run.Catalog, job.Target.App) != home)
+        {
+            throw new ArgumentException(
+                $"'{run.Call.Address}' cannot enqueue a job of '{job.Target}' with an idempotency key, "
+                    + "because the job is in another partition, where the id of an earlier job could change "
+                    + "before the commit. Send a message with the key, or use IJobs.OutsideTransaction()."
+            );
+        }
+
+        var (record, writes) = (_queue.RecordOf(job), run.EnsureTransaction().Writes);
+
+        // A failed event of a batch removes its messages.
+        if (
+            writes.HasWrites
+            && _buffered.TryGetValue(new(record), out var first)
+            && writes.Messages.ElementAtOrDefault(first.Index)?.Job == first.Job.Job
+        )
+        {
+            return first.Job.Payload.Span.SequenceEqual(job.Payload.Span)
+                ? $"{new JobId(first.Job.Job!.Key, home)}"
+                : throw Reused(job);
+        }
+
+        if (await _queue.FindAsync(job, ct) is { } earlier)
+        {
+            return IdOf(earlier, job);
+        }
+
+        var id = new JobId(job.Job!.Key, home);
+        _queue.Claim(batch.Commit, record, id);
+        _buffered[new(record)] = (writes.Messages.Count, job);
+        await new InvocationWrites(run).CommitAsync(batch, ct);
+        return $"{id}";
+    }
+
+    private static string IdOf(QueuedJob queued, Message job) =>
+        queued.Result.IsCommitted
+            ? queued.Id?.ToString() ?? throw Reused(job)
+            : throw new InvocationRefusedException(
+                CommitFailures.StatusOf(queued.Result),
+                $"A job of '{job.Target}' was not enqueued. {queued.Result.Reason}"
+            );
+
+    private static InvocationRefusedException Reused(Message job) =>
+        new(
+            InvocationStatus.IdempotencyKeyRefused,
+            $"The idempotency key was already used for another payload or a message to '{job.Target}'."
+        );
+}

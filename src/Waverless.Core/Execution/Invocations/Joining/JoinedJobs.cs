@@ -1,0 +1,97 @@
+using Waverless.Concurrency;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Runtime;
+
+namespace Waverless.Invocations;
+
+/// <summary>The injected <see cref="IJobs"/>.</summary>
+internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeReadiness ready)
+    : JoinedService(commits, ready),
+        IJobs
+{
+    public IJobs OutsideTransaction() => (IJobs)With(null);
+
+    public async ValueTask<string> EnqueueAsync(
+        string function,
+        ReadOnlyMemory<byte> payload = default,
+        JobOptions? options = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        if (!Joins(out var run))
+        {
+            return await InScope(jobs).EnqueueAsync(function, payload, options, ct);
+        }
+
+        ct.ThrowIfCancellationRequested();
+        if (run is not null)
+        {
+            return await run.EnqueueJobAsync(function, payload, options);
+        }
+
+        if (options?.IdempotencyKey is not null)
+        {
+            throw Refusal(null, "enqueue a job with an idempotency key");
+        }
+
+        await Commits.OpenAsync(Ready, null, ct);
+        var id = JobMessage.NewId(
+            Commits.Catalog,
+            Commits.Jobs,
+            null,
+            function,
+            options ?? JobOptions.Default,
+            payload
+        );
+        await SendAsync(
+            null,
+            id.Home.App,
+            new KvBatch().EnqueueJob($"{id}", function, payload.Span, options),
+            ct
+        );
+        return $"{id}";
+    }
+
+    public string NewId(string function, JobOptions? options = null) =>
+        Reader?.Host.NewJobId(function, options ?? JobOptions.Default, default)
+        ?? jobs.NewId(function, options);
+
+    public async ValueTask<Job?> FindAsync(string id, CancellationToken ct = default)
+    {
+        CallerContext.Leave();
+        await DemandCommittedAsync(id);
+        return await jobs.FindAsync(id, ct);
+    }
+
+    public async ValueTask<Job?> WaitAsync(string id, CancellationToken ct = default)
+    {
+        CallerContext.Leave();
+        await DemandCommittedAsync(id);
+        return await jobs.WaitAsync(id, ct);
+    }
+
+    public ValueTask<JobPage> ListAsync(JobQuery? query = null, CancellationToken ct = default) =>
+        jobs.ListAsync(query, ct);
+
+    public ValueTask<bool> CancelAsync(string id, CancellationToken ct = default)
+    {
+        RefuseIfJoined("cancel a job");
+        return jobs.CancelAsync(id, ct);
+    }
+
+    private async ValueTask DemandCommittedAsync(string id)
+    {
+        if (
+            JobId.TryParse(id, out var parsed)
+            && await HasPendingAsync(message => message.Job?.Key == parsed.Key)
+        )
+        {
+            throw new InvalidOperationException(
+                $"The job '{id}' does not exist until its transaction commits. Return the id, or enqueue "
+                    + "the job with OutsideTransaction()."
+            );
+        }
+    }
+}

@@ -1,0 +1,196 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Compatibility;
+using Waverless.Concurrency;
+using Waverless.Kv;
+using Waverless.Kv.Messages;
+using Waverless.Runtime;
+using Waverless.Workflows;
+
+namespace Waverless.Invocations;
+
+/// <summary>An injected service that finds, at each use, the transaction of the calling code.</summary>
+/// <remarks>
+/// A run is found through the execution context, so that singletons and nested scopes also join it. The
+/// node's own code uses the services that this class wraps.
+/// </remarks>
+internal abstract class JoinedService(CommitPipeline commits, NodeReadiness ready)
+    : WorkSender,
+        IHasLossPolicy
+{
+    private const string Advice =
+        "To do this separately, call OutsideTransaction() on the service.";
+
+    private IWorkOutbox? _outbox;
+    private bool _isExplicit;
+
+    /// <summary>The context of the calling function or step. Null if there is none or it ended.</summary>
+    public static FunctionContext? Current =>
+        InvocationResources.Running is not { Gate.IsClosed: false } running ? null
+        : IsTurn(running) ? StepScope.Of(running)?.Context
+        : running;
+
+    public LossPolicy Losses => commits.Losses;
+
+    protected CommitPipeline Commits => commits;
+
+    protected NodeReadiness Ready => ready;
+
+    /// <summary>The run in which reads take place. Null to read the committed state.</summary>
+    protected FunctionContext? Reader => IsEnabled && Caller is not null ? Current : null;
+
+    private bool IsEnabled => commits.Jobs.Behaviors.JoinServices;
+
+    /// <summary>The invocation, if the calling code belongs to a transaction that may have ended.</summary>
+    private FunctionContext? Caller =>
+        !_isExplicit
+        && InvocationResources.Running
+            is { Host: InvocationHost { Run: { IsAtomic: true } run } } running
+        && run.Commits == commits
+        && (!IsTurn(running) || StepScope.Of(running) is not null)
+            ? running
+            : null;
+
+    private IWorkOutbox? Outbox =>
+        _isExplicit ? _outbox
+        : IsEnabled && Scope?.GetService<IWorkOutbox>() is { IsOpen: true } open ? open
+        : null;
+
+    /// <summary>Returns a copy that uses an outbox, or with null no transaction.</summary>
+    public JoinedService With(IWorkOutbox? outbox)
+    {
+        var copy = (JoinedService)MemberwiseClone();
+        (copy._outbox, copy._isExplicit) = (outbox, true);
+        return copy;
+    }
+
+    protected static InvocationRun RunOf(FunctionContext context) =>
+        ((InvocationHost)context.Host).Run;
+
+    /// <summary>Reads the uncommitted writes of a run, in turn with its other operations.</summary>
+    protected static async ValueTask<T> InspectAsync<T>(
+        FunctionContext context,
+        Func<AtomicBuffer?, T> read
+    )
+    {
+        await context.Gate.WaitAsync(context.Address);
+        try
+        {
+            return read(
+                RunOf(context).Transaction is { HasWrites: true } open ? open.Writes : null
+            );
+        }
+        finally
+        {
+            context.Gate.Leave();
+        }
+    }
+
+    protected static InvalidOperationException Refusal(FunctionContext? run, string action) =>
+        new(
+            $"{(run is null ? "Host code" : $"'{run.Address}'")} cannot {action} in its transaction. {Advice}"
+        );
+
+    /// <summary>Gives a wrapped service the scope of this service.</summary>
+    protected T InScope<T>(T service)
+        where T : WorkSender => Scope is null ? service : (T)service.In(Scope);
+
+    /// <summary>Returns whether a change joins a transaction. The run is null for an outbox.</summary>
+    /// <exception cref="InvalidOperationException">The run of the calling code has ended.</exception>
+    protected bool Joins(out FunctionContext? run)
+    {
+        (run, var caller) = (null, Caller);
+        if (IsEnabled && caller is not null)
+        {
+            run =
+                Current
+                ?? throw new InvalidOperationException(
+                    $"A task of '{caller.Address}' made a change after the transaction had ended. "
+                        + $"Await the task. {Advice}"
+                );
+            return true;
+        }
+
+        if (
+            IsEnabled
+            && InvocationResources.Running is { Call.IsDryRun: true, Gate.IsClosed: false } dry
+        )
+        {
+            throw CommitPreview.Forbidden(dry.Address, "makes a change outside its transaction");
+        }
+
+        if (
+            caller is { Gate.IsClosed: false }
+            && caller.Behaviors.Traps.IsWatched(nameof(Behaviors.JoinServices))
+        )
+        {
+            caller.Behaviors.Traps.Report(
+                nameof(Behaviors.JoinServices),
+                $"An injected service has made a change outside the transaction of '{caller.Address}'."
+            );
+        }
+
+        return Outbox is not null;
+    }
+
+    /// <summary>Throws in a transaction, for a change that could not be rolled back.</summary>
+    protected void RefuseIfJoined(string action)
+    {
+        if (Joins(out var run))
+        {
+            throw Refusal(run, action);
+        }
+    }
+
+    /// <summary>Returns whether the transaction has an uncommitted message that matches.</summary>
+    protected ValueTask<bool> HasPendingAsync(Func<Message, bool> matches) =>
+        Reader is { } run
+            ? InspectAsync(run, writes => writes?.Messages.Any(matches) == true)
+            : new(Outbox?.Pending.Any(matches) == true);
+
+    /// <summary>Adds the messages of a batch to the transaction that <see cref="Joins"/> found.</summary>
+    protected async ValueTask SendAsync(
+        FunctionContext? run,
+        string app,
+        KvBatch batch,
+        CancellationToken ct
+    )
+    {
+        ct.ThrowIfCancellationRequested();
+        Losses.Report(batch.Loss);
+        var messages = batch
+            .MessagesWith(batch.FairnessKey)
+            .Select(message => message with { Target = message.Resolve(app) })
+            .ToList();
+        if (run is not null)
+        {
+            var resolved = new KvBatch();
+            messages.ForEach(resolved.Add);
+            await run.CommitAsync(resolved);
+            return;
+        }
+
+        var (outbox, context) = (Outbox!, commits.Contexts.OfHost(Scope));
+        await commits.OpenAsync(ready, app, ct);
+        messages = messages.ConvertAll(message =>
+            message.Bind(commits.Catalog, app, inherited: null)
+        );
+        foreach (var message in messages)
+        {
+            if (
+                (
+                    MessageRejection.Of(commits.Catalog, app, null, message)?.ToResult()
+                    ?? message.CheckHeaders(context.Baggage)
+                ) is
+                { } refused
+            )
+            {
+                throw new KvWriteException(refused);
+            }
+        }
+
+        await outbox.AddAsync(messages, context, ct);
+    }
+
+    private static bool IsTurn(FunctionContext context) =>
+        context.Call is { Function.IsWorkflow: true, Event: not null };
+}

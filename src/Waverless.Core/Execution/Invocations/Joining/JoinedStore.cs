@@ -1,0 +1,185 @@
+using System.Buffers;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Entities.Maintenance;
+using Waverless.Entities.Storing;
+using Waverless.Kv;
+using Waverless.Runtime;
+
+namespace Waverless.Invocations;
+
+/// <summary>The injected <see cref="IKvStore"/>.</summary>
+internal sealed class JoinedStore(
+    Func<AppKvStore> store,
+    CommitPipeline commits,
+    NodeReadiness ready
+) : JoinedService(commits, ready), IIndexingStore
+{
+    public string App => store().App;
+
+    public AppEntities? Entities => store().Entities;
+
+    public AppLayouts Layouts => store().Layouts;
+
+    public IEntitySource? JoinedEntities => Own is { } run ? new FunctionEntityStore(run) : null;
+
+    /// <summary>The joined run, if it belongs to the store's app. Other apps are read as they are.</summary>
+    private FunctionContext? Own => Reader is { } run && run.Address.App == App ? run : null;
+
+    public IKvStore OutsideTransaction() => (IKvStore)With(null);
+
+    public ValueTask<AppLayouts> GetLayoutsAsync(CancellationToken ct) =>
+        JoinedEntities?.GetLayoutsAsync() ?? store().GetLayoutsAsync(ct);
+
+    public IStorePartition Open(KeyPartitioner layout, int number, CancellationToken ct) =>
+        JoinedEntities is { } joined
+            ? new RunPartition(joined.Open(layout, number))
+            : store().Open(layout, number, ct);
+
+    public ValueTask<KvRead> GetAsync(
+        KvKey key,
+        IBufferWriter<byte> into,
+        CancellationToken ct = default
+    ) => Own?.GetAsync(key, into) ?? store().GetAsync(key, into, ct);
+
+    public ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
+        IReadOnlyCollection<KvKey> keys,
+        CancellationToken ct = default
+    ) => Own?.GetManyAsync(keys) ?? store().GetManyAsync(keys, ct);
+
+    public ValueTask<KvPage> ScanAsync(
+        KvRange range,
+        int partition = 0,
+        CancellationToken ct = default
+    ) =>
+        Own is { } run
+            ? ScanAsync(run, range, Layouts.SelectedBy(partition))
+            : store().ScanAsync(range, partition, ct);
+
+    public ValueTask<KvScanPage> ScanAsync(KvScan scan, CancellationToken ct = default) =>
+        Own is { } run
+            ? store().ScanAsync(scan, range => ScanAsync(run, range, scan.NamedPartition), ct)
+            : store().ScanAsync(scan, ct);
+
+    public ValueTask<KvBlobReader?> OpenBlobReadAsync(KvKey key, CancellationToken ct = default) =>
+        Own?.OpenBlobReadAsync(key) ?? store().OpenBlobReadAsync(key, ct);
+
+    public ValueTask<KvBlobWriter> OpenBlobWriteAsync(KvKey key, CancellationToken ct = default) =>
+        Joins(out var run)
+            ? Writer(run).OpenBlobWriteAsync(key)
+            : store().OpenBlobWriteAsync(key, ct);
+
+    public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct = default) =>
+        Joins(out var run) ? JoinAsync(run, batch, ct) : InScope(store()).CommitAsync(batch, ct);
+
+    public ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default)
+    {
+        RefuseIfJoined("erase a key");
+        return InScope(store()).EraseAsync(key, ct);
+    }
+
+    public ValueTask<KvLock> LockAsync(
+        KvKey key,
+        LockMode mode = LockMode.Write,
+        TimeSpan? lease = null,
+        CancellationToken ct = default
+    ) =>
+        Own is not { } run ? store().LockAsync(key, mode, lease, ct)
+        : lease is null ? LockAsync(run, key, mode, ct)
+        : throw Refusal(run, "take a lock with a lease");
+
+    public ValueTask<Revision> GetRevisionAsync(
+        int partition = 0,
+        CancellationToken ct = default
+    ) => Watched().GetRevisionAsync(partition, ct);
+
+    public ValueTask<Revision> GetPartitionRevisionAsync(
+        int partition,
+        CancellationToken ct = default
+    ) => Watched().GetPartitionRevisionAsync(partition, ct);
+
+    public IAsyncEnumerable<KvChange> WatchAsync(
+        Revision after = default,
+        int partition = 0,
+        CancellationToken ct = default
+    ) => Watched().WatchAsync(after, partition, ct);
+
+    public IAsyncEnumerable<KvChange> WatchPartitionAsync(
+        int partition,
+        Revision after = default,
+        CancellationToken ct = default
+    ) => Watched().WatchPartitionAsync(partition, after, ct);
+
+    public ValueTask<int> GetPartitionAsync(KvKey key, CancellationToken ct = default) =>
+        store().GetPartitionAsync(key, ct);
+
+    public ValueTask<int> GetPartitionCountAsync(CancellationToken ct = default) =>
+        store().GetPartitionCountAsync(ct);
+
+    private static async ValueTask<KvLock> LockAsync(
+        FunctionContext run,
+        KvKey key,
+        LockMode mode,
+        CancellationToken ct
+    )
+    {
+        var taken = await run.AcquireLockAsync(key, mode, ct);
+        var holder = RunOf(run).Locks?.Find(taken.Id) ?? throw RunOf(run).LockLost();
+        var held = new KvLock(holder.Name.Key, mode, taken.Token, holder.Record, Release);
+        holder.OnLost += held.MarkLost;
+        return held;
+
+        ValueTask Release()
+        {
+            taken.Dispose();
+            return default;
+        }
+    }
+
+    // The run's snapshot would not contain the changes that a watch reports.
+    private AppKvStore Watched() =>
+        Own is { } run ? throw Refusal(run, "watch changes or read revisions") : store();
+
+    private FunctionContext Writer(FunctionContext? run) =>
+        run?.Address.App == App
+            ? run
+            : throw Refusal(run, $"change the keys or timers of the app '{App}'");
+
+    private ValueTask<KvPage> ScanAsync(FunctionContext run, KvRange range, int? partition) =>
+        partition is null && Layouts.IsKeyed
+            ? run.ScanAsync(range)
+            : new FunctionEntityStore(run).Open(Layouts.Stored, partition ?? 0).ScanAsync(range);
+
+    private async ValueTask<CommitResult> JoinAsync(
+        FunctionContext? run,
+        KvBatch batch,
+        CancellationToken ct
+    )
+    {
+        CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(batch);
+        ct.ThrowIfCancellationRequested();
+        if (batch.IdempotencyKey is not null)
+        {
+            throw Refusal(run, "commit a batch with an idempotency key");
+        }
+
+        if (run?.Address.App == App || batch.Count > batch.Messages.Count)
+        {
+            return await Writer(run).CommitAsync(batch);
+        }
+
+        await SendAsync(run, App, batch, ct);
+        return CommitResult.Committed(default);
+    }
+
+    private sealed class RunPartition(IEntityStore partition) : IStorePartition
+    {
+        public ValueTask<KvEntry?> GetAsync(KvKey key) => partition.GetAsync(key);
+
+        public ValueTask<KvPage> ScanAsync(KvRange range) => partition.ScanAsync(range);
+
+        public ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch) =>
+            partition.CommitQuietlyAsync(batch);
+    }
+}

@@ -1,0 +1,124 @@
+using Waverless.Concurrency;
+using Waverless.Kv;
+using Waverless.Runtime;
+using Waverless.Timers;
+
+namespace Waverless.Invocations;
+
+/// <summary>The injected <see cref="ITimers"/>. In a run, it has the run's partition key.</summary>
+internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, NodeReadiness ready)
+    : JoinedService(commits, ready),
+        ITimers
+{
+    private string? _key;
+
+    public string App => app();
+
+    private AppTimers Timers =>
+        _key is null
+        && Reader is { Call: { PartitionKey: { } key, App.Manifest.IsKeyed: true } } run
+        && run.Address.App == App
+            ? new(App, Commits, Ready, key) { NormalKey = key }
+            : InScope(new AppTimers(App, Commits, Ready, _key));
+
+    public ITimers OutsideTransaction() => (ITimers)With(null);
+
+    public ITimers ForKey(string partitionKey)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(partitionKey);
+        var copy = (JoinedTimers)MemberwiseClone();
+        copy._key = partitionKey;
+        return copy;
+    }
+
+    public ValueTask<CommitResult> SetAsync(
+        NamedTimer timer,
+        int partition = 0,
+        CancellationToken ct = default
+    ) =>
+        Joins(out var run)
+            ? ChangeAsync(run, new KvBatch().SetTimer(timer), partition)
+            : Timers.SetAsync(timer, partition, ct);
+
+    public ValueTask<CommitResult> DeleteAsync(
+        string name,
+        int partition = 0,
+        CancellationToken ct = default
+    ) =>
+        Joins(out var run)
+            ? ChangeAsync(run, new KvBatch().DeleteTimer(name), partition)
+            : Timers.DeleteAsync(name, partition, ct);
+
+    public async ValueTask<TimerState?> GetAsync(
+        string name,
+        int partition = 0,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        var stored = await Timers.GetAsync(name, partition, ct);
+        if (Reader is not { } run || !IsOf(run, partition))
+        {
+            return stored;
+        }
+
+        var key = TimerKeys.TimerOf(name, Timers.Locate(partition).Scope);
+        return await InspectAsync(
+            run,
+            writes => FindChange(writes, key, out var changed) ? changed : stored
+        );
+    }
+
+    public async ValueTask<IReadOnlyList<TimerState>> ListAsync(
+        TimerState? after = null,
+        int limit = 100,
+        int partition = 0,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        return
+            Reader is { } run
+            && IsOf(run, partition)
+            && await InspectAsync(run, writes => FindChange(writes, null, out _))
+            ? throw Refusal(run, "list timers after a change of timers")
+            : await Timers.ListAsync(after, limit, partition, ct);
+    }
+
+    /// <summary>Finds the last uncommitted change of a timer, or with null of any timer.</summary>
+    private static bool FindChange(AtomicBuffer? writes, byte[]? key, out TimerState? state)
+    {
+        (state, var isFound) = (null, false);
+        var reader = (writes?.Buffered ?? new Commit()).Read();
+        while (reader.TryRead(out var one))
+        {
+            if (
+                one is { Area: KeyArea.System, Tag: CommitTag.Put or CommitTag.Delete }
+                && (key is null ? TimerKeys.IsTimer(one.Key) : one.Key.SequenceEqual(key))
+            )
+            {
+                (state, isFound) = (
+                    one.Tag == CommitTag.Put ? AppTimers.State(one.Key, one.Value) : null,
+                    true
+                );
+            }
+        }
+
+        return isFound;
+    }
+
+    private bool IsOf(FunctionContext run, int partition)
+    {
+        var (home, scope) = Timers.Locate(partition);
+        return home == run.Call.Home && (scope is null || scope == run.Call.PartitionKey);
+    }
+
+    private ValueTask<CommitResult> ChangeAsync(
+        FunctionContext? run,
+        KvBatch batch,
+        int partition
+    ) =>
+        run is null ? throw Refusal(null, "change timers")
+        : IsOf(run, partition) ? run.CommitAsync(batch)
+        : throw Refusal(run, "change the timers of another app, partition or partition key");
+}

@@ -1,0 +1,192 @@
+using System.Text;
+using Waverless.Concurrency;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Messages;
+using Waverless.Runtime;
+using Waverless.Workflows;
+
+namespace Waverless.Invocations;
+
+/// <summary>The injected <see cref="IWorkflows"/>.</summary>
+internal sealed class JoinedWorkflows(
+    NodeWorkflows workflows,
+    CommitPipeline commits,
+    NodeReadiness ready
+) : JoinedService(commits, ready), IWorkflows
+{
+    public IWorkflows OutsideTransaction() => (IWorkflows)With(null);
+
+    public async ValueTask<string> StartAsync(
+        string function,
+        ReadOnlyMemory<byte> input = default,
+        WorkflowOptions? options = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        if (!Joins(out var run))
+        {
+            return await InScope(workflows).StartAsync(function, input, options, ct);
+        }
+
+        var (address, batch) = (NodeWorkflows.AddressOf(function), new KvBatch());
+        await (run is null ? Commits.OpenAsync(Ready, address.App, ct) : default);
+        WorkflowMessage.EnsureDeployed(Commits.Catalog, address);
+        var id = WorkflowSender.AddStart(
+            batch,
+            function,
+            input.ToArray(),
+            options,
+            Commits.Catalog,
+            Commits.Jobs,
+            run?.Call
+        );
+        await SendAsync(run, address.App, batch, ct);
+        return id;
+    }
+
+    public ValueTask<bool> TryStartAsync(
+        string function,
+        ReadOnlyMemory<byte> input,
+        WorkflowOptions options,
+        CancellationToken ct = default
+    )
+    {
+        RefuseIfJoined("use TryStartAsync instead of StartAsync");
+        return InScope(workflows).TryStartAsync(function, input, options, ct);
+    }
+
+    public async ValueTask<Workflow?> FindAsync(
+        string function,
+        string id,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        await DemandCommittedAsync(function, id, orInputs: false);
+        return await workflows.FindAsync(function, id, ct);
+    }
+
+    public async ValueTask<Workflow?> WaitAsync(
+        string function,
+        string id,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        await DemandCommittedAsync(function, id, orInputs: true);
+        return await workflows.WaitAsync(function, id, ct);
+    }
+
+    public ValueTask<IReadOnlyList<WorkflowStep>?> ReadHistoryAsync(
+        string function,
+        string id,
+        CancellationToken ct = default
+    ) => workflows.ReadHistoryAsync(function, id, ct);
+
+    public ValueTask<WorkflowPage> ListAsync(
+        WorkflowQuery? query = null,
+        CancellationToken ct = default
+    ) => workflows.ListAsync(query, ct);
+
+    public ValueTask<bool> RaiseEventAsync(
+        string function,
+        string id,
+        string name,
+        ReadOnlyMemory<byte> data = default,
+        CancellationToken ct = default
+    ) =>
+        Joins(out var run)
+            ? SignalAsync(run, WorkflowMessage.Event(function, id, name, data.ToArray()), ct)
+            : InScope(workflows).RaiseEventAsync(function, id, name, data, ct);
+
+    public ValueTask<bool> CancelAsync(
+        string function,
+        string id,
+        CancellationToken ct = default
+    ) =>
+        Joins(out var run)
+            ? SignalAsync(
+                run,
+                NodeWorkflows.ControlMessage(function, id, WorkflowInputKind.Cancel),
+                ct
+            )
+            : InScope(workflows).CancelAsync(function, id, ct);
+
+    public ValueTask<bool> TerminateAsync(
+        string function,
+        string id,
+        string? reason = null,
+        CancellationToken ct = default
+    )
+    {
+        if (!Joins(out var run))
+        {
+            return InScope(workflows).TerminateAsync(function, id, reason, ct);
+        }
+
+        var text = Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(reason ?? ""));
+        return SignalAsync(
+            run,
+            NodeWorkflows.ControlMessage(function, id, WorkflowInputKind.Terminate, 0, text),
+            ct
+        );
+    }
+
+    public ValueTask<bool> RetryAsync(
+        string function,
+        string id,
+        long? step = null,
+        ReadOnlyMemory<byte>? input = null,
+        CancellationToken ct = default
+    )
+    {
+        RefuseIfJoined("retry a workflow");
+        return InScope(workflows).RetryAsync(function, id, step, input, ct);
+    }
+
+    private async ValueTask<bool> SignalAsync(
+        FunctionContext? run,
+        Message message,
+        CancellationToken ct
+    )
+    {
+        CallerContext.Leave();
+        var (function, id) = ($"{message.Target}", message.Options.OrderingKey!);
+        var batch = new KvBatch();
+        if (await workflows.FindAsync(function, id, ct) is { HasEnded: false } workflow)
+        {
+            message = WorkflowMessage.InFlowOf(workflow, message);
+        }
+        else if (!await HasPendingAsync(function, id, orInputs: false))
+        {
+            return false;
+        }
+
+        batch.Add(message);
+        await SendAsync(run, message.Target.App, batch, ct);
+        return true;
+    }
+
+    private ValueTask<bool> HasPendingAsync(string function, string id, bool orInputs)
+    {
+        var (address, app) = (NodeWorkflows.AddressOf(function), Reader?.Address.App ?? "");
+        return HasPendingAsync(message =>
+            message.Options.OrderingKey == id
+            && message.Resolve(app) == address
+            && (orInputs || WorkflowInput.IsStartIn(message.Request.Span))
+        );
+    }
+
+    private async ValueTask DemandCommittedAsync(string function, string id, bool orInputs)
+    {
+        if (await HasPendingAsync(function, id, orInputs))
+        {
+            throw new InvalidOperationException(
+                $"The workflow '{id}' receives nothing from this transaction until it commits. Return the "
+                    + "id, or start and signal the workflow with OutsideTransaction()."
+            );
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using Waverless.History;
+using Waverless.Kv;
+using Waverless.Runtime;
+
+namespace Waverless.Invocations;
+
+/// <summary>A run inside the turn of a workflow, whose commit also records the step's result.</summary>
+internal sealed class StepTransaction : IStepTransaction
+{
+    private readonly InvocationHost _host;
+
+    public StepTransaction(InvocationRun turn, InvocationHosts node, CancellationToken ct)
+    {
+        var call = new FunctionCall(turn.Call, null, null, ct);
+        var run = new InvocationRun(
+            turn.Commits,
+            turn.Contention,
+            turn.Listeners,
+            turn.Waiter,
+            turn.Function,
+            call,
+            turn.Activity,
+            turn
+        );
+        _host = new(run, node, isCold: false);
+        StoreUse.Add(turn.Call.Address.App);
+    }
+
+    public IInvocationHost Host => _host;
+
+    public InvocationRun Run => _host.Run;
+
+    public bool HasWrites => Run.Transaction is { HasWrites: true };
+
+    public bool IsConflicted => Run.Transaction is { IsConflicted: true };
+
+    /// <summary>Returns the writes, with conditions for the reads.</summary>
+    public ValueTask<Commit> CompleteAsync()
+    {
+        Run.ThrowIfLockLost();
+        return Run.EnsureTransaction().CompleteAsync(CancellationToken.None);
+    }
+
+    /// <summary>Adds the step's messages and locks to the origin of the turn's batch.</summary>
+    public CommitOrigin AddTo(in CommitOrigin origin, KvBatch batch)
+    {
+        var writes = Run.EnsureTransaction().Writes;
+        return origin with
+        {
+            Messages = [.. writes.Messages, .. batch.Messages],
+            NamedKeys = batch.AddNamedKeys(writes.NamedKeys, null),
+            KeyBaggage = writes.KeyBaggage,
+            Guard = Run.Origin().Guard,
+        };
+    }
+
+    public void Dispose()
+    {
+        if (Run.Turns is { } turns)
+        {
+            Run.Contention.RecordUses(Run, turns, HasWrites);
+        }
+
+        Run.ReleaseLocks();
+        _host.Close();
+    }
+}

@@ -1,0 +1,82 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Nodes;
+using Waverless.Runtime;
+using Waverless.Runtime.Managed;
+using Waverless.Timers;
+using Waverless.Workflows;
+
+namespace Waverless.Hosting;
+
+/// <summary>Creates the services that join the transaction of the code that uses them.</summary>
+internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistration> functions)
+{
+    private readonly string[] _appsInCode =
+    [
+        .. functions.Select(one => one.Address.App).Distinct(),
+    ];
+
+    public static void Add(IServiceCollection services)
+    {
+        services.AddSingleton<InjectedServices>();
+        services.TryAddScoped(_ => JoinedService.Current!);
+        services.AddSingleton<IJobs>(provider => Of(provider).Jobs());
+        services.AddSingleton<IWorkflows>(provider => Of(provider).Workflows());
+        services.AddKeyedSingleton<IKvStore>(
+            KeyedService.AnyKey,
+            (provider, app) => Of(provider).Store(app as string ?? NotAnApp(app))
+        );
+        services.AddKeyedSingleton<ITimers>(
+            KeyedService.AnyKey,
+            (provider, app) => Of(provider).Timers(app as string ?? NotAnApp(app))
+        );
+        services.TryAddSingleton<IKvStore>(provider => Of(provider).Store(null));
+        services.TryAddSingleton<ITimers>(provider => Of(provider).Timers(null));
+    }
+
+    private static InjectedServices Of(IServiceProvider provider) =>
+        provider.GetRequiredService<InjectedServices>();
+
+    private static string NotAnApp(object? key) =>
+        throw new InvalidOperationException(
+            $"A keyed service was requested with the key '{key}'; expected the name of an app as "
+                + "a string."
+        );
+
+    private JoinedJobs Jobs() => new(node.Jobs, node.Commits, node.Readiness);
+
+    private JoinedWorkflows Workflows() => new(node.Workflows, node.Commits, node.Readiness);
+
+    private JoinedTimers Timers(string? app) =>
+        new(() => app ?? FindApp(nameof(ITimers)), node.Commits, node.Readiness);
+
+    private JoinedStore Store(string? app)
+    {
+        var named = app is null ? null : node.Store(app);
+        return new(
+            () => (AppKvStore)(named ?? node.Store(FindApp(nameof(IKvStore)))),
+            node.Commits,
+            node.Readiness
+        );
+    }
+
+    // Apps that are deployed later do not change the result for a host with an app in code.
+    private string FindApp(string service)
+    {
+        if (InvocationResources.Running is { } running)
+        {
+            return running.Address.App;
+        }
+
+        var apps = _appsInCode is [] ? [.. node.Catalog.Current.Apps.Keys] : _appsInCode;
+        return apps is [var only]
+            ? only
+            : throw new InvalidOperationException(
+                $"{service} was used outside a function, and the host has {apps.Length} apps. Name the app: "
+                    + $"[FromKeyedServices(\"{apps.FirstOrDefault("shop")}\")] {service}."
+            );
+    }
+}

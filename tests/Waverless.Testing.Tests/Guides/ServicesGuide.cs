@@ -1,0 +1,63 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Entities;
+using Waverless.Hosting;
+using Waverless.Jobs;
+using Waverless.Kv;
+
+namespace Waverless.Testing.Guides;
+
+/// <summary>The code of docs/guides/services.md.</summary>
+public sealed class ServicesGuide
+{
+    [Fact]
+    public async Task A_service_saves_and_enqueues_for_its_function()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+        {
+            waverless
+                .UseDefaults("1.2")
+                .AddFunction("billing/mail", (Bill bill) => { }, f => f.OnMessage());
+            waverless.Services.AddScoped<Billing>();
+            waverless.AddFunction(
+                "billing/issue",
+                (Bill bill, Billing billing) => billing.IssueAsync(bill),
+                f => f.Post().Writes<Bill>().Sends("mail")
+            );
+        });
+        await host.Invoke("billing/issue", new Bill(7));
+        await host.RunUntilIdleAsync();
+        Assert.Single(host.Invocations.Of("billing/mail"));
+        Assert.NotNull(await host.Services.GetRequiredService<IKvStore>().GetAsync(Bill.KeyOf(7)));
+    }
+
+    [Fact, ExpectsLog(Faults.Functions)]
+    public async Task A_write_outside_the_transaction_survives_a_failure()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless
+                .UseDefaults("1.2")
+                .AddFunction(
+                    "billing/pay",
+                    async (IKvStore store) =>
+                    {
+                        await store.OutsideTransaction().SetTextAsync("last_attempt", "declined");
+                        throw new IOException();
+                    }
+                )
+        );
+        await Assert.ThrowsAnyAsync<Exception>(() => host.Invoke("billing/pay"));
+        Assert.Equal("declined", await host.Store("billing").GetTextAsync("last_attempt"));
+    }
+}
+
+[Entity("bill_{Id}")]
+public sealed partial record Bill(int Id);
+
+public sealed class Billing(IKvStore store, IJobs jobs)
+{
+    public async Task IssueAsync(Bill bill)
+    {
+        await store.SaveAsync(bill);
+        await jobs.EnqueueJsonAsync("billing/mail", bill);
+    }
+}
