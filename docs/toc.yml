@@ -22,6 +22,7 @@
         - { name: "Keys and blobs", href: guides/data.md }
         - { name: "Entities", href: guides/entities.md }
         - { name: "Transactions", href: guides/transactions.md }
+        - { name: "Long work", href: guides/long-work.md }
         - { name: "Services", href: guides/services.md }
         - { name: "Partitions", href: guides/partitions.md }
         - { name: "Repartitioning", href: guides/repartitioning.md }

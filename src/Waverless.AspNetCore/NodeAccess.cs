@@ -88,7 +88,10 @@ internal sealed class NodeAccess(IServiceProvider services)
         (_drain ??= services.GetRequiredService<DrainClock>()).Expired;
 
     /// <summary>Returns the key-value store of an app.</summary>
-    public IKvStore Store(string app) => services.GetRequiredService<Node>().Store(app);
+    public IKvStore Store(string app) =>
+        ((AppKvStore)services.GetRequiredService<Node>().Store(app)).WithDescriptors;
+
+    public long NowMs => services.GetRequiredService<Node>().Commits.Jobs.NowMs;
 
     /// <summary>Returns the timers of an app.</summary>
     public AppTimers Timers(string app) => services.GetRequiredService<Node>().Timers(app);

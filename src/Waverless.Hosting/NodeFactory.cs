@@ -26,6 +26,7 @@ using Waverless.Runtime.Middleware;
 using Waverless.Scheduling;
 using Waverless.Storage;
 using Waverless.Storage.History;
+using Waverless.Transactions;
 
 namespace Waverless.Hosting;
 
@@ -99,6 +100,12 @@ internal static class NodeFactory
                 {
                     NodeId = cluster?.Self.Value ?? 1,
                     Behaviors = services.GetRequiredService<Behaviors>(),
+                    Kv = engine.As<IRepartitionable>() is null
+                        ? LimitsOf(services)
+                        : LimitsOf(services) with
+                        {
+                            ResultBytesMax = TransactionLimits.LargeResultBytesMax,
+                        },
                     BacklogSoftMax = options.BacklogMax,
                     BacklogPerKeyMax = options.BacklogPerKeyMax,
                     // Functions copy their payloads, for example into strings of twice the size.
@@ -238,6 +245,16 @@ internal static class NodeFactory
             );
     }
 
+    private static KvLimits LimitsOf(IServiceProvider services) =>
+        services.GetRequiredService<Behaviors>().LongTransactions
+            ? new()
+            {
+                BatchBytesMax = TransactionLimits.BytesMax,
+                BatchOperationsMax = TransactionLimits.OperationsMax,
+                MessagesMax = TransactionLimits.OperationsMax,
+            }
+            : new();
+
     private static void UseLog(
         IStorageEngine engine,
         ClusterDatabase database,
@@ -261,6 +278,7 @@ internal static class NodeFactory
         var folders = services.GetRequiredService<NodeFolders>();
         var limits = new StorageLimits
         {
+            Kv = LimitsOf(services),
             ChangeLogBytesMax = services.GetRequiredService<Behaviors>().ChangeLogBytesMax,
         };
         return options.DataFolder is null && services.GetService<ISharedDatabase>() is null

@@ -50,8 +50,8 @@ internal sealed record Behaviors
     /// <summary>Whether a job fails if its function responds with status 400 or higher.</summary>
     public bool FailJobsOnErrorStatus { get; init; }
 
-    /// <summary>Whether jobs keep results above 64 KiB, and report a result that is not kept.</summary>
-    public bool KeepLargeJobResults { get; init; }
+    /// <summary>Whether jobs, recorded calls and idempotency keys keep results above 64 KiB.</summary>
+    public bool KeepLargeResults { get; init; }
 
     /// <summary>
     /// Whether a function's policy applies to calls with a user, and to jobs without an owner.
@@ -63,6 +63,12 @@ internal sealed record Behaviors
 
     /// <summary>Whether an event or step that exceeds a limit on sizes or reads fails at once.</summary>
     public bool FailFastOnTooLarge { get; init; }
+
+    /// <summary>Whether transactions are limited by bytes, and long runs give way to requests.</summary>
+    public bool LongTransactions { get; init; }
+
+    /// <summary>Whether reads return the content of blobs, and scans cover all partitions.</summary>
+    public bool CompleteReads { get; init; }
 
     /// <summary>Whether a message without a valid partition key leaves its host batch valid.</summary>
     public bool DeadLetterUnreadableKeys { get; init; }

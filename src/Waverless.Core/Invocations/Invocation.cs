@@ -206,6 +206,9 @@ public sealed class Invocation
     /// </summary>
     internal bool CanRunAgain { get; set; } = true;
 
+    /// <summary>Number of consecutive conflicts that have ended long runs.</summary>
+    internal byte LongConflicts { get; set; }
+
     /// <summary>HTTP request to which the app responds itself. Null if there is none.</summary>
     internal IHttpExchange? Exchange => Request?.Exchange;
 

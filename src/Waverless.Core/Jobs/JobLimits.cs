@@ -6,12 +6,13 @@ namespace Waverless.Jobs;
 internal static class JobLimits
 {
     /// <summary>
-    /// Maximum size of a response that is stored with the status of its job, in bytes.
+    /// Maximum size of a response that is stored with the status of its job, in bytes, without
+    /// <c>KeepLargeResults</c>.
     /// </summary>
     public const int ResultBytesMax = IdempotencyLimits.ResponseBytesMax;
 
-    /// <summary>The same limit with <c>KeepLargeJobResults</c>. Lists omit the larger results.</summary>
-    public const int LargeResultBytesMax = 512 << 10;
+    /// <summary>Total size of the results at which a page of jobs ends early.</summary>
+    public const int PageBytesMax = 64 << 20;
 
     /// <summary>Maximum number of characters in an error message or a progress description.</summary>
     public const int TextCharsMax = 1_024;

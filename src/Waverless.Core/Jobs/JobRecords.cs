@@ -215,10 +215,10 @@ internal sealed class JobRecords(
         );
 
     /// <summary>
-    /// Returns an error if a job's response is too large to pass to the continuation job or the calling
-    /// workflow. Otherwise, returns null.
+    /// Returns an error if a job's response is too large to store, or to pass to the continuation job or the
+    /// calling workflow. Otherwise, returns null.
     /// </summary>
-    public static InvocationResult? ValidateResult(
+    public InvocationResult? ValidateResult(
         FunctionAddress function,
         JobTag tag,
         in InvocationResult result
@@ -229,6 +229,17 @@ internal sealed class JobRecords(
                 InvocationStatus.TooLarge,
                 $"The response of '{function}' has {result.Body.Length} bytes, but the continuation "
                     + $"'{next}' accepts at most {MessageLimits.PayloadBytesMax}."
+            )
+        : tag.Caller is null ? ValidateStored(function, result)
+        : null;
+
+    /// <summary>Returns an error if a response must be stored and is too large. Otherwise null.</summary>
+    public InvocationResult? ValidateStored(FunctionAddress function, in InvocationResult result) =>
+        behaviors.KeepLargeResults && result.Body.Length > limits.ResultBytesMax
+            ? InvocationResult.Fail(
+                InvocationStatus.TooLarge,
+                $"The response of '{function}' has {result.Body.Length} bytes, but a job or an idempotency "
+                    + $"key stores at most {limits.ResultBytesMax}. Write a blob, and return its key."
             )
             : null;
 
@@ -257,12 +268,7 @@ internal sealed class JobRecords(
         }
 
         var now = Now;
-
-        // The status is one value, which contains the result as Base64.
-        var bytesMax = behaviors.KeepLargeJobResults
-            ? Math.Min(JobLimits.LargeResultBytesMax, limits.ValueBytesMax / 2)
-            : JobLimits.ResultBytesMax;
-        var isKept = result.Body.Length <= bytesMax;
+        var isKept = behaviors.KeepLargeResults || result.Body.Length <= JobLimits.ResultBytesMax;
         var isRefused = result.HttpStatus >= 400 && behaviors.FailJobsOnErrorStatus;
         if (result.HttpStatus >= 400 && !isRefused)
         {
@@ -281,10 +287,9 @@ internal sealed class JobRecords(
                 Attempts = record.Attempt + 1,
                 Progress = progress?.Value,
                 ProgressText = progress?.Text,
-                Error =
-                    isRefused ? $"The function responded with status {result.HttpStatus}."
-                    : isKept || !behaviors.KeepLargeJobResults ? null
-                    : $"The result of {result.Body.Length} bytes was not kept; expected at most {bytesMax}.",
+                Error = isRefused
+                    ? $"The function responded with status {result.HttpStatus}."
+                    : null,
                 StackTrace = null,
                 StartedAt = now - elapsed,
                 EndedAt = now,

@@ -16,6 +16,7 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
     // scanned from high keys to low keys. If a scan stops early, the page must not go below the last
     // key that was read. Otherwise, the next page would skip that partition's unread jobs.
     private string? _floor;
+    private long _resultBytes;
 
     /// <summary>Reads the stored status of a job. Null if it is malformed.</summary>
     public static Job? Read(PartitionId partition, KvEntry entry) =>
@@ -62,6 +63,26 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
         return new JobPage([.. page.Take(query.Limit).Select(item => item.Job)], next);
     }
 
+    /// <summary>Adds a job, and leaves the oldest to the next page if the results are too large.</summary>
+    private void Add(string key, Job job)
+    {
+        _found.Add((key, job));
+        _resultBytes += job.Result?.Body.Length ?? 0;
+        if (_resultBytes <= JobLimits.PageBytesMax)
+        {
+            return;
+        }
+
+        _found.Sort((one, other) => string.CompareOrdinal(other.Key, one.Key));
+        while (_resultBytes > JobLimits.PageBytesMax)
+        {
+            _resultBytes -= _found[^1].Job.Result?.Body.Length ?? 0;
+            _found.RemoveAt(_found.Count - 1);
+        }
+
+        _floor = string.CompareOrdinal(_found[^1].Key, _floor) > 0 ? _found[^1].Key : _floor;
+    }
+
     private static string KeyOf(KvEntry entry) =>
         Encoding.UTF8.GetString(entry.Key.Span[JobRecords.Prefix.Length..]);
 
@@ -87,11 +108,15 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
             foreach (var entry in page.Entries)
             {
                 var key = KeyOf(entry);
+                if (string.CompareOrdinal(key, _floor) < 0)
+                {
+                    return;
+                }
+
                 scanned++;
                 if (Read(partition, entry) is { } job && query.Matches(job))
                 {
-                    var isLarge = job.Result?.Body.Length > JobLimits.ResultBytesMax;
-                    _found.Add((key, isLarge ? job with { Result = null } : job));
+                    Add(key, job);
                     found++;
                 }
 

@@ -27,7 +27,10 @@ internal sealed class NodeExecution
         var metrics = new TransactionMetrics(parts.Meters, parts.Labels);
         Listeners = CreateListeners(node);
         Budget = new PayloadBudget(parts.Settings.BufferedBytesMax, parts.Meters);
-        Contention = new Contention(writes.Locks, Ids, metrics, time, parts.DelayClock ?? time);
+        Contention = new Contention(writes.Locks, Ids, metrics, time, parts.DelayClock ?? time)
+        {
+            LimitsTurns = parts.Settings.Behaviors.LongTransactions,
+        };
         metrics.Observe(writes.Locks, Contention.Turns, Contention.Hot);
         Hosts = CreateHosts(node, events, writes);
         var limiter = new CallLimiter(node.Limiter, deadlocks, node.Catalog, time);
@@ -86,6 +89,7 @@ internal sealed class NodeExecution
             new SplitStage(events.Parts, node.Connection?.Placer),
             status,
             new ConsumedStage(),
+            new RenameStage(events.Queues),
             new ForwardStage(events.Parts),
             new FlushStage(),
             new DurabilityStage(parts.Engine, parts.Middleware is not null),

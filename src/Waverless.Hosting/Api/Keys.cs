@@ -52,7 +52,13 @@ internal sealed record KvChangeInfo(
 
 internal sealed record WriterInfo(string Function, string Invocation);
 
-internal sealed record PastValueReport(string State, ulong Revision, ulong Seen, byte[]? Value);
+internal sealed record PastValueReport(
+    string State,
+    ulong Revision,
+    ulong Seen,
+    byte[]? Value,
+    long? DeadlineMs
+);
 
 /// <summary>The revision of a successful commit.</summary>
 internal sealed record WriteResult(ulong Revision);

@@ -9,6 +9,7 @@ using Waverless.Diagnostics;
 using Waverless.Hosting.Api;
 using Waverless.Hosting.Joining;
 using Waverless.Scheduling;
+using Waverless.Transactions;
 using Waverless.Transport;
 using Waverless.Transport.Identity;
 
@@ -138,7 +139,13 @@ internal sealed class ClusterSetup(
                 Listen = new IPEndPoint(AddressOf(self), self.Address.Port),
                 AdvertisedHost = self.Address.Host,
                 Kind = options.Transport,
-                Limits = new TransportLimits { DeadAfter = options.PeerTimeout },
+                Limits = new TransportLimits
+                {
+                    DeadAfter = options.PeerTimeout,
+                    // A message of a move can contain one chunk and the changes of a whole commit.
+                    MessageBytesMax = TransactionLimits.BytesMax + (2 << 20),
+                    PeerQueueBytesMax = 2 * TransactionLimits.BytesMax,
+                },
                 Time = time,
                 Meters = meters,
                 Logger = loggers.CreateLogger("Waverless.Transport"),

@@ -31,7 +31,17 @@ internal static class BehaviorSettings
             ),
             RunFiltersInFunction = options.Compatibility.RunFiltersInFunction ?? isLatest,
             AuthorizeUsers = options.Compatibility.AuthorizeUsers ?? isLatest,
-            KeepLargeJobResults = options.Compatibility.KeepLargeJobResults ?? isLatest,
+            KeepLargeResults = options.Compatibility.KeepLargeResults ?? isLatest,
+            CompleteReads = Choose(
+                nameof(Behaviors.CompleteReads),
+                options.Compatibility.CompleteReads,
+                isLatest
+            ),
+            LongTransactions = Choose(
+                nameof(Behaviors.LongTransactions),
+                options.Compatibility.LongTransactions,
+                isLatest
+            ),
             FailFastOnTooLarge = Choose(
                 nameof(Behaviors.FailFastOnTooLarge),
                 options.Compatibility.FailFastOnTooLarge,

@@ -16,9 +16,9 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? FailJobsOnErrorStatus { get; set; }
 
-    /// <summary>Whether jobs keep results above 64 KiB, and report a result that is not kept.</summary>
+    /// <summary>Whether jobs, recorded calls and idempotency keys keep results above 64 KiB.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
-    public bool? KeepLargeJobResults { get; set; }
+    public bool? KeepLargeResults { get; set; }
 
     /// <summary>
     /// Whether a function's policy applies to calls with a user, and to jobs without an owner.
@@ -33,6 +33,14 @@ public sealed class WaverlessCompatibilityOptions
     /// <summary>Whether an event or step that exceeds a limit on sizes or reads fails at once.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? FailFastOnTooLarge { get; set; }
+
+    /// <summary>Whether transactions are limited by bytes, and long runs give way to requests.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? LongTransactions { get; set; }
+
+    /// <summary>Whether reads return the content of blobs, and scans cover all partitions.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? CompleteReads { get; set; }
 
     /// <summary>
     /// Whether a message in a batch of host code becomes a dead letter if its partition key cannot be read.

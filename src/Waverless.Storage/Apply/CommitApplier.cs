@@ -244,7 +244,7 @@ internal sealed class CommitApplier
         o.Value.CopyTo(PutValue(o.Area, o.Key, o.Value.Length, revision, deadlineMs));
         if (o.Area == KeyArea.Data)
         {
-            _changes.Set(o.Key, o.Value);
+            _changes.Set(o.Key, o.Value, deadlineMs);
         }
     }
 

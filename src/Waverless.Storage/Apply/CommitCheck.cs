@@ -20,6 +20,9 @@ internal sealed class CommitCheck(
     /// </summary>
     public const int RangeLookbackMax = 10_000;
 
+    // The first ranges of a commit each read the change log, which allocates nothing.
+    private const int UnsortedRanges = 8;
+
     /// <summary>
     /// Storage quota that the last checked commit specifies. Null if it specifies none.
     /// </summary>
@@ -68,7 +71,7 @@ internal sealed class CommitCheck(
             return TooLarge($"{operations} operations", $"{limits.BatchOperationsMax} operations");
         }
 
-        var condition = 0;
+        var (condition, ranges) = (0, default(RangeChecks));
         (Quota, DeferredMax, TouchesCounted) = (null, null, false);
         var reader = commit.Read();
         while (reader.TryRead(out var o))
@@ -95,7 +98,7 @@ internal sealed class CommitCheck(
                 continue;
             }
 
-            if (!IsSatisfied(state, o))
+            if (!IsSatisfied(state, o, ref ranges))
             {
                 return ApplyDecision.FromResult(CommitResult.ConditionFailed(condition));
             }
@@ -177,7 +180,8 @@ internal sealed class CommitCheck(
             return TooLarge($"a key of {o.Key.Length} bytes", $"{keyBytesMax} bytes");
         }
 
-        return o.Tag.IsPut() && o.Value.Length > limits.ValueBytesMax
+        // A system record can contain the response of a function.
+        return o.Tag.IsPut() && o.Area == KeyArea.Data && o.Value.Length > limits.ValueBytesMax
             ? TooLarge($"a value of {o.Value.Length} bytes", $"{limits.ValueBytesMax} bytes")
             : null;
     }
@@ -214,7 +218,7 @@ internal sealed class CommitCheck(
             )
             : null;
 
-    private bool IsSatisfied(PartitionState state, in CommitOperation o) =>
+    private bool IsSatisfied(PartitionState state, in CommitOperation o, ref RangeChecks ranges) =>
         o.Tag switch
         {
             CommitTag.RequireRevision => old.TryGetRevision(o.Area, o.Key, out var found)
@@ -222,7 +226,7 @@ internal sealed class CommitCheck(
             CommitTag.RequireAbsent => !old.TryGetRevision(o.Area, o.Key, out _),
             CommitTag.RequirePresent => old.TryGetRevision(o.Area, o.Key, out _),
             CommitTag.RequireEvent => EventExists(o.State, o.Function, o.Position),
-            _ => RangeUnchanged(state, o.Key, o.Value, o.Number),
+            _ => RangeUnchanged(state, o.Key, o.Value, o.Number, ref ranges),
         };
 
     private bool EventExists(EventState state, ReadOnlySpan<byte> function, EventPosition position)
@@ -236,7 +240,8 @@ internal sealed class CommitCheck(
         PartitionState state,
         ReadOnlySpan<byte> from,
         ReadOnlySpan<byte> to,
-        ulong since
+        ulong since,
+        ref RangeChecks ranges
     )
     {
         if (since >= state.LastRevision)
@@ -247,6 +252,16 @@ internal sealed class CommitCheck(
         if (since < state.ChangeLogFloor || state.LastRevision - since > RangeLookbackMax)
         {
             return false;
+        }
+
+        if (++ranges.Count > UnsortedRanges)
+        {
+            if (ranges.Changed is null || ranges.Since != since)
+            {
+                (ranges.Changed, ranges.Since) = (ReadChangedKeys(since), since);
+            }
+
+            return !ranges.Changed.HasAnyIn(from.ToArray(), to);
         }
 
         using var log = KeyspaceScan.OpenChangeLog(keyspace, keys, since);
@@ -266,6 +281,21 @@ internal sealed class CommitCheck(
         }
 
         return true;
+    }
+
+    private SortedKeys ReadChangedKeys(ulong since)
+    {
+        var changed = new HashSet<KvKey>();
+        using var log = KeyspaceScan.OpenChangeLog(keyspace, keys, since);
+        while (log.MoveNext())
+        {
+            for (var changes = new ChangeRecordReader(log.Value); changes.MoveNext(); )
+            {
+                changed.Add(new KvKey(changes.Key.ToArray()));
+            }
+        }
+
+        return new(changed);
     }
 
     /// <summary>Returns the result of a command that was applied before. Null if it is new.</summary>
@@ -300,4 +330,6 @@ internal sealed class CommitCheck(
 
         return commit.CompletionCount > 0;
     }
+
+    private record struct RangeChecks(int Count, ulong Since, SortedKeys? Changed);
 }

@@ -12,7 +12,8 @@ internal sealed class CommitFootprint
     private HashSet<int>? _required;
     private HashSet<int>? _changed;
     private List<(byte[] From, byte[] To)>? _ranges;
-    private List<byte[]>? _changedKeys;
+    private List<KvKey>? _changedKeys;
+    private SortedKeys? _sortedKeys;
     private Usage? _quota;
     private DeferredCounts? _deferredMax;
 
@@ -43,7 +44,7 @@ internal sealed class CommitFootprint
     /// <summary>Returns whether another commit can make a condition of this commit true or false.</summary>
     public bool IsDecidedBy(CommitFootprint other) =>
         Intersect(_required, other._changed)
-        || (_ranges is not null && other._changedKeys?.Exists(IsInRanges) == true);
+        || (_ranges is not null && _ranges.Exists(other.Changes));
 
     /// <summary>Returns whether the order of the two commits matters for a key or an event.</summary>
     public bool Overlaps(CommitFootprint other) =>
@@ -96,11 +97,8 @@ internal sealed class CommitFootprint
         (to ??= []).Add(hash.ToHashCode());
     }
 
-    private bool IsInRanges(byte[] key) =>
-        _ranges!.Exists(range =>
-            key.AsSpan().SequenceCompareTo(range.From) >= 0
-            && (range.To.Length == 0 || key.AsSpan().SequenceCompareTo(range.To) < 0)
-        );
+    private bool Changes((byte[] From, byte[] To) range) =>
+        (_sortedKeys ??= new(_changedKeys ?? [])).HasAnyIn(range.From, range.To);
 
     private void Add(in CommitOperation o)
     {
@@ -165,7 +163,7 @@ internal sealed class CommitFootprint
         SetsFence |= o.Area == KeyArea.System && o.Key.SequenceEqual(PartitionFence.Key);
         if (o.Area == KeyArea.Data)
         {
-            (_changedKeys ??= []).Add(o.Key.ToArray());
+            (_changedKeys ??= []).Add(new KvKey(o.Key.ToArray()));
         }
 
         if (o.Tag.IsPut())

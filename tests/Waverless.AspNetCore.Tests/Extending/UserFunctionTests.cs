@@ -209,10 +209,10 @@ public sealed class UserFunctionTests
             (await invoker.InvokeAsync(new("guarded/echo") { User = user })).IsCompleted;
     }
 
-    [Fact]
+    [FullRunFact, ExpectsLog(Faults.Functions)]
     public async Task A_large_result_is_kept_or_reported()
     {
-        const int Max = JobLimits.LargeResultBytesMax;
+        const int Max = Transactions.TransactionLimits.LargeResultBytesMax;
         await using var node = await StartAsync();
         var jobs = node.Services.GetRequiredService<IJobs>();
 
@@ -220,8 +220,8 @@ public sealed class UserFunctionTests
         var lost = await jobs.WaitAsync(await jobs.EnqueueTextAsync("app/inner", $"{Max + 1}"));
 
         Assert.Equal((Max, null), (kept!.Result?.Body.Length, kept.Error));
-        Assert.Equal((JobState.Succeeded, null), (lost!.State, lost.Result));
-        Assert.Contains("not kept", lost.Error, StringComparison.Ordinal);
+        Assert.Equal((JobState.Failed, null), (lost!.State, lost.Result));
+        Assert.Contains("stores at most", lost.Error, StringComparison.Ordinal);
     }
 
     private static FunctionCatalog CatalogOf(WebNode node) =>

@@ -74,6 +74,39 @@ public sealed class MissingFunctionTests
         });
     }
 
+    [Theory]
+    [InlineData(4_096)]
+    [InlineData(8)]
+    public void The_events_of_a_key_keep_their_order_across_a_rename(int inMemory)
+    {
+        var ran = new List<int>();
+        _sim.Settings = new() { Events = new() { LaneMemoryMax = inMemory } };
+        _sim.App("app")
+            .Function(
+                "new",
+                f => f.OnMessage().FormerNames("old"),
+                async call =>
+                {
+                    await _sim.DelayAsync(_sim.Random.Next(50));
+                    ran.Add(int.Parse(call.Text));
+                }
+            );
+
+        _sim.Run(async () =>
+        {
+            var node = await _sim.BootAsync();
+            for (var i = 0; i < 300; i++)
+            {
+                var name = i < 200 || _sim.Random.Next(3) == 0 ? "old" : "new";
+                await node.Store("app")
+                    .EnqueueTextAsync(name, $"{i}", new() { OrderingKey = $"{i % 3}" });
+            }
+
+            await _sim.UntilAsync(() => ran.Count == 300);
+            Assert.All(ran.GroupBy(i => i % 3), key => Assert.Equal(key.Order(), key));
+        });
+    }
+
     private static async Task WaitAsync(SimNode node)
     {
         var store = node.Store("app");

@@ -45,6 +45,31 @@ public sealed class KeyEditTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Undoing_restores_the_expiry_and_refuses_an_expired_value()
+    {
+        var (store, until) = (_host.Store, DateTimeOffset.UtcNow.AddDays(1));
+        await store.CommitAsync(
+            new KvBatch()
+                .Set("valid", "a"u8, until)
+                .Set("over", "a"u8, until.AddDays(-2))
+                .Set("erased", "a"u8)
+        );
+        await store.EraseAsync("erased");
+        var change = await store.CommitAsync(new KvBatch().Set("valid", "b"u8).Set("over", "b"u8));
+
+        (await _host.UndoAsync("valid", change)).EnsureSuccessStatusCode();
+        await _host.UndoAsync("over", change);
+
+        Assert.Equal(
+            until.ToUnixTimeMilliseconds(),
+            (await store.GetAsync("valid"))!.Value.DeadlineMs,
+            60_000.0
+        );
+        Assert.NotEqual("a", await store.GetTextAsync("over"));
+        Assert.Empty(await _host.CheckAsync());
+    }
+
+    [Fact]
     public async Task Undoing_restores_the_index_entries()
     {
         var moved = await _host.Store.SaveAsync(First with { Row = "z" });

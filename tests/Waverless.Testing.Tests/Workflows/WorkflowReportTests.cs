@@ -137,10 +137,12 @@ public sealed class WorkflowReportTests : IDisposable
                     "app/read",
                     async (FunctionContext context) =>
                     {
-                        for (var key = 0; key < 100_000; key++)
+                        for (var key = 0; key < 17_000; key++)
                         {
-                            await context.GetAsync($"row_{key}");
+                            await context.GetAsync($"row_{key:D1000}");
                         }
+
+                        await context.SetTextAsync("row_0", "");
                     },
                     f =>
                     {

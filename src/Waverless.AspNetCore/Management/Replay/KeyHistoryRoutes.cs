@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Routing;
 using Waverless.AspNetCore.Management.Keys;
 using Waverless.AspNetCore.Problems;
 using Waverless.Cluster.Views;
+using Waverless.Entities.Storing;
 using Waverless.History;
 using Waverless.Hosting.Api;
 using Waverless.Hosting.Views;
@@ -190,6 +191,20 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             return;
         }
 
+        TimeSpan? lifetime =
+            before.DeadlineMs == 0
+                ? null
+                : TimeSpan.FromMilliseconds(before.DeadlineMs - node.NowMs);
+        if (lifetime <= TimeSpan.Zero)
+        {
+            await ProblemWriter.WriteAsync(
+                context,
+                StatusTable.HistoryNotKept,
+                $"The earlier value of '{place.Key}' has expired. Read it with 'asOf', and write it again."
+            );
+            return;
+        }
+
         void RequireUnchanged(KvBatch batch)
         {
             if (now.State == PastState.Absent)
@@ -215,7 +230,11 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         var committed = await (
             before.State == PastState.Absent
                 ? edit.DeleteAsync()
-                : edit.SetAsync(before.Value, null, batch => batch.Set(place.Key, before.Value))
+                : edit.SetAsync(
+                    before.Value,
+                    lifetime,
+                    batch => EntityWrite.Set(batch, place.Key, before.Value, lifetime)
+                )
         );
         await (
             committed is { Status: CommitStatus.ConditionFailed, Reason: null }
@@ -241,8 +260,12 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
 
     private static PastValue PastOf(in ViewResponse response)
     {
-        var (state, revision, seen, value) = response.Read<PastValueReport>();
-        return new PastValue(Enum.Parse<PastState>(state), revision, value) { Seen = seen };
+        var (state, revision, seen, value, deadlineMs) = response.Read<PastValueReport>();
+        return new PastValue(Enum.Parse<PastState>(state), revision, value)
+        {
+            Seen = seen,
+            DeadlineMs = deadlineMs ?? 0,
+        };
     }
 
     private static ProblemKind KindOf(PastState state) =>

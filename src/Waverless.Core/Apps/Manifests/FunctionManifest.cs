@@ -159,7 +159,7 @@ public sealed record FunctionManifest
 
     /// <summary>Patterns of the app's own keys that the function writes, without index keys.</summary>
     internal IEnumerable<KeyPattern> WrittenPatterns =>
-        Kvs.Where(grant => (grant.Operations & (KeyOperations.Set | KeyOperations.Delete)) != 0)
+        Kvs.Where(grant => grant.CanWrite)
             .Select(grant => grant.Pattern)
             .Where(pattern => pattern.App is null && !IndexKeys.Contains(pattern.LiteralPrefix));
 

@@ -14,4 +14,6 @@ public sealed record KeyPatternGrant(KeyPattern Pattern, KeyOperations Operation
     /// partition.
     /// </summary>
     public int? PartitionPlaceholder { get; init; }
+
+    internal bool CanWrite => (Operations & (KeyOperations.Set | KeyOperations.Delete)) != 0;
 }

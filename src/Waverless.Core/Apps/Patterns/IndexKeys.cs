@@ -50,6 +50,12 @@ internal static class IndexKeys
         && key.Contains((byte)'*')
         && EntityOf(key).IsEmpty;
 
+    /// <summary>Returns whether a key guards values of a unique index.</summary>
+    public static bool IsGuard(ReadOnlySpan<byte> key) =>
+        Contains(key)
+        && key.TrimEnd("0123456789"u8).EndsWith("/.unique/"u8)
+        && EntityOf(key).IsEmpty;
+
     /// <summary>Returns the key of the entity that an index entry belongs to. Empty for other keys.</summary>
     /// <remarks>
     /// An entry is <c>~index/PATTERN/NAME/</c>, followed by the values and the entity's key. Each value

@@ -14,6 +14,7 @@ internal sealed class EntityScan<T>(IEntitySource source, QueryPlan<T> plan, lon
     where T : class, IEntity<T>
 {
     private KvRange? _remaining = plan.Range;
+    private IEntityStore? _onlyStore;
     private HashSet<KvKey>? _seen;
     private uint? _epoch;
     private PartitionScan<T>[] _partitions = [];
@@ -45,7 +46,8 @@ internal sealed class EntityScan<T>(IEntitySource source, QueryPlan<T> plan, lon
     {
         var entries = await ReadAsync();
         var isOneSnapshot = _seen is null && _remaining is null && _merged is null;
-        if (entries is null || plan.Index is not { } index || isOneSnapshot)
+        var isFrozen = !isOneSnapshot && _onlyStore?.IsFrozen(T.Entity.Pattern) == true;
+        if (entries is null || plan.Index is not { } index || isOneSnapshot || isFrozen)
         {
             return entries;
         }
@@ -112,12 +114,9 @@ internal sealed class EntityScan<T>(IEntitySource source, QueryPlan<T> plan, lon
         (_epoch, _merged, _partitions) = (layout.Epoch, null, new PartitionScan<T>[numbers.Length]);
         for (var at = 0; at < numbers.Length; at++)
         {
-            _partitions[at] = new(
-                source.Open(layout, numbers[at], isDetached),
-                plan,
-                count,
-                ComputedPage.BytesMax / numbers.Length
-            );
+            var store = source.Open(layout, numbers[at], isDetached);
+            _onlyStore = numbers.Length == 1 ? store : null;
+            _partitions[at] = new(store, plan, count, ComputedPage.BytesMax / numbers.Length);
         }
     }
 }

@@ -15,6 +15,9 @@ internal interface IEntityStore
     /// <summary>Returns whether a key exists. If it does, the read is not part of a transaction.</summary>
     async ValueTask<bool> ContainsAsync(KvKey key) => await GetAsync(key) is not null;
 
+    /// <summary>Returns whether all reads of a pattern's keys see one state that cannot change.</summary>
+    bool IsFrozen(KeyPattern pattern) => false;
+
     ValueTask<KvPage> ScanAsync(KvRange range);
 
     ValueTask<CommitResult> CommitAsync(KvBatch batch);

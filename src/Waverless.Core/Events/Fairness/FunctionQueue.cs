@@ -191,6 +191,12 @@ internal sealed class FunctionQueue : ILimitWaiter
         return change.State?.AddRetries(page) ?? [];
     }
 
+    public bool Precedes(FunctionLane lane, PendingEvent other)
+    {
+        using var locked = _lock.EnterScope();
+        return lane.State.Precedes(other, _policy);
+    }
+
     public bool IsIdle(FunctionLane lane)
     {
         using var locked = _lock.EnterScope();

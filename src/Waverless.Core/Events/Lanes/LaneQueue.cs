@@ -120,7 +120,7 @@ internal sealed class LaneQueue(LaneIndex index, FairSchedule schedule, int byte
                 return false;
             }
 
-            chain.IsHeld = true;
+            (chain.IsHeld, chain.Holder) = (true, pending.Order);
         }
 
         return pending.HoldsKey = true;
@@ -204,7 +204,7 @@ internal sealed class LaneQueue(LaneIndex index, FairSchedule schedule, int byte
 
         if (NextOf(chain) is not null)
         {
-            chain.IsHeld = true;
+            (chain.IsHeld, chain.Holder) = (true, chain.First!.Order);
             MakeReady(Unblock(chain));
             SkipBatchWindow();
         }

@@ -234,6 +234,28 @@ internal sealed class LaneState : IDisposable
         ];
     }
 
+    /// <summary>Returns whether an earlier event can have the ordering key of another lane's event.</summary>
+    public bool Precedes(PendingEvent other, StartPolicy policy)
+    {
+        var (order, chain) = (other.Order, Events.Keys.Find(other.OrderingKey));
+
+        // Events behind a holder do not count, because the holder can be waiting for the other event.
+        return chain is { IsHeld: true }
+            ? chain.Holder < order
+            : chain?.First?.Order < order
+                || HasUnreadRetries
+                || Index.HasUnknownBands
+                || Index.Bands.Exists(band => band.HasUnseen && band.Seen < order)
+                || Index.Ranges.Any(range =>
+                    range.From < order
+                    && (
+                        range.Chain is null
+                            ? !policy.IsKeyPaused(range.Share.Account.Key)
+                            : range.Chain == chain
+                    )
+                );
+    }
+
     public void Erase(Erasure erasure)
     {
         foreach (var pending in Events.Tracked.All)

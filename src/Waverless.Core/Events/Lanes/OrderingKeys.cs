@@ -19,6 +19,8 @@ internal sealed class OrderingKeys
                 : null
         );
 
+    public KeyChain? Find(KvKey key) => _chains.GetValueOrDefault(key);
+
     public KeyChain Open(PendingEvent pending) =>
         pending.Chain ??= CollectionsMarshal.GetValueRefOrAddDefault(
             _chains,
@@ -38,6 +40,9 @@ internal sealed class KeyChain(KvKey key)
 
     /// <summary>Whether a ready, running or postponed event holds the key.</summary>
     public bool IsHeld { get; set; }
+
+    /// <summary>Position of the event that holds the key, while <see cref="IsHeld"/> is true.</summary>
+    public CommitOrder Holder { get; set; }
 
     /// <summary>Whether the event that holds the key is ready.</summary>
     public bool IsReady { get; set; }

@@ -42,6 +42,8 @@ internal sealed class PartitionInbox : IDisposable
             .EnsureInitialized(ref _debouncers, () => new(Partition, _parts))
             .Of(function);
 
+    public FunctionLane? FindLane(string function) => _lanes.GetValueOrDefault(function);
+
     public FunctionLane Lane(string function) =>
         _lanes.TryGetValue(function, out var lane) ? lane : AddLane(function);
 

@@ -21,7 +21,7 @@ internal sealed partial class EventSettlement
             return EndCancelledAsync(lane, pending, tag);
         }
 
-        if (JobRecords.ValidateResult(function.Address, tag, result) is { } tooLarge)
+        if (jobs.ValidateResult(function.Address, tag, result) is { } tooLarge)
         {
             return OnFailedAsync(lane, pending, function, tooLarge);
         }

@@ -7,6 +7,15 @@ namespace Waverless.Transactions;
 /// </summary>
 internal readonly record struct BatchStep(CommitTag Tag, KvKey Key, ulong Number)
 {
+    /// <summary>Returns whether the operation's condition holds for a state of its key.</summary>
+    public bool Holds(bool isPresent, ulong number) =>
+        Tag switch
+        {
+            CommitTag.RequireAbsent => !isPresent,
+            CommitTag.RequirePresent => isPresent,
+            _ => isPresent && number == Number,
+        };
+
     /// <summary>Returns the conditions and conditional deletes of a batch, in order.</summary>
     public static List<BatchStep> Of(Commit batch)
     {

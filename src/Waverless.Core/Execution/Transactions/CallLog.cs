@@ -42,6 +42,9 @@ internal sealed class CallLog(Invocation caller)
     /// </summary>
     public bool HasStored => Volatile.Read(ref _stored) > 0;
 
+    /// <summary>Size of the responses in memory.</summary>
+    public long ResultBytes { get; private set; }
+
     /// <summary>Resets the call counter to 0, so that the invocation can run again.</summary>
     public void Rewind() => _next = 0;
 
@@ -77,6 +80,9 @@ internal sealed class CallLog(Invocation caller)
     {
         lock (_lock)
         {
+            ResultBytes +=
+                (call.Result?.Body.Length ?? 0)
+                - (_calls.GetValueOrDefault(ordinal)?.Result?.Body.Length ?? 0);
             _calls[ordinal] = call;
             _stored += call.DeadlineMs != 0 ? 1 : 0;
         }

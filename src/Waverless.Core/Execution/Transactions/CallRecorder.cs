@@ -18,6 +18,8 @@ internal sealed class CallRecorder(
     CallLog log
 )
 {
+    private bool KeepsLarge => commits.Jobs.Behaviors.KeepLargeResults;
+
     /// <summary>
     /// Returns the recorded result of a call. If there is none, makes the call and records its
     /// result.
@@ -59,6 +61,15 @@ internal sealed class CallRecorder(
             {
                 return response;
             }
+
+            if (KeepsLarge)
+            {
+                throw new InvocationRefusedException(
+                    InvocationStatus.TooLarge,
+                    $"An earlier run of '{caller.Address}' has called '{callee}', and the response was too "
+                        + "large to record. The call is not repeated. Return the key of a blob instead."
+                );
+            }
         }
 
         // Let other atomic functions commit to the partition during the call. Otherwise a called
@@ -91,7 +102,12 @@ internal sealed class CallRecorder(
 
         if (result.IsCompleted)
         {
-            var call = RecordedCall.Of(hash, result);
+            var room = KeepsLarge ? TransactionLimits.BytesMax - log.ResultBytes : 0;
+            var call = RecordedCall.Of(
+                hash,
+                result,
+                Math.Max(room, TransactionLimits.ResultBytesMax)
+            );
             log.Record(ordinal, slot is null ? call : call with { DeadlineMs = slot.DeadlineMs });
             if (slot is { IsRecorded: false })
             {
@@ -106,7 +122,13 @@ internal sealed class CallRecorder(
     {
         var deadline = time.GetUtcNow().AddHours(TransactionLimits.ResultRetentionHours);
         var deadlineMs = deadline.ToUnixTimeMilliseconds();
-        return new ResultSlot(caller.Home, log.KeyOf(ordinal), hash, deadlineMs);
+        return new ResultSlot(
+            caller.Home,
+            log.KeyOf(ordinal),
+            hash,
+            deadlineMs,
+            KeepsLarge ? commits.Limits.ResultBytesMax : TransactionLimits.ResultBytesMax
+        );
     }
 
     private async ValueTask<RecordedCall?> ReadStoredAsync(int ordinal, CancellationToken ct)

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -8,19 +10,52 @@ namespace Waverless.Transactions;
 /// Contains the keys and ranges that one run of a function has read. They become conditions of the
 /// run's commit, which takes effect only if the data has not changed since.
 /// </summary>
-internal sealed class ReadSet(FunctionAddress function)
+/// <param name="function">The function.</param>
+/// <param name="bytesMax">Maximum size of the set. Null limits the numbers of keys and ranges.</param>
+internal sealed class ReadSet(DeployedFunction function, int? bytesMax = null)
 {
-    private readonly List<(KvKey From, KvKey To)> _ranges = [];
+    // Estimated memory of an entry without its keys.
+    private const int EntryBytes = 64;
+
+    // Ranges are equal if they overlap or adjoin, so a lookup finds a range to merge with.
+    private static readonly Comparer<(KvKey From, KvKey To)> ByPosition = Comparer<(
+        KvKey From,
+        KvKey To
+    )>.Create(
+        static (one, other) =>
+            !OverlapsOrAdjoins(other.From, one.To) ? -1
+            : !OverlapsOrAdjoins(one.From, other.To) ? 1
+            : 0
+    );
+
+    private SortedSet<(KvKey From, KvKey To)>? _ranges;
 
     // The dictionary is not created until a second key is recorded, because most runs read only one key.
-    private Dictionary<KvKey, ReadMark>? _marks;
-    private (KvKey Key, ReadMark Mark)? _only;
+    private Dictionary<KvKey, (ReadMark Mark, bool IsRequired)>? _marks;
+    private (KvKey Key, ReadMark Mark, bool IsRequired)? _only;
+    private int _bytes;
 
-    /// <summary>Whether a further key or range may exceed a limit.</summary>
+    /// <summary>Whether a further key or range may exceed a limit on their numbers.</summary>
     public bool IsFull =>
-        _marks?.Count >= TransactionLimits.ReadsMax || _ranges.Count >= TransactionLimits.RangesMax;
+        _marks?.Count >= TransactionLimits.ReadsMax
+        || _ranges?.Count >= TransactionLimits.RangesMax;
 
-    private Dictionary<KvKey, ReadMark> Marks
+    /// <summary>Whether the set omits the data that the function cannot write.</summary>
+    public bool LacksInputs { get; private set; }
+
+    /// <summary>Whether the set is too large even without the inputs, and omits further reads.</summary>
+    public bool HasOverflowed => _bytes > bytesMax;
+
+    /// <summary>Whether the run has scanned data that it cannot write, or has read many keys.</summary>
+    public bool HasBulkInput =>
+        LacksInputs
+        || _marks?.Count >= TransactionLimits.ReadsMax
+        || Ranges.Any(range => IsInput(new(range.From, range.To)));
+
+    private IEnumerable<(KvKey From, KvKey To)> Ranges =>
+        _ranges ?? Enumerable.Empty<(KvKey, KvKey)>();
+
+    private Dictionary<KvKey, (ReadMark Mark, bool IsRequired)> Marks
     {
         get
         {
@@ -29,7 +64,7 @@ internal sealed class ReadSet(FunctionAddress function)
                 _marks = [];
                 if (_only is { } only)
                 {
-                    _marks.Add(only.Key, only.Mark);
+                    _marks.Add(only.Key, (only.Mark, only.IsRequired));
                 }
             }
 
@@ -38,42 +73,51 @@ internal sealed class ReadSet(FunctionAddress function)
     }
 
     /// <summary>Records the state in which a read or a condition has found a key.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="mark">Its state.</param>
+    /// <param name="isRequired">Whether a batch has a condition on the key.</param>
     /// <exception cref="InvocationRefusedException">The run has read too many keys.</exception>
-    public void Record(KvKey key, ReadMark mark)
+    public void Record(KvKey key, ReadMark mark, bool isRequired = false)
     {
-        if (_marks is null && _only is null)
+        if (LacksInputs && (HasOverflowed || (!isRequired && IsInput(new(key)))))
         {
-            // Copy the key, because the caller may reuse its memory.
-            _only = (new KvKey(key.Span.ToArray()), mark);
             return;
         }
 
-        if (Marks.TryGetValue(key, out var known))
+        if (_marks is null && _only is null)
+        {
+            // Copy the key, because the caller may reuse its memory.
+            _only = (new KvKey(key.Span.ToArray()), mark, isRequired);
+            return;
+        }
+
+        ref var known = ref CollectionsMarshal.GetValueRefOrNullRef(Marks, key);
+        if (!Unsafe.IsNullRef(ref known))
         {
             // If a key is read twice, keep the state from the first read. Replace only the state
             // Present, which just says that the key exists: the second read may also provide a
             // revision.
-            if (known.Kind == ReadKind.Present)
-            {
-                Marks[key] = mark;
-            }
-
+            known = (
+                known.Mark.Kind == ReadKind.Present ? mark : known.Mark,
+                known.IsRequired || isRequired
+            );
             return;
         }
 
-        if (Marks.Count == TransactionLimits.ReadsMax)
+        if (bytesMax is null && Marks.Count == TransactionLimits.ReadsMax)
         {
             throw TooManyReads($"{TransactionLimits.ReadsMax} keys");
         }
 
-        Marks.Add(new KvKey(key.Span.ToArray()), mark);
+        Marks.Add(new KvKey(key.Span.ToArray()), (mark, isRequired));
+        Grow(BytesOf(key));
     }
 
     /// <summary>
     /// Records the state of a key that the run writes. The read limit is not checked, because the
     /// number of writes has its own limit.
     /// </summary>
-    public void RecordWritten(KvKey key, ReadMark mark) => Marks.TryAdd(key, mark);
+    public void RecordWritten(KvKey key, ReadMark mark) => Marks.TryAdd(key, (mark, true));
 
     /// <summary>
     /// Records that all keys in [from, to) were read. An empty <paramref name="to"/> means no upper
@@ -82,23 +126,64 @@ internal sealed class ReadSet(FunctionAddress function)
     /// <exception cref="InvocationRefusedException">The run has read too many ranges.</exception>
     public void RecordRange(KvKey from, KvKey to)
     {
-        for (var i = 0; i < _ranges.Count; i++)
+        if (
+            !OverlapsOrAdjoins(from, to)
+            || (LacksInputs && (HasOverflowed || IsInput(new(from, to))))
+        )
         {
-            var (knownFrom, knownTo) = _ranges[i];
-            if (OverlapsOrAdjoins(from, knownTo) && OverlapsOrAdjoins(knownFrom, to))
-            {
-                _ranges[i] = (Earlier(knownFrom, from), Later(knownTo, to));
-                return;
-            }
+            return;
         }
 
-        if (_ranges.Count == TransactionLimits.RangesMax)
+        _ranges ??= new(ByPosition);
+        while (_ranges.TryGetValue((from, to), out var known))
+        {
+            _ranges.Remove(known);
+            _bytes -= BytesOf(known.From, known.To);
+            (from, to) = (Earlier(known.From, from), Later(known.To, to));
+        }
+
+        if (bytesMax is null && _ranges.Count == TransactionLimits.RangesMax)
         {
             throw TooManyReads($"{TransactionLimits.RangesMax} ranges");
         }
 
         _ranges.Add((new KvKey(from.Span.ToArray()), new KvKey(to.Span.ToArray())));
+        Grow(BytesOf(from, to));
     }
+
+    /// <summary>Returns whether the function cannot write any key of a scope.</summary>
+    public bool IsInput(KeyScope scope)
+    {
+        foreach (var grant in function.Manifest.Kvs)
+        {
+            if (
+                grant.CanWrite
+                && (
+                    scope.To is { } to
+                        ? PatternRanges.Overlaps(grant.Pattern, new(scope.From, to, 0))
+                        : grant.Pattern.Matches(scope.From.Span)
+                )
+            )
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Removes the reads of data that the function cannot write, except for conditions.</summary>
+    public void DropInputs()
+    {
+        LacksInputs = true;
+        _marks = Marks.Where(one => one.Value.IsRequired || !IsInput(new(one.Key))).ToDictionary();
+        _ranges?.RemoveWhere(range => IsInput(new(range.From, range.To)));
+        _bytes =
+            _marks.Keys.Sum(key => BytesOf(key))
+            + Ranges.Sum(range => BytesOf(range.From, range.To));
+    }
+
+    public InvocationRefusedException TooManyBytes() => TooManyReads($"{bytesMax} bytes of keys");
 
     /// <summary>
     /// Makes a commit conditional on the recorded keys and ranges being unchanged. Ranges are
@@ -111,12 +196,12 @@ internal sealed class ReadSet(FunctionAddress function)
             Append(commit, only.Key, only.Mark);
         }
 
-        foreach (var (key, mark) in _marks ?? [])
+        foreach (var (key, (mark, _)) in _marks ?? [])
         {
             Append(commit, key, mark);
         }
 
-        foreach (var (from, to) in _ranges)
+        foreach (var (from, to) in Ranges)
         {
             commit.RequireRangeUnchanged(from.Span, to.Span, snapshot);
         }
@@ -127,12 +212,14 @@ internal sealed class ReadSet(FunctionAddress function)
     /// <returns>Null if the commit had the condition before.</returns>
     public KeyScope? Find(int fromEnd)
     {
-        if (fromEnd <= _ranges.Count)
+        var ranges = _ranges?.Count ?? 0;
+        if (fromEnd <= ranges)
         {
-            return new KeyScope(_ranges[^fromEnd].From, _ranges[^fromEnd].To);
+            var (from, to) = Ranges.ElementAt(ranges - fromEnd);
+            return new KeyScope(from, to);
         }
 
-        var index = Marks.Count + _ranges.Count - fromEnd;
+        var index = Marks.Count + ranges - fromEnd;
         return index < 0 ? null : new KeyScope(Marks.Keys.ElementAt(index));
     }
 
@@ -146,8 +233,13 @@ internal sealed class ReadSet(FunctionAddress function)
         CancellationToken ct
     )
     {
+        if (LacksInputs)
+        {
+            return false;
+        }
+
         var discarded = new DiscardingBufferWriter();
-        foreach (var (key, mark) in Marks)
+        foreach (var (key, (mark, _)) in Marks)
         {
             var read = await newer.GetAsync(key, KeyArea.Data, discarded, ct);
             if (
@@ -160,7 +252,7 @@ internal sealed class ReadSet(FunctionAddress function)
             }
         }
 
-        foreach (var (from, to) in _ranges)
+        foreach (var (from, to) in Ranges)
         {
             var range = new KvRange(from, to, TransactionLimits.ReadsMax);
             var before = await old.ScanAsync(range, KeyArea.Data, ct);
@@ -175,6 +267,18 @@ internal sealed class ReadSet(FunctionAddress function)
         }
 
         return true;
+    }
+
+    private static int BytesOf(KvKey from, KvKey to = default) =>
+        EntryBytes + from.Span.Length + to.Span.Length;
+
+    private void Grow(int bytes)
+    {
+        _bytes += bytes;
+        if (HasOverflowed && !LacksInputs)
+        {
+            DropInputs();
+        }
     }
 
     private static IEnumerable<(KvKey, ulong)> RevisionsOf(KvPage page) =>
@@ -200,8 +304,9 @@ internal sealed class ReadSet(FunctionAddress function)
     private InvocationRefusedException TooManyReads(string bound) =>
         new(
             InvocationStatus.TooManyReads,
-            $"'{function}' read more than {bound} in one run. Scan a single range, which can contain "
-                + "any number of keys, or use 'isolation: snapshot'."
+            $"'{function.Address}' read more than {bound} in one run. Scan a single range, which can "
+                + "contain any number of keys, or use 'isolation: snapshot'."
+                + (bytesMax is null ? " 'Waverless:Defaults' 1.2 raises this limit." : "")
         );
 
     /// <summary>
@@ -212,10 +317,10 @@ internal sealed class ReadSet(FunctionAddress function)
         end.Utf8.IsEmpty || KeyOrder.Instance.Compare(from, end) <= 0;
 
     private static KvKey Earlier(KvKey known, KvKey begin) =>
-        KeyOrder.Instance.Compare(known, begin) <= 0 ? known : new KvKey(begin.Span.ToArray());
+        KeyOrder.Instance.Compare(known, begin) <= 0 ? known : begin;
 
     private static KvKey Later(KvKey known, KvKey end) =>
         known.Utf8.IsEmpty || end.Utf8.IsEmpty ? default
         : KeyOrder.Instance.Compare(known, end) >= 0 ? known
-        : new KvKey(end.Span.ToArray());
+        : end;
 }

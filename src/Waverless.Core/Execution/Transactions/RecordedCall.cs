@@ -7,7 +7,7 @@ namespace Waverless.Transactions;
 /// <summary>A call of another function with its result.</summary>
 /// <param name="Hash">The call's target and payload, from <see cref="CallLog.Identify"/>.</param>
 /// <param name="Result">
-/// Result of the call. Null if it was too long to be recorded. The call is then repeated.
+/// Result of the call. Null if it was too long to be recorded.
 /// </param>
 internal sealed record RecordedCall(byte[] Hash, InvocationResult? Result)
 {
@@ -22,8 +22,8 @@ internal sealed record RecordedCall(byte[] Hash, InvocationResult? Result)
     /// <summary>
     /// Creates the record of a completed call. Includes the result unless it is too long.
     /// </summary>
-    public static RecordedCall Of(byte[] hash, in InvocationResult response) =>
-        new(hash, response.Body.Length <= TransactionLimits.ResultBytesMax ? response : null);
+    public static RecordedCall Of(byte[] hash, in InvocationResult response, long bytesMax) =>
+        new(hash, response.Body.Length <= bytesMax ? response : null);
 
     /// <summary>
     /// Encodes the record. Format: version (1 byte), flags (1 byte), hash (32 bytes), a

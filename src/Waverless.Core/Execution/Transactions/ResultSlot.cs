@@ -7,7 +7,13 @@ namespace Waverless.Transactions;
 /// The partition and key that store the result of a call. If the called function commits to this
 /// partition, its writes and its result are stored atomically in that commit.
 /// </summary>
-internal sealed class ResultSlot(PartitionId partition, byte[] key, byte[] hash, long deadlineMs)
+internal sealed class ResultSlot(
+    PartitionId partition,
+    byte[] key,
+    byte[] hash,
+    long deadlineMs,
+    int bytesMax
+)
 {
     public PartitionId Partition => partition;
 
@@ -19,5 +25,10 @@ internal sealed class ResultSlot(PartitionId partition, byte[] key, byte[] hash,
 
     /// <summary>Stores the result as part of the given commit.</summary>
     public void AppendTo(Commit commit, in InvocationResult response) =>
-        commit.PutUntil(key, RecordedCall.Of(hash, response).Encode(), deadlineMs, KeyArea.System);
+        commit.PutUntil(
+            key,
+            RecordedCall.Of(hash, response, bytesMax).Encode(),
+            deadlineMs,
+            KeyArea.System
+        );
 }

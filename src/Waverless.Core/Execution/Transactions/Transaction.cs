@@ -21,13 +21,16 @@ internal sealed class Transaction(
     IsolationMode isolation
 ) : IDisposable
 {
-    private readonly ReadSet _reads = new(call.Invocation.Address);
+    private readonly ReadSet _reads = new(
+        run.Function,
+        run.Behaviors.LongTransactions ? commits.Limits.BatchBytesMax / 4 : null
+    );
 
     // The reads of a run with snapshot isolation, which are needed only to move to a newer snapshot. Null if
     // they are not all recorded.
     private ReadSet? _unchecked =
         isolation != IsolationMode.Serializable && run.Contention.Hot.Count > 0
-            ? new(call.Invocation.Address)
+            ? new(run.Function)
             : null;
     private KeyScope? _contested = call.Rerun?.Contested;
     private UnconfirmedState? _unconfirmed;
@@ -36,9 +39,7 @@ internal sealed class Transaction(
 
     public AtomicBuffer Writes { get; } = new(call);
 
-    /// <summary>
-    /// Whether the commit can no longer succeed, so that the function must run again.
-    /// </summary>
+    /// <summary>Whether the commit can no longer succeed, so that the function must run again.</summary>
     public bool IsConflicted { get; private set; }
 
     /// <summary>Runs after a successful commit. Null for no action.</summary>
@@ -122,7 +123,7 @@ internal sealed class Transaction(
         var (from, to) =
             page.Next is not { } next ? (range.From, range.To)
             : range.Reverse ? (next, range.To)
-            : (range.From, After(next));
+            : (range.From, new KvKey((byte[])[.. next.Span, 0]));
         if (!IsSerializable)
         {
             Unchecked?.RecordRange(from, to);
@@ -184,18 +185,21 @@ internal sealed class Transaction(
         return (-1, BatchStep.WritesOf(batch, deletes));
     }
 
-    /// <summary>
-    /// Returns a commit that contains the run's writes, with its reads as conditions.
-    /// </summary>
-    public async ValueTask<Commit> CompleteAsync(CancellationToken ct)
+    /// <summary>Returns a commit that contains the run's writes, with its reads as conditions.</summary>
+    public async ValueTask<Commit> CompleteAsync(bool hasSql)
     {
         var commit = Writes.Complete();
-        if (!IsSerializable)
+        if (hasSql || !Writes.IsReadOnly || !run.Behaviors.LongTransactions)
         {
-            await RecordWrittenAsync(ct);
+            if (_reads.HasOverflowed || (_reads.LacksInputs && (hasSql || !IsExport())))
+            {
+                throw _reads.TooManyBytes();
+            }
+
+            await (IsSerializable && !_reads.LacksInputs ? default : RecordWrittenAsync(default));
+            _reads.AppendTo(commit, _snapshot?.Number ?? 0);
         }
 
-        _reads.AppendTo(commit, _snapshot?.Number ?? 0);
         if (run.Turns is { } turns)
         {
             commit.Basis = _unconfirmed;
@@ -203,6 +207,26 @@ internal sealed class Transaction(
         }
 
         return commit;
+    }
+
+    /// <summary>Returns whether to repeat a failed commit with <see cref="Backdating"/>.</summary>
+    public bool TryBackdate(in CommitResult result, int conditions)
+    {
+        if (
+            result.Status != CommitStatus.ConditionFailed
+            || result.FailedCondition >= conditions
+            || !run.Behaviors.LongTransactions
+            || _reads.LacksInputs
+            || _reads.Find(conditions - result.FailedCondition) is not { } scope
+            || !_reads.IsInput(scope)
+            || !IsExport()
+        )
+        {
+            return false;
+        }
+
+        _reads.DropInputs();
+        return true;
     }
 
     /// <summary>Records that a condition from <see cref="CompleteAsync"/> has failed.</summary>
@@ -251,8 +275,7 @@ internal sealed class Transaction(
     }
 
     /// <summary>
-    /// Adds a commit condition for each written key, for <c>isolation: snapshot</c>. If two runs
-    /// write the same key, only the first commit takes effect. Reads are not checked.
+    /// Adds a commit condition for each written key, so that only the first of two writers commits.
     /// </summary>
     private async ValueTask RecordWrittenAsync(CancellationToken ct)
     {
@@ -266,7 +289,7 @@ internal sealed class Transaction(
             return;
         }
 
-        foreach (var key in Writes.WrittenKeys)
+        foreach (var key in Writes.WrittenKeys.Where(NeedsCondition))
         {
             var read = await ReadAsync(key, new DiscardingBufferWriter(), ct);
             _reads.RecordWritten(key, ReadMark.OfRead(read.Found, read.Number));
@@ -277,31 +300,19 @@ internal sealed class Transaction(
     {
         if (Writes.Wrote(step.Key) is { } isPresent)
         {
-            return step.Tag switch
-            {
-                CommitTag.RequireAbsent => !isPresent,
-                CommitTag.RequirePresent => isPresent,
-                _ => isPresent && step.Number == 0,
-            };
+            return step.Holds(isPresent, number: 0);
         }
 
         await QueueAsync(new KeyScope(step.Key), ct);
         var read = await ReadAsync(step.Key, new DiscardingBufferWriter(), ct);
-        Unchecked?.Record(step.Key, ReadMark.OfRead(read.Found, read.Number));
-        var holds = step.Tag switch
-        {
-            CommitTag.RequireAbsent => !read.Found,
-            CommitTag.RequirePresent => read.Found,
-            _ => read.Found && read.Number == step.Number,
-        };
+        var mark = ReadMark.OfRead(read.Found, read.Number);
+        Unchecked?.Record(step.Key, mark);
+        var holds = step.Holds(read.Found, read.Number);
         if (holds || IsSerializable)
         {
-            var mark = ReadMark.OfRead(read.Found, read.Number);
             var isOfPresence = step.Tag is CommitTag.RequirePresent or CommitTag.RequireAbsent;
-            RecordRead(
-                step.Key,
-                isOfPresence && read.Found ? new ReadMark(ReadKind.Present, 0) : mark
-            );
+            mark = isOfPresence && read.Found ? new ReadMark(ReadKind.Present, 0) : mark;
+            RecordRead(step.Key, mark, isRequired: true);
         }
 
         return holds;
@@ -460,14 +471,23 @@ internal sealed class Transaction(
         return _snapshot;
     }
 
-    private void RecordRead(KvKey key, ReadMark mark)
+    private bool IsExport() =>
+        (run.IsStep || !call.Invocation.Function.IsWorkflow)
+        && (_reads.LacksInputs || run.IsStep || run.EndedJob is not null || run.IsLong)
+        && _reads.HasBulkInput
+        && Backdating.Allows(run.Function, run.Catalog, Writes);
+
+    private void RecordRead(KvKey key, ReadMark mark, bool isRequired = false)
     {
-        // A key of an invalid length can never be written, so it needs no condition.
-        if (key.Span.Length > 0 && key.Span.Length <= commits.Limits.KeyBytesMax)
+        if (NeedsCondition(key))
         {
-            _reads.Record(key, mark);
+            _reads.Record(key, mark, isRequired);
         }
     }
 
-    private static KvKey After(KvKey key) => new((byte[])[.. key.Span, 0]);
+    // A key of an invalid length can never be written. Many unique values share a guard, and the
+    // condition on the scanned range already finds a duplicate.
+    private bool NeedsCondition(KvKey key) =>
+        (uint)(key.Span.Length - 1) < commits.Limits.KeyBytesMax
+        && !(IsSerializable && run.Behaviors.LongTransactions && IndexKeys.IsGuard(key.Span));
 }

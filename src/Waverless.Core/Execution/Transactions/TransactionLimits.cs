@@ -3,9 +3,21 @@ namespace Waverless.Transactions;
 /// <summary>Limits of atomic functions.</summary>
 internal static class TransactionLimits
 {
+    /// <summary>Maximum size of a commit with <c>LongTransactions</c>.</summary>
+    public const int BytesMax = 64 << 20;
+
+    /// <summary>Maximum number of operations in such a commit, because tiny ones also cost memory.</summary>
+    public const int OperationsMax = 1_000_000;
+
+    /// <summary>Maximum size of a response that the built-in engines store.</summary>
+    public const int LargeResultBytesMax = 8 << 20;
+
+    /// <summary>Duration from which a run is long, and must not delay requests.</summary>
+    public static readonly TimeSpan LongRun = TimeSpan.FromSeconds(1);
+
     /// <summary>
-    /// Maximum number of keys that a serializable run can read. A run that reads more keys fails
-    /// with <c>TooManyReads</c>.
+    /// Maximum number of keys that a serializable run can read without <c>LongTransactions</c>. A run that
+    /// reads more keys fails with <c>TooManyReads</c>.
     /// </summary>
     public const int ReadsMax = 1_000;
 
@@ -33,8 +45,8 @@ internal static class TransactionLimits
     public const int CallsMax = 1_000;
 
     /// <summary>
-    /// Maximum size in bytes of a call's recorded result. A larger result is not recorded, so the
-    /// call is made again if the calling function is retried.
+    /// Maximum size in bytes of a call's recorded result without <c>KeepLargeResults</c>. With a larger
+    /// result, the call is made again if the calling function is retried.
     /// </summary>
     public const int ResultBytesMax = 64 * 1024;
 

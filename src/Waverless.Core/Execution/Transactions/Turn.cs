@@ -8,11 +8,16 @@ namespace Waverless.Transactions;
 internal sealed class Turn(ExclusiveTurns turns, ExclusiveTurns.Waiter waiter) : IDisposable
 {
     private int _ended;
+    private ITimer? _timer;
 
     public bool IsHeld => Volatile.Read(ref _ended) == 0;
 
+    public void EndAfter(TimeSpan duration, TimeProvider clock) =>
+        _timer = clock.CreateTimer(_ => Dispose(), null, duration, Timeout.InfiniteTimeSpan);
+
     public void Dispose()
     {
+        _timer?.Dispose();
         if (Interlocked.Exchange(ref _ended, 1) == 0)
         {
             turns.Leave(waiter);

@@ -16,4 +16,7 @@ internal sealed record KeyChange(ulong Number, long TimeMs, KvChangeKind Kind, b
     /// unknown.
     /// </summary>
     public CommitWriter? Writer { get; init; }
+
+    /// <summary>Expiry time of the value in Unix milliseconds. 0 if none is known.</summary>
+    public long DeadlineMs { get; init; }
 }

@@ -45,7 +45,10 @@ internal sealed class KeyHistory(IStorageEngine engine)
             return change switch
             {
                 { Kind: not KvChangeKind.Set } => new(PastState.Absent, change.Number, null),
-                { Value: { } kept } => Of(change.Number, kept),
+                { Value: { } kept } => Of(change.Number, kept) with
+                {
+                    DeadlineMs = change.DeadlineMs,
+                },
                 // The value was too long for the change log, but it may still be the current value.
                 _ when now.Found && now.Number == change.Number => Of(
                     now.Number,

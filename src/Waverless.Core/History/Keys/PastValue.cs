@@ -33,4 +33,7 @@ internal readonly record struct PastValue(PastState State, ulong Number, byte[]?
     /// different value after later commits.
     /// </summary>
     public ulong Seen { get; init; }
+
+    /// <summary>Expiry time of the value in Unix milliseconds. 0 if none is known.</summary>
+    public long DeadlineMs { get; init; }
 }

@@ -45,12 +45,11 @@ internal sealed class IdempotentCall(
     /// Adds the call's idempotency record to a commit. Also adds a condition that the record does not
     /// exist yet. This condition is the last one in the commit.
     /// </summary>
-    public void AddTo(Commit commit, in InvocationResult result, KvLimits limits)
+    public void AddTo(Commit commit, in InvocationResult result, KvLimits limits, bool keepsLarge)
     {
-        var bodyBytesMax = Math.Min(
-            IdempotencyLimits.ResponseBytesMax,
-            limits.ValueBytesMax - OverheadBytes
-        );
+        var bodyBytesMax = keepsLarge
+            ? limits.ResultBytesMax
+            : Math.Min(IdempotencyLimits.ResponseBytesMax, limits.ValueBytesMax - OverheadBytes);
         var response = StoredResponse.Of(Fingerprint.Exact, result, bodyBytesMax);
         var lifetimeMs = (long)retention.TotalMilliseconds;
         if (JobKey is not null)

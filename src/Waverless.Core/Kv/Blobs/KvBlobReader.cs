@@ -40,6 +40,8 @@ public sealed class KvBlobReader : IDisposable
     /// <summary>Revision number of the commit that wrote the value.</summary>
     public ulong Number { get; }
 
+    internal bool IsDisposed => _isDisposed;
+
     /// <summary>
     /// Content type that was stored with the blob, for example <c>image/png</c>. Null if there is
     /// none.

@@ -89,10 +89,10 @@ internal static class KvRejection
             $"The batch has {count} timers; expected at most {max}."
         );
 
-    public static CommitResult Messages(int count) =>
+    public static CommitResult Messages(int count, int max) =>
         CommitResult.Rejected(
             CommitRejection.TooLarge,
-            $"The batch has {count} messages; expected at most {MessageLimits.MessagesMax}."
+            $"The batch has {count} messages; expected at most {max}."
         );
 
     public static string UnknownApp(string app) => $"App '{app}' is not deployed.";

@@ -25,6 +25,20 @@ internal sealed class AppKvStore(
 
     public string App => app;
 
+    /// <summary>The same store, in which a read of a blob's key returns the descriptor.</summary>
+    public AppKvStore WithDescriptors =>
+        ReadsBlobs
+            ? new(app, commits, locks, blobs, ready)
+            {
+                Entities = Entities,
+                Eraser = Eraser,
+                ReadsBlobs = false,
+            }
+            : this;
+
+    private bool ReadsBlobs { get; init; } =
+        commits.Jobs.Behaviors.CompleteReads && app != PartitionId.MetadataApp;
+
     public IKvStore OutsideTransaction() => this;
 
     /// <summary>The entity types of the app. Null for a store that contains no entities.</summary>
@@ -68,6 +82,11 @@ internal sealed class AppKvStore(
     )
     {
         using var outside = CallerContext.Suspend();
+        if (ReadsBlobs && into is not BlobContent)
+        {
+            return GetContentAsync(key, new BlobContent(into), ct);
+        }
+
         return IsOpen
             ? commits.Metrics.Watch(
                 app,
@@ -89,7 +108,9 @@ internal sealed class AppKvStore(
         var places = keys.Select(key => (key, commits.PartitionOf(app, key.Span), key)).ToList();
         var entries = await SnapshotReads.ReadAsync(commits.Engine, places, ct);
         commits.Metrics.RecordScan(app, began, new KvPage([.. entries.OfType<KvEntry>()], null));
-        return entries;
+        return ReadsBlobs
+            ? await BlobContent.ResolveAsync(new(entries), OpenBlobReadAsync, ct)
+            : entries;
     }
 
     public async ValueTask<KvPage> ScanAsync(
@@ -404,6 +425,24 @@ internal sealed class AppKvStore(
         var result = await committing;
         batch.Commit.ResetTo(operations);
         return result;
+    }
+
+    private async ValueTask<KvRead> GetContentAsync(
+        KvKey key,
+        BlobContent into,
+        CancellationToken ct
+    )
+    {
+        var read = await GetAsync(key, into, ct);
+        return into.IsBlob
+            ? await into.CopyAsync(
+                key,
+                OpenBlobReadAsync(key, ct),
+                read.DeadlineMs,
+                BlobContent.BytesMax,
+                ct
+            )
+            : read;
     }
 
     private async ValueTask<KvRead> GetWhenReadyAsync(

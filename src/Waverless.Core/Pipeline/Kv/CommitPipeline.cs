@@ -377,9 +377,9 @@ internal sealed class CommitPipeline(
             return null;
         }
 
-        if (messages.Count > MessageLimits.MessagesMax)
+        if (messages.Count > limits.MessagesMax)
         {
-            return KvRejection.Messages(messages.Count);
+            return KvRejection.Messages(messages.Count, limits.MessagesMax);
         }
 
         foreach (var message in messages)

@@ -56,6 +56,11 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
                     is not null
             ) || await GetAsync(key) is not null;
 
+        public bool IsFrozen(KeyPattern pattern) =>
+            !isDetached
+            && context.Host is INodeHost { HasUsedStore: true }
+            && !context.Call.Function.WrittenPatterns.Any(pattern.Intersects);
+
         public ValueTask<KvPage> ScanAsync(KvRange range) =>
             context.Host is not INodeHost ? context.ScanAsync(range)
             : layout.Count == 1 ? ScanStoredAsync(range)

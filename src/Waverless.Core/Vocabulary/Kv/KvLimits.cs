@@ -38,4 +38,13 @@ public sealed record KvLimits
     /// </summary>
     /// <value>Default: 4 MiB.</value>
     public int PageBytesMax { get; init; } = 4 * 1024 * 1024;
+
+    /// <summary>Maximum number of messages in one commit.</summary>
+    internal int MessagesMax { get; init; } = 1_000;
+
+    /// <summary>
+    /// Maximum size of a stored response with <c>KeepLargeResults</c>. The default fits into an ordinary
+    /// value as Base64.
+    /// </summary>
+    internal int ResultBytesMax { get; init; } = 512 * 1024;
 }

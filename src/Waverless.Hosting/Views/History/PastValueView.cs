@@ -35,7 +35,13 @@ internal sealed class PastValueView(KeyHistory past) : INodeView
         }
 
         var found = await past.AsOfAsync(about.Partition, about.Key, about.UpTo, about.UntilMs, ct);
-        var report = new PastValueReport(found.State.ToString(), found.Number, last, found.Value);
+        var report = new PastValueReport(
+            found.State.ToString(),
+            found.Number,
+            last,
+            found.Value,
+            found.DeadlineMs
+        );
         return ApiJson.ResponseOf(report);
     }
 }

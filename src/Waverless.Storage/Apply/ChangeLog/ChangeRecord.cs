@@ -48,7 +48,7 @@ internal sealed class ChangeRecord
     }
 
     /// <summary>Adds a change that set a key's value.</summary>
-    public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long deadlineMs = 0)
     {
         // The value of an index entry is not logged, because it is a copy of the entity's value.
         if (value.Length > ValueBytesMax || IndexKeys.Contains(key))
@@ -59,6 +59,23 @@ internal sealed class ChangeRecord
 
         Append((byte)KvChangeKind.Set, key, value.Length + Leb128.BytesMax);
         AppendBytes(value);
+        SetDeadline(deadlineMs);
+    }
+
+    /// <summary>Adds the expiry time of the preceding value. Does nothing for 0.</summary>
+    /// <remarks>
+    /// Earlier versions reject unknown kinds, and use only the last writer. The time is therefore encoded as
+    /// a writer that an empty writer follows.
+    /// </remarks>
+    private void SetDeadline(long deadlineMs)
+    {
+        if (deadlineMs != 0)
+        {
+            Span<byte> time = stackalloc byte[TimeBytes];
+            BinaryPrimitives.WriteInt64LittleEndian(time, deadlineMs);
+            SetWriter(time);
+            SetWriter([]);
+        }
     }
 
     /// <summary>Adds a write of a key without storing the value in the change log.</summary>

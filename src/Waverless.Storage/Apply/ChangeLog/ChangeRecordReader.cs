@@ -27,6 +27,9 @@ internal ref struct ChangeRecordReader(ReadOnlySpan<byte> record)
     /// <summary>Value that was set. Empty if the log does not contain the value.</summary>
     public ReadOnlySpan<byte> Value { get; private set; }
 
+    /// <summary>Expiry time of <see cref="Value"/>. 0 if the log contains none.</summary>
+    public long DeadlineMs { get; private set; }
+
     /// <summary>Whether the log contains the value of the current change.</summary>
     public bool HasValue { get; private set; }
 
@@ -59,6 +62,7 @@ internal ref struct ChangeRecordReader(ReadOnlySpan<byte> record)
             _ => KvChangeKind.Set,
         };
         Value = default;
+        DeadlineMs = 0;
         if (HasValue)
         {
             if (!Leb128.TryReadBytes(ref _rest, out var value))
@@ -67,6 +71,16 @@ internal ref struct ChangeRecordReader(ReadOnlySpan<byte> record)
             }
 
             Value = value;
+            const int End = 2 + ChangeRecord.TimeBytes;
+            if (
+                _rest is [ChangeRecord.Writer, ChangeRecord.TimeBytes, ..]
+                && _rest.Length > End
+                && _rest[End..] is [ChangeRecord.Writer, 0, .. var later]
+            )
+            {
+                DeadlineMs = BinaryPrimitives.ReadInt64LittleEndian(_rest[2..]);
+                _rest = later;
+            }
         }
 
         return true;

@@ -66,7 +66,7 @@ internal static class ValueHistory
             }
             else if (changes.HasValue && !isForgotten)
             {
-                changed.Set(changes.Key, changes.Value);
+                changed.Set(changes.Key, changes.Value, changes.DeadlineMs);
             }
             else
             {

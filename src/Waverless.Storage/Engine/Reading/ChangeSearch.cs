@@ -60,7 +60,10 @@ internal static class ChangeSearch
             if (record.Key.SequenceEqual(key))
             {
                 var value = record.HasValue ? record.Value.ToArray() : null;
-                found = new KeyChange(number, record.StoreTimeMs, record.Kind, value);
+                found = new KeyChange(number, record.StoreTimeMs, record.Kind, value)
+                {
+                    DeadlineMs = record.DeadlineMs,
+                };
             }
         }
 

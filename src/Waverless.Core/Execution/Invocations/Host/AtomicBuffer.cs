@@ -12,6 +12,9 @@ namespace Waverless.Invocations;
 /// </summary>
 internal sealed class AtomicBuffer(FunctionCall call)
 {
+    // Estimated size of a message's record without its payload and headers.
+    private const int MessageBytes = 128;
+
     private readonly BatchSavepoint? _savepoint = call.Invocation.Batch is { } batch
         ? new BatchSavepoint(batch)
         : null;
@@ -20,6 +23,14 @@ internal sealed class AtomicBuffer(FunctionCall call)
     private Commit? _commit;
     private SortedDictionary<KvKey, byte[]?>? _written;
     private List<Message>? _messages;
+    private long _messageBytes;
+
+    // The written keys for range lookups, from the first lookup on. Can contain keys of failed events.
+    private SortedSet<KvKey>? _ordered;
+    private CommitMark? _completed;
+
+    /// <summary>Whether the function has added no batch.</summary>
+    public bool IsReadOnly => _written is null;
 
     public bool HasWrites
     {
@@ -85,7 +96,29 @@ internal sealed class AtomicBuffer(FunctionCall call)
             );
         }
 
-        if ((long)Buffered.EncodedBytes + batch.EncodedBytes > commits.Limits.BatchBytesMax)
+        CheckBytes(batch.EncodedBytes, commits);
+    }
+
+    /// <summary>Counts messages toward the size of the commit.</summary>
+    /// <exception cref="InvocationRefusedException">The commit would be too large.</exception>
+    public void Reserve(IReadOnlyList<Message> messages, CommitPipeline commits)
+    {
+        var bytes = 0L;
+        for (var at = 0; at < messages.Count; at++)
+        {
+            bytes +=
+                MessageBytes
+                + messages[at].Payload.Length
+                + messages[at].Options.Baggage.MemoryBytes;
+        }
+
+        CheckBytes(bytes, commits);
+        _messageBytes += bytes;
+    }
+
+    private void CheckBytes(long added, CommitPipeline commits)
+    {
+        if (Buffered.EncodedBytes + _messageBytes + added > commits.Limits.BatchBytesMax)
         {
             throw new InvocationRefusedException(
                 InvocationStatus.TooLarge,
@@ -145,6 +178,27 @@ internal sealed class AtomicBuffer(FunctionCall call)
         return true;
     }
 
+    /// <summary>Returns the written and deleted keys of a range, in the order of its scan.</summary>
+    public IEnumerable<KvKey> WrittenIn(KvRange range)
+    {
+        if (_written is not { Count: > 0 } written)
+        {
+            return [];
+        }
+
+        _ordered ??= new(written.Keys, KeyOrder.Instance);
+        var last = range.To.Utf8.IsEmpty ? _ordered.Max : range.To;
+        if (KeyOrder.Instance.Compare(range.From, last) > 0)
+        {
+            return [];
+        }
+
+        var view = _ordered.GetViewBetween(range.From, last);
+        return (range.Reverse ? view.Reverse() : view).Where(key =>
+            key != range.To && written.ContainsKey(key)
+        );
+    }
+
     /// <summary>Combines a page of committed entries with the buffered writes.</summary>
     public KvPage Merge(List<KvEntry> committed, KvRange range, KvKey? next)
     {
@@ -155,15 +209,22 @@ internal sealed class AtomicBuffer(FunctionCall call)
         }
 
         var merged = committed.Where(entry => !_written.ContainsKey(entry.Key)).ToList();
-        foreach (var (key, value) in _written)
+        var own = 0;
+        foreach (var key in WrittenIn(range))
         {
-            var inPage =
-                KeyOrder.Instance.Compare(key, range.From) >= 0
-                && (range.To.Utf8.IsEmpty || KeyOrder.Instance.Compare(key, range.To) < 0)
-                && (next is null || Compare(key, next.Value) < 0);
-            if (inPage && value is not null)
+            // One entry beyond the limit is the start of the next page.
+            if (
+                (next is { } end && Compare(key, end) >= 0)
+                || (range.Limit > 0 && own > range.Limit)
+            )
+            {
+                break;
+            }
+
+            if (_written[key] is { } value)
             {
                 merged.Add(new KvEntry(key, value, 0));
+                own++;
             }
         }
 
@@ -185,10 +246,17 @@ internal sealed class AtomicBuffer(FunctionCall call)
     }
 
     /// <summary>
-    /// Returns the buffered writes and, if the function runs for an event, the event's completion.
+    /// Returns the buffered writes and, if the function runs for an event, the event's completion. A
+    /// further call removes all operations that were appended to the result.
     /// </summary>
     public Commit Complete()
     {
+        if (_completed is { } mark)
+        {
+            Buffered.ResetTo(mark);
+            return Buffered;
+        }
+
         DropFailed();
         Buffered.Ownership = call.Lane?.Partition.Ownership;
         if (call is { Lane: { } batched, Invocation.Batch: { } batch })
@@ -211,6 +279,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
             call.Claim?.Complete(Buffered);
         }
 
+        _completed = Buffered.Mark();
         return Buffered;
     }
 
@@ -252,6 +321,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
     {
         _savepoint?.SavePrevious(key, _written!, KeyBaggage);
         _written![key] = value;
+        _ordered?.Add(key);
         KeyBaggage?.Remove(key);
         if (baggage is { } own)
         {

@@ -66,33 +66,52 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
                 return new FunctionOutcome(result, false);
             }
 
-            var commit = await transaction.CompleteAsync(CancellationToken.None);
-            run.Traffic.RecordWrite(commit);
-            var reads = commit.ConditionCount;
-            run.AppendClaims(commit);
-            var claims = commit.ConditionCount;
-            run.Call.Idempotency?.AddTo(commit, result, run.Commits.Limits);
-            var own = commit.ConditionCount;
-            Append(commit, result);
-            commit.GuestThreads = run.Waiter.CurrentPool;
-            commit.IsAwaited = !run.Function.App.Loaded.Traits.RunsSynchronously;
-            commit.Transaction = shared;
-            commit.MovableFunction = shared is not null && CanMove ? run.Function : null;
-            var committed = await run.Commits.CommitAsync(
-                run.Function.Address.App,
-                run.Call.Home,
-                commit,
-                run.Origin() with
+            if (
+                run.Call.Idempotency is not null
+                && run.Commits.Jobs.ValidateStored(run.Call.Address, result) is { } tooLarge
+            )
+            {
+                return Failed(tooLarge.Status, tooLarge.Error!);
+            }
+
+            while (true)
+            {
+                var commit = await transaction.CompleteAsync(hasSql: shared is not null);
+                run.Traffic.RecordWrite(commit);
+                var reads = commit.ConditionCount;
+                run.AppendClaims(commit);
+                var claims = commit.ConditionCount;
+                run.Call.Idempotency?.AddTo(
+                    commit,
+                    result,
+                    run.Commits.Limits,
+                    run.Behaviors.KeepLargeResults
+                );
+                var own = commit.ConditionCount;
+                Append(commit, result);
+                commit.GuestThreads = run.Waiter.CurrentPool;
+                commit.IsAwaited = !run.Function.App.Loaded.Traits.RunsSynchronously;
+                commit.Transaction = shared;
+                commit.MovableFunction = shared is not null && CanMove ? run.Function : null;
+                var committed = await run.Commits.CommitAsync(
+                    run.Function.Address.App,
+                    run.Call.Home,
+                    commit,
+                    run.Origin() with
+                    {
+                        Messages = transaction.Writes.Messages,
+                        NamedKeys = transaction.Writes.NamedKeys,
+                        KeyBaggage = transaction.Writes.KeyBaggage,
+                    },
+                    CancellationToken.None
+                );
+                Failpoints.Hit(Failpoint.AtomicCommitted);
+                removedIn = committed.IsCommitted ? run.Call.Home : default(PartitionId?);
+                if (shared is not null || !transaction.TryBackdate(committed, reads))
                 {
-                    Messages = transaction.Writes.Messages,
-                    NamedKeys = transaction.Writes.NamedKeys,
-                    KeyBaggage = transaction.Writes.KeyBaggage,
-                },
-                CancellationToken.None
-            );
-            Failpoints.Hit(Failpoint.AtomicCommitted);
-            removedIn = committed.IsCommitted ? run.Call.Home : default(PartitionId?);
-            return OutcomeOf(committed, reads, claims, own, result);
+                    return OutcomeOf(committed, reads, claims, own, result);
+                }
+            }
         }
         catch (StorageException failure)
         {
@@ -124,7 +143,9 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
         using var bound = run.Attempt.BoundWait(run.Time);
         try
         {
+            var began = run.Time.GetTimestamp();
             await run.Contention.Turns.WaitUntilFreeAsync(run.Call.Home, bound.Token);
+            run.IdleTime += run.Time.GetElapsedTime(began);
             return null;
         }
         catch (OperationCanceledException)
@@ -252,7 +273,15 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
         }
     }
 
-    private FunctionOutcome Conflicted() => Conflicted(run.Transaction!.ConflictReason);
+    private FunctionOutcome Conflicted() =>
+        run.Call.LongConflicts < TransactionLimits.ConflictsMax
+            ? Conflicted(run.Transaction!.ConflictReason)
+            : Failed(
+                InvocationStatus.Conflict,
+                $"Other commits changed the data of '{run.Call.Address}' during {run.Call.LongConflicts} "
+                    + "long runs. Divide the work into shorter runs, or use 'isolation: snapshot' if the "
+                    + "function may act on older data."
+            );
 
     private FunctionOutcome Conflicted(string reason) =>
         new(

@@ -30,6 +30,11 @@ internal sealed class InvocationBlobs(InvocationRun run, BlobStore blobs)
             if (reader is not null)
             {
                 run.Permissions.OwnKey.RecordRead(key.Span, reader.Number);
+                while (_readers is [.., { IsDisposed: true }])
+                {
+                    _readers.RemoveAt(_readers.Count - 1);
+                }
+
                 _readers.Add(reader);
             }
 

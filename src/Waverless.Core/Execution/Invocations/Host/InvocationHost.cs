@@ -67,15 +67,24 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         set => run.Function.ConnectsLate = value;
     }
 
+    // Sandboxes replace descriptors themselves, within their own limits.
+    private bool ReadsBlobs =>
+        run.Behaviors.CompleteReads && run.Function.App.Traits.Kind != InstanceKind.Owned;
+
     private InvocationBlobs Blobs => _blobs ??= node.OpenBlobs(run);
 
     public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct) =>
-        new InvocationReads(run).GetAsync(key, into, ct);
+        ReadsBlobs
+            ? GetContentAsync(key, new BlobContent(into), ct)
+            : new InvocationReads(run).GetAsync(key, into, ct);
 
     public ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
         IReadOnlyCollection<KvKey> keys,
         CancellationToken ct
-    ) => GetManyAsync(keys, null, ct);
+    ) =>
+        ReadsBlobs
+            ? BlobContent.ResolveAsync(GetManyAsync(keys, null, ct), OpenBlobReadAsync, ct)
+            : GetManyAsync(keys, null, ct);
 
     public ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
         IReadOnlyCollection<KvKey> keys,
@@ -421,6 +430,24 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
     {
         _blobs?.Close();
         run.Dispose();
+    }
+
+    private async ValueTask<KvRead> GetContentAsync(
+        KvKey key,
+        BlobContent into,
+        CancellationToken ct
+    )
+    {
+        var read = await new InvocationReads(run).GetAsync(key, into, ct);
+        return into.IsBlob
+            ? await into.CopyAsync(
+                key,
+                OpenBlobReadAsync(key, ct),
+                read.DeadlineMs,
+                BlobContent.BytesMax,
+                ct
+            )
+            : read;
     }
 
     private async ValueTask<InvocationResult> CallConfirmedAsync(

@@ -27,7 +27,7 @@ internal sealed class InvocationJob(InvocationRun run)
 
     public void AppendResult(Commit commit, JobTag tag, in InvocationResult result)
     {
-        if (JobRecords.ValidateResult(run.Call.Address, tag, result) is { } tooLarge)
+        if (run.Commits.Jobs.ValidateResult(run.Call.Address, tag, result) is { } tooLarge)
         {
             throw new InvocationRefusedException(tooLarge.Status, tooLarge.Error!);
         }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;
@@ -82,6 +83,17 @@ internal sealed class InvocationRun : IDisposable
     public TimeProvider Time => _function.App.Time;
 
     public CommitPipeline Commits { get; }
+
+    public Behaviors Behaviors => Commits.Jobs.Behaviors;
+
+    /// <summary>Time before a step began, and time spent waiting for the exclusive turns of others.</summary>
+    public TimeSpan IdleTime { get; set; }
+
+    /// <summary>Duration of the run, without its waits for turns.</summary>
+    public TimeSpan RunTime =>
+        Time.GetElapsedTime(Call.StartTimestamp) - IdleTime - (Turns?.Waited ?? TimeSpan.Zero);
+
+    public bool IsLong => Behaviors.LongTransactions && RunTime >= TransactionLimits.LongRun;
 
     public CatalogSnapshot Catalog => Call.Replay?.Draft ?? Commits.Catalog;
 
@@ -210,7 +222,10 @@ internal sealed class InvocationRun : IDisposable
     }
 
     public RunTurns EnsureTurns() =>
-        Turns ??= new(Contention.Hot.Queues, Function, Call, Time, _call.Cancellation);
+        Turns ??= new(Contention.Hot.Queues, Function, Call, Time, _call.Cancellation)
+        {
+            YieldsIfLong = Behaviors.LongTransactions,
+        };
 
     /// <summary>Releases the turns of the partition and of hot keys before a wait for another run.</summary>
     public void ReleaseTurns()

@@ -16,7 +16,14 @@ internal readonly struct InvocationWrites(InvocationRun run)
         var function = run.Function;
         var reachesOther = run.Permissions.Demand(batch.Commit);
         var buffered = run.Transaction?.Writes.Messages.Count ?? 0;
-        OutgoingMessages.Validate(run.Catalog, function, batch, buffered, run.Call.PartitionKey);
+        OutgoingMessages.Validate(
+            run.Catalog,
+            function,
+            batch,
+            buffered,
+            run.Call.PartitionKey,
+            run.Commits.Limits
+        );
         ThrowIfTimersLackKey(batch);
         if (run.IsAtomic)
         {
@@ -197,6 +204,11 @@ internal readonly struct InvocationWrites(InvocationRun run)
             )
             {
                 return ProcessResult(refused, writes, conditions: 0);
+            }
+
+            if (run.Behaviors.LongTransactions)
+            {
+                transaction.Writes.Reserve(batch.Messages, run.Commits);
             }
 
             transaction.Writes.Add(

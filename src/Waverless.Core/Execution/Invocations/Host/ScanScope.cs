@@ -23,12 +23,13 @@ internal sealed record ScanScope(DeployedApp App, PartitionId Partition, byte[] 
     private static ScanScope Of(DeployedFunction function, DeployedApp app, KvRange range)
     {
         var owner = app == function.App ? null : app.Manifest.Name;
-        var prefix = PrefixOf(range);
+        var prefix = PatternRanges.PrefixOf(range);
         var readable = function
             .Manifest.Kvs.Where(grant => (grant.Operations & KeyOperations.Get) != 0)
             .Select(grant => grant.Pattern)
             .Where(pattern =>
-                pattern.App == owner && Overlaps(new(pattern, -1), range, prefix, out _)
+                pattern.App == owner
+                && PatternRanges.Overlaps(new(pattern, -1), range, prefix, out _)
             )
             .Select(pattern =>
                 owner is null ? pattern : KeyPattern.Parse(pattern.Text[(owner.Length + 2)..])
@@ -88,7 +89,7 @@ internal sealed record ScanScope(DeployedApp App, PartitionId Partition, byte[] 
             foreach (var rule in layout.Rules)
             {
                 if (
-                    Overlaps(rule, range, prefix, out var key)
+                    PatternRanges.Overlaps(rule, range, prefix, out var key)
                     && (rule.Pattern.Equals(pattern) || rule.Pattern.Intersects(pattern))
                 )
                 {
@@ -106,75 +107,5 @@ internal sealed record ScanScope(DeployedApp App, PartitionId Partition, byte[] 
         return keys.TrueForAll(key => key is not null && key.AsSpan().SequenceEqual(keys[0]))
             ? keys.FirstOrDefault([])
             : null;
-    }
-
-    /// <summary>Returns the longest prefix of all keys in a range.</summary>
-    private static byte[] PrefixOf(KvRange range)
-    {
-        var prefix = range.From.Span;
-        while (!KeyPrefix.Covers(prefix, range.From.Span, range.To.Span))
-        {
-            prefix = prefix[..^1];
-        }
-
-        return prefix.ToArray();
-    }
-
-    /// <summary>Returns whether a range can have keys of a pattern.</summary>
-    /// <param name="rule">The pattern, and the placeholder to read.</param>
-    /// <param name="range">The range.</param>
-    /// <param name="prefix">Prefix of all keys in the range.</param>
-    /// <param name="value">Value of the placeholder. Null unless the prefix determines it.</param>
-    private static bool Overlaps(
-        PartitionRule rule,
-        KvRange range,
-        ReadOnlySpan<byte> prefix,
-        out byte[]? value
-    )
-    {
-        value = null;
-        var start = rule.Pattern.LiteralPrefix;
-        if (
-            (!range.To.Span.IsEmpty && range.To.Span.SequenceCompareTo(start) <= 0)
-            || (!range.From.Span.StartsWith(start) && range.From.Span.SequenceCompareTo(start) > 0)
-        )
-        {
-            return false;
-        }
-
-        var (tokens, placeholder) = (rule.Pattern.Tokens, 0);
-        for (var at = 0; at < tokens.Length; at++)
-        {
-            var (kind, literal) = tokens[at];
-            var length = literal.Length;
-            if (kind != PatternTokenKind.Literal)
-            {
-                while (length < prefix.Length && PatternToken.IsSegmentByte(prefix[length]))
-                {
-                    length++;
-                }
-
-                if (kind == PatternTokenKind.Rest || length == prefix.Length)
-                {
-                    return true;
-                }
-
-                length -= at + 1 < tokens.Length ? tokens[at + 1].SegmentPrefixLength : 0;
-                if (length <= 0)
-                {
-                    return false;
-                }
-
-                value = placeholder++ == rule.Placeholder ? prefix[..length].ToArray() : value;
-            }
-            else if (!prefix.StartsWith(literal))
-            {
-                return literal.AsSpan().StartsWith(prefix);
-            }
-
-            prefix = prefix[length..];
-        }
-
-        return prefix.IsEmpty;
     }
 }

@@ -103,7 +103,8 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
             function,
             batch,
             before: 0,
-            run.Call.PartitionKey
+            run.Call.PartitionKey,
+            run.Commits.Limits
         );
         run.EnsureTransaction().Writes.Check(batch.Commit, run.Commits);
     }
@@ -127,7 +128,7 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
         if (joined is not null)
         {
             // The batch can contain writes that follow the step.
-            commit = await joined.CompleteAsync();
+            commit = await joined.CompleteAsync(hasSql: transaction is not null);
             reads = commit.ConditionCount;
             commit.Append(batch.Commit);
             origin = joined.AddTo(origin, batch);
@@ -151,6 +152,12 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
         catch (StorageException failure)
         {
             throw CommitFailures.ToException(failure);
+        }
+
+        if (transaction is null && joined?.Run.Transaction!.TryBackdate(result, reads) == true)
+        {
+            await CheckpointAsync(batch, transaction, step);
+            return;
         }
 
         if (result.Status == CommitStatus.ConditionFailed && result.FailedCondition < reads)

@@ -17,7 +17,14 @@ internal sealed class IdempotentJobs(InvocationRun run)
         job = job.Bind(run.Catalog, run.Call.Address.App, run.Call.PartitionKey);
         var batch = new KvBatch();
         batch.Add(job);
-        OutgoingMessages.Validate(run.Catalog, run.Function, batch, 0, run.Call.PartitionKey);
+        OutgoingMessages.Validate(
+            run.Catalog,
+            run.Function,
+            batch,
+            0,
+            run.Call.PartitionKey,
+            run.Commits.Limits
+        );
         try
         {
             return run.IsAtomic

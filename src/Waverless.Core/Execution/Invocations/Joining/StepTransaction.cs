@@ -21,7 +21,10 @@ internal sealed class StepTransaction : IStepTransaction
             call,
             turn.Activity,
             turn
-        );
+        )
+        {
+            IdleTime = turn.Time.GetElapsedTime(turn.Call.StartTimestamp),
+        };
         _host = new(run, node, isCold: false);
         StoreUse.Add(turn.Call.Address.App);
     }
@@ -35,10 +38,10 @@ internal sealed class StepTransaction : IStepTransaction
     public bool IsConflicted => Run.Transaction is { IsConflicted: true };
 
     /// <summary>Returns the writes, with conditions for the reads.</summary>
-    public ValueTask<Commit> CompleteAsync()
+    public ValueTask<Commit> CompleteAsync(bool hasSql)
     {
         Run.ThrowIfLockLost();
-        return Run.EnsureTransaction().CompleteAsync(CancellationToken.None);
+        return Run.EnsureTransaction().CompleteAsync(hasSql);
     }
 
     /// <summary>Adds the step's messages and locks to the origin of the turn's batch.</summary>

@@ -17,6 +17,9 @@ internal sealed class Contention(
     TimeProvider delays
 )
 {
+    /// <summary>Whether an exclusive turn ends when its run becomes long.</summary>
+    public bool LimitsTurns { get; init; }
+
     public HotKeys Hot { get; } = new(delays);
 
     public ExclusiveTurns Turns { get; } = new();
@@ -56,7 +59,7 @@ internal sealed class Contention(
         }
 
         call.Invocation.Batch?.Restart();
-        if (rerun.Conflicts < TransactionLimits.ConflictsMax)
+        if (rerun.Conflicts < TransactionLimits.ConflictsMax || call.Invocation.LongConflicts > 0)
         {
             return true;
         }
@@ -67,6 +70,10 @@ internal sealed class Contention(
             if (rerun.Turn is not { IsHeld: true })
             {
                 rerun.Turn = await Turns.EnterAsync(call.Invocation.Home, bound.Token);
+                if (LimitsTurns)
+                {
+                    rerun.Turn.EndAfter(TransactionLimits.LongRun, delays);
+                }
             }
             else
             {
@@ -146,9 +153,9 @@ internal sealed class Contention(
 
     private void Record(InvocationRun run, KeyScope scope, TurnMode? mode)
     {
-        var elapsed = time.GetElapsedTime(run.Call.StartTimestamp);
-        var runTime = elapsed - (run.Turns?.Waited ?? TimeSpan.Zero);
-        Hot.RecordConflict(run.Call.Home, scope, run.Call.Address.Function, mode, runTime);
+        var call = run.Call;
+        call.LongConflicts = (byte)(run.IsLong ? call.LongConflicts + 1 : 0);
+        Hot.RecordConflict(call.Home, scope, call.Address.Function, mode, run.RunTime);
         run.Attempt.Rerun?.Contested = scope;
     }
 
@@ -161,6 +168,6 @@ internal sealed class Contention(
         && (
             scope.To is null
                 ? writes.Wrote(scope.From) is not null
-                : writes.WrittenKeys.Any(scope.Contains)
+                : writes.WrittenIn(new(scope.From, scope.To.Value, 0)).Any()
         );
 }

@@ -12,7 +12,7 @@ internal sealed class HotKey(long number, PartitionId partition, KeyScope scope)
     private const int CreditPerUse = 4;
     private const int CreditMax = 32;
 
-    private readonly Dictionary<string, (TurnMode Mode, int Credit)> _functions = [];
+    private readonly Dictionary<string, (TurnMode Mode, int Credit, bool IsLong)> _functions = [];
 
     /// <summary>Position in the order in which keys became hot.</summary>
     public long Number => number;
@@ -47,13 +47,17 @@ internal sealed class HotKey(long number, PartitionId partition, KeyScope scope)
     public TurnMode? ModeOf(string function) =>
         _functions.TryGetValue(function, out var known) ? known.Mode : null;
 
+    /// <summary>Returns whether a function's last conflict on the key ended a long run.</summary>
+    public bool IsLong(string function) => _functions.GetValueOrDefault(function).IsLong;
+
     /// <summary>Makes a function queue before it reads the key.</summary>
-    public void Enlist(string function, TurnMode mode)
+    public void Enlist(string function, TurnMode mode, bool isLong)
     {
         var known = _functions.GetValueOrDefault(function);
         _functions[function] = (
             known.Mode == TurnMode.Update ? known.Mode : mode,
-            Math.Max(known.Credit, CreditPerUse)
+            Math.Max(known.Credit, CreditPerUse),
+            isLong
         );
     }
 
@@ -66,7 +70,7 @@ internal sealed class HotKey(long number, PartitionId partition, KeyScope scope)
         }
 
         var credit = Math.Min(CreditMax, known.Credit + (wasNeeded ? CreditPerUse : -1));
-        _functions[function] = (known.Mode, credit);
+        _functions[function] = known with { Credit = credit };
         return credit == 0 && _functions.Remove(function);
     }
 

@@ -75,7 +75,7 @@ internal sealed class HotKeys
             key.RunTime = runTime > key.RunTime / 2 ? runTime : key.RunTime / 2;
             if (mode is { } needed)
             {
-                key.Enlist(function, needed);
+                key.Enlist(function, needed, runTime >= TransactionLimits.LongRun);
             }
         }
     }

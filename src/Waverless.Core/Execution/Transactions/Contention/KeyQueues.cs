@@ -259,6 +259,11 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
                     continue;
                 }
 
+                while (key.Holders.Find(DelaysRequest) is { } slow)
+                {
+                    Release(slow.Run);
+                }
+
                 foreach (var overdue in key.Holders.FindAll(IsOverdue))
                 {
                     key.HasStalled = true;
@@ -274,6 +279,21 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
             }
         }
     }
+
+    // The requests of one slow function keep their queue, because they would only conflict without it.
+    private bool DelaysRequest(KeyTurn turn) =>
+        turn is { Run: { YieldsIfLong: true } run, Mode: not TurnMode.Write }
+        && (
+            turn.Key.IsLong(run.Function)
+            || (
+                run.Awaited is null
+                && clock.GetElapsedTime(run.ResumedAt) >= TransactionLimits.LongRun
+            )
+        )
+        && turn.Key.Waiters.Any(other =>
+            other.Run.Call.Event is null
+            && (run.Call.Event is not null || other.Run.Function != run.Function)
+        );
 
     private bool IsOverdue(KeyTurn turn) =>
         turn.Run.Awaited is null

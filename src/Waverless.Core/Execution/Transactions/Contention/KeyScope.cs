@@ -7,9 +7,6 @@ namespace Waverless.Transactions;
 /// <param name="To">Exclusive end of the range. Empty for no upper limit, and null for one key.</param>
 internal readonly record struct KeyScope(KvKey From, KvKey? To = null)
 {
-    public bool Contains(KvKey key) =>
-        To is { } to ? KeyOrder.Instance.Compare(From, key) <= 0 && IsBelow(key, to) : From == key;
-
     /// <summary>Returns whether two ranges have a key in common.</summary>
     public bool Overlaps(KeyScope range) =>
         IsBelow(From, range.To!.Value) && IsBelow(range.From, To!.Value);

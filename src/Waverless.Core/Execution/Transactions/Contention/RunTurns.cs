@@ -23,6 +23,9 @@ internal sealed class RunTurns(
 
     public bool UsesDatabase => function.UsesTransaction;
 
+    /// <summary>Whether the run loses its turns if it is long and a request waits.</summary>
+    public bool YieldsIfLong { get; init; }
+
     /// <summary>All turns that the run has requested, including those that have ended.</summary>
     public List<KeyTurn> Turns { get; } = [];
 

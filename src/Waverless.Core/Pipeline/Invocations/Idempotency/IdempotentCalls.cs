@@ -299,9 +299,11 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
                 + "later."
         );
 
-    private static InvocationResult ResponseTooLarge(DeployedFunction function) =>
+    private InvocationResult ResponseTooLarge(DeployedFunction function) =>
         InvocationResult.Fail(
-            InvocationStatus.IdempotencyKeyBusy,
+            commits.Jobs.Behaviors.KeepLargeResults
+                ? InvocationStatus.TooLarge
+                : InvocationStatus.IdempotencyKeyBusy,
             $"A call to '{function.Address}' with the same idempotency key has taken effect, but its "
                 + $"response exceeded {IdempotencyLimits.ResponseBytesMax} bytes and was not stored."
         );

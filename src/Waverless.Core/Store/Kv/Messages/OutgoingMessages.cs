@@ -12,6 +12,7 @@ internal static class OutgoingMessages
     /// <param name="batch">Batch that contains the messages.</param>
     /// <param name="before">Number of messages that are already part of the same commit.</param>
     /// <param name="key">Partition key of the sender. Null if it has none.</param>
+    /// <param name="limits">Limits of the store.</param>
     /// <exception cref="InvocationRefusedException">
     /// A message cannot be delivered, there are too many messages, or the batch has an idempotency
     /// key, which only host code can use.
@@ -21,7 +22,8 @@ internal static class OutgoingMessages
         DeployedFunction sender,
         KvBatch batch,
         int before,
-        string? key
+        string? key,
+        KvLimits limits
     )
     {
         if (batch.IdempotencyKey is not null)
@@ -39,12 +41,12 @@ internal static class OutgoingMessages
         }
 
         var count = before + batch.Messages.Count;
-        if (count > MessageLimits.MessagesMax)
+        if (count > limits.MessagesMax)
         {
             throw new InvocationRefusedException(
                 InvocationStatus.TooLarge,
                 $"'{sender.Address}' tried to enqueue {count} messages; expected at most "
-                    + $"{MessageLimits.MessagesMax}."
+                    + $"{limits.MessagesMax}."
             );
         }
 

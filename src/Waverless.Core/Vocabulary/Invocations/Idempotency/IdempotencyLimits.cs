@@ -12,8 +12,8 @@ internal static class IdempotencyLimits
     public const int PrincipalBytesMax = 1024;
 
     /// <summary>
-    /// Maximum length of a stored response, in bytes. For longer responses, only the fact that the
-    /// call succeeded is stored.
+    /// Maximum length of a stored response, in bytes, without <c>KeepLargeResults</c>. For longer
+    /// responses, only the fact that the call succeeded is stored.
     /// </summary>
     public const int ResponseBytesMax = 64 * 1024;
 
