@@ -1,7 +1,12 @@
+using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
+using Waverless.Compatibility;
 using Waverless.Invocations;
+using Waverless.Runtime.Managed;
 
 namespace Microsoft.AspNetCore.Builder;
 
@@ -26,13 +31,29 @@ public static class WaverlessHttpResultExtensions
     public static IResult ToHttpResult<T>(this FunctionCall<T> call)
     {
         ArgumentNullException.ThrowIfNull(call);
-        return new CallResult(call.AsResultAsync());
+        return new CallResult<T>(call);
     }
 
-    private sealed class CallResult(Task<InvocationResult> running) : IResult
+    private sealed class CallResult<T>(FunctionCall<T> call) : IResult
     {
-        public async Task ExecuteAsync(HttpContext httpContext) =>
-            await new FunctionResult(await running).ExecuteAsync(httpContext);
+        public async Task ExecuteAsync(HttpContext httpContext)
+        {
+            var (result, services) = (await call.AsResultAsync(), httpContext.RequestServices);
+            if (
+                call.Contract is { } declared
+                && result is { IsCompleted: true, HttpStatus: 200, Body.IsEmpty: false }
+                && services?.GetService<Behaviors>() is { UseHostJson: true }
+            )
+            {
+                var type = services.GetRequiredService<HostJson>().ContractOf(declared);
+                result = result with
+                {
+                    Body = JsonSerializer.SerializeToUtf8Bytes(await call, type),
+                };
+            }
+
+            await new FunctionResult(result).ExecuteAsync(httpContext);
+        }
     }
 
     private sealed class FunctionResult(InvocationResult result) : IResult
@@ -44,7 +65,8 @@ public static class WaverlessHttpResultExtensions
                 FailureDetails.ApplyTo(httpContext);
             }
 
-            return FunctionResponder.WriteAsync(httpContext, result);
+            return FunctionExceptions.Rethrow(httpContext, result)
+                ?? FunctionResponder.WriteAsync(httpContext, result);
         }
     }
 }

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Users;
+using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
 using Waverless.Runtime.Managed;
@@ -24,6 +25,7 @@ internal static class WebServices
     public static void Register(IServiceCollection services)
     {
         services.AddSingleton<IStartupFilter, RequestSenders>();
+        FunctionExceptions.Register(services);
         AccessResponse.Register(services);
         services.AddSingleton(provider => new MappedRules(provider));
         services.AddSingleton<IUserAuthorization>(provider =>
@@ -38,8 +40,15 @@ internal static class WebServices
         services.AddSingleton<IWebFramework>(new WebFramework());
         services
             .AddOptions<JsonOptions>()
-            .PostConfigure<RequestSettings>(
-                (json, settings) => settings.Configure(json.SerializerOptions)
+            .PostConfigure<RequestSettings, Behaviors>(
+                (json, settings, behaviors) =>
+                {
+                    settings.Configure(json.SerializerOptions);
+                    if (behaviors.UseHostJson)
+                    {
+                        json.SerializerOptions.TypeInfoResolverChain.Add(DescribedJson.Default);
+                    }
+                }
             );
         services.AddSingleton<MatcherPolicy>(new HostRoutesPolicy());
         services.AddSingleton<MatcherPolicy>(new PlainPathPolicy());

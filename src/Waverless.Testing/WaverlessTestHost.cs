@@ -1,4 +1,5 @@
 using System.Security.Claims;
+using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Waverless.Apps;
@@ -331,19 +332,47 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         // stops.
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, _node.Stopping);
         var running = _node.Invoker.InvokeAsync(request, either.Token).AsTask();
-        return await _idle.WithTimeoutAsync(running, ct);
+        var result = await _idle.WithTimeoutAsync(running, ct);
+        return result.Head?.Blob is { } blob && Services.GetRequiredService<Behaviors>().StrictCalls
+            ? await AddContentAsync(result, blob, ct)
+            : result;
     }
 
-    private T? Read<T>(string function, in InvocationResult result) =>
-        _session.Recorder.Json.Read<T>(
-            CallTarget.Parse(function).Address,
-            result.Body.Span,
-            result.ContentType
-        );
+    private async Task<InvocationResult> AddContentAsync(
+        InvocationResult result,
+        BlobBody blob,
+        CancellationToken ct
+    )
+    {
+        using var reader = await _node.Store(blob.App).OpenBlobReadAsync(blob.Key, ct);
+        if (reader is null)
+        {
+            return result with { Head = new(404, []) };
+        }
+
+        using var content = new MemoryStream();
+        await reader.CopyToAsync(content, ct: ct);
+        return result with
+        {
+            Body = content.ToArray(),
+            ContentType = result.ContentType ?? reader.ContentType,
+        };
+    }
+
+    private T? Read<T>(string function, in InvocationResult result)
+    {
+        var address = CallTarget.Parse(function).Address;
+        var type = (JsonTypeInfo<T>)_session.Recorder.Json.TypeOf(address, typeof(T));
+        type = ITypedApp.Of(_node.Catalog.Current, address)?.ContractOf(result, type) ?? type;
+        return WebJson.Read(result.Body.Span, result.ContentType, type);
+    }
 
     private InvocationRequest ToRequest(string function, object? input, ClaimsPrincipal? user)
     {
         var target = CallTarget.Parse(function);
+        Losses.Report(
+            ITypedApp.Of(_node.Catalog.Current, target.Address)?.FindLoss(target.Address, input)
+        );
         return target.ToRequest(_node.Catalog.Current, ToPayload(target.Address, input), user);
     }
 

@@ -417,6 +417,10 @@ internal sealed class FunctionCalls(
             context
                 .Features.Get<IHttpRequestTimeoutFeature>()
                 ?.RequestTimeoutToken.ThrowIfCancellationRequested();
+            if (FunctionExceptions.Rethrow(context, result) is { } thrown)
+            {
+                return thrown;
+            }
         }
 
         return FunctionResponder.WriteAsync(
@@ -428,8 +432,14 @@ internal sealed class FunctionCalls(
 
     private static async Task ReleaseLaterAsync(Task running, RequestBody body)
     {
-        await running;
-        body.Release();
+        try
+        {
+            await running;
+        }
+        finally
+        {
+            body.Release();
+        }
     }
 
     private readonly record struct Call(

@@ -32,14 +32,15 @@ internal sealed class WebFramework : IWebFramework
     public async ValueTask<InvocationResult> RunAsync(FunctionContext context, object result)
     {
         var ct = context.CancellationToken;
+        var inner = (result as INestedHttpResult)?.Result ?? result;
         var http = new DefaultHttpContext
         {
-            RequestServices = context.Services,
+            RequestServices =
+                inner is IValueHttpResult ? ResultServices.For(context) : context.Services,
             RequestAborted = ct,
         };
         http.Request.PathBase = new PathString(context.Call.Request?.PathBase);
         var response = http.Response;
-        var inner = (result as INestedHttpResult)?.Result ?? result;
         if (
             inner is ChallengeHttpResult or ForbidHttpResult
             && context.Call.Request is { HttpPath: { } path } request

@@ -63,7 +63,8 @@ internal sealed class FailureDetails
         }
     }
 
-    private static FailureDetails? Of(HttpContext context) =>
+    /// <summary>Returns the rules of a request. Null if its route checks access itself.</summary>
+    public static FailureDetails? Of(HttpContext context) =>
         context.GetEndpoint()?.Metadata.GetMetadata<FailureDetails>()
         ?? context.Features.Get<FailureDetails>();
 

@@ -24,7 +24,7 @@ namespace Waverless.AspNetCore.Users;
 internal sealed class FunctionTarget
 {
     private readonly IServiceProvider _services;
-    private readonly Func<JsonSerializerOptions>? _json;
+    private readonly Func<JsonSerializerOptions?> _json;
     private readonly bool _hasUnknownRules;
     private readonly bool _isPublished;
 
@@ -61,7 +61,11 @@ internal sealed class FunctionTarget
         Route = EndpointFilters.IsManaged(function)
             ? new(function.Address, Trigger, declared, isStrict: true) { Behaviors = behaviors }
             : null;
-        _json = code?.Declaration.Json;
+        var (host, context) = (services.GetRequiredService<HostJson>(), code?.Declaration.Json);
+        _json = () =>
+            context is null ? host.Options
+            : behaviors.UseHostJson ? host.OptionsFor(context())
+            : context();
         _isPublished =
             !function.Manifest.Http.IsEmpty
             || own.Exists(item => IsRule(item) || item is IAllowAnonymous);
@@ -93,11 +97,7 @@ internal sealed class FunctionTarget
 
     public NamedArguments Arguments => field ??= new(Route, Trigger, Pattern);
 
-    public FunctionDescription Description =>
-        field ??= new(
-            this,
-            new(_json?.Invoke() ?? _services.GetRequiredService<HostJson>().Options)
-        );
+    public FunctionDescription Description => field ??= new(this, new(_json()));
 
     /// <summary>Returns why no user can call the function, or start it as a job. Otherwise null.</summary>
     public string? FindObstacle(bool isJob)

@@ -200,6 +200,7 @@ internal static class CallCodec
         {
             Status = Encode(result.Status),
             RetryAfter = Encode(result.Throttle),
+            Exception = ExceptionCodec.Encode(result.Exception),
         };
         if (result.ContentType is { } type)
         {
@@ -261,6 +262,7 @@ internal static class CallCodec
         )
         {
             Throttle = ThrottleOf(wire.RetryAfter),
+            Exception = ExceptionCodec.Decode(wire.Exception),
             Head = wire.HasHttpStatus
                 ? new ResponseHead((int)wire.HttpStatus, Decode(wire.HttpHeaders))
                 : null,

@@ -185,6 +185,15 @@ internal sealed class EventRequests(
             var reply = EventCodec.Encode(outcome with { Result = result }, pending);
             if (!result.IsCompleted)
             {
+                if (
+                    result.Throttle is null
+                    && SensitiveNote.Add(result.StackTrace, function.UndeclaredSensitive)
+                        is { } trace
+                )
+                {
+                    reply.StackTrace = trace;
+                }
+
                 reply.Rule = EventCodec.RuleOf(
                     function.Manifest,
                     result.Status,

@@ -213,6 +213,65 @@ internal static class HiddenState
         return ContractTraits.IsChanged;
     }
 
+    /// <summary>
+    /// Makes an object report the properties that callers can use but JSON skips: those with a private
+    /// getter, those that a subclass hides, and explicit implementations.
+    /// </summary>
+    public static ContractTraits CheckSkippedProperties(JsonTypeInfo info)
+    {
+        var skipped = ClassesOf(info.Type)
+            .Where(owner => owner.Namespace?.Split('.')[0] is not ("System" or "Microsoft"))
+            .SelectMany(owner =>
+                RuntimeFeature.IsDynamicCodeSupported ? owner.GetProperties(Own) : []
+            )
+            .Where(one => IsSkipped(one, info) && !IsInfrastructure(one.PropertyType))
+            .ToList();
+        var traits = ContractTraits.None;
+        foreach (var property in skipped)
+        {
+            // A read-only object is a lock.
+            if (
+                (BackingFieldOf(property) ?? FieldOf(property)) is { } state
+                && !(state.IsInitOnly && state.FieldType == typeof(object))
+            )
+            {
+                var loss =
+                    $"This {info.Type.Name} loses '{property.DeclaringType!.Name}.{property.Name}' in JSON. "
+                    + "Give the property a public getter and its own name. To omit it, add [JsonIgnore].";
+                info.OnSerializing += value =>
+                    WriteScope.Current?.Hide(loss, state.GetValue(value));
+                traits = ContractTraits.IsChanged;
+            }
+        }
+
+        return traits;
+    }
+
+    private static bool IsSkipped(PropertyInfo property, JsonTypeInfo info)
+    {
+        if (
+            property.IsDefined(typeof(JsonIgnoreAttribute))
+            || property.IsDefined(typeof(JsonIncludeAttribute))
+        )
+        {
+            return false;
+        }
+
+        if (property.GetMethod is not { IsPublic: true } getter)
+        {
+            return property.SetMethod is { IsPublic: true }
+                || property.Name.Contains('.', StringComparison.Ordinal);
+        }
+
+        var owners = info
+            .Properties.Where(one => one.Get is not null)
+            .Select(one => one.AttributeProvider as PropertyInfo)
+            .Where(one => one?.Name == property.Name)
+            .Select(one => one!.GetMethod?.GetBaseDefinition().DeclaringType)
+            .ToList();
+        return owners.Count > 0 && !owners.Contains(getter.GetBaseDefinition().DeclaringType);
+    }
+
     /// <summary>Returns whether the JSON of a type contains nothing of its content.</summary>
     public static bool IsOpaque(JsonTypeInfo info) =>
         info.Kind == JsonTypeInfoKind.Object

@@ -61,6 +61,7 @@ internal sealed class JsonCodec
                         (traits, part) => traits | whole.TraitsOf(part)
                     );
                 HasAddedMembers = all.HasFlag(ContractTraits.HasAddedMembers);
+                HasAsyncSequence = all.HasFlag(ContractTraits.IsAsync);
                 var isChanged =
                     HasAddedMembers
                     || (all & (ContractTraits.IsChanged | ContractTraits.ChecksSubtypes)) != 0;
@@ -97,6 +98,9 @@ internal sealed class JsonCodec
 
     /// <summary>Whether the codec reads members that the declared contract skips.</summary>
     public bool HasAddedMembers { get; }
+
+    /// <summary>Whether a value can contain an <see cref="IAsyncEnumerable{T}"/>.</summary>
+    public bool HasAsyncSequence { get; }
 
     /// <summary>Returns the codec for payloads and values of keys.</summary>
     public static JsonCodec Of(JsonTypeInfo type) =>
@@ -368,7 +372,12 @@ internal sealed class JsonCodec
 
         var omitted = scope?.FindLoss(ofCopy, Contract);
         losses.Report(
-            omitted is not null && (omitted.IsCorruption || losses == LossPolicy.Refuse)
+            omitted is not null
+            && (
+                omitted.IsCorruption
+                || losses == LossPolicy.Refuse
+                || losses == LossPolicy.RefuseAll
+            )
                 ? omitted with
                 {
                     Message = AddPath(value, omitted.Message),
@@ -385,6 +394,8 @@ internal sealed class JsonCodec
                 )
             );
         }
+
+        losses.Report(scope?.FindHiddenLoss(ofCopy));
 
         JsonNode? Parse(byte[] text) =>
             JsonNode.Parse(text, null, new() { MaxDepth = Contract.Options.MaxDepth });

@@ -210,7 +210,7 @@ internal sealed class WholeContract
             traits |= ContractTraits.RebuildsState;
         }
 
-        traits |= HiddenState.CheckOpaque(info);
+        traits |= HiddenState.CheckOpaque(info) | HiddenState.CheckSkippedProperties(info);
         return
             (hasReadOnly && HiddenState.CanHaveMoreFields(info.Type, restored))
             || info.Properties.Any(property => IsPopulated(property, info))
@@ -219,6 +219,11 @@ internal sealed class WholeContract
             : traits;
     }
 
+    [UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2075",
+        Justification = "An interface that the serializer uses is not trimmed."
+    )]
     private static ContractTraits ExtendItems(JsonTypeInfo info)
     {
         var isKnown =
@@ -226,7 +231,12 @@ internal sealed class WholeContract
             || info.Type.IsArray
             || info.Type is { IsInterface: true, Name: not "IReadOnlySet`1" }
                 && info.Type.Namespace == typeof(List<>).Namespace;
+        var isAsync = info
+            .Type.GetInterfaces()
+            .Append(info.Type)
+            .Any(one => one.Name == "IAsyncEnumerable`1");
         return (isKnown ? ContractTraits.None : ContractTraits.MayBeUnreadable)
+            | (isAsync ? ContractTraits.IsAsync : ContractTraits.None)
             | HiddenState.CheckMembersOfCollection(info);
     }
 
@@ -328,4 +338,7 @@ internal enum ContractTraits
 
     /// <summary>Setters, getters or callbacks can compute members that the declared contract skips.</summary>
     RebuildsState = 32,
+
+    /// <summary>Only asynchronous serialization can write the type.</summary>
+    IsAsync = 64,
 }

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Compatibility;
 
@@ -8,6 +9,7 @@ internal sealed class WriteScope : IDisposable
 {
     private readonly WriteScope? _outer = Current;
     private List<(string Loss, bool CanBeRebuilt, Type? Damaged, string? Content)>? _omitted;
+    private List<(string Loss, object? Value)>? _hidden;
 
     public WriteScope() => Current = this;
 
@@ -18,7 +20,7 @@ internal sealed class WriteScope : IDisposable
     /// <summary>A loss that throws, so that the serializer adds its path. Null if none throws.</summary>
     public string? Refused { get; init; }
 
-    public bool HasOmissions => _omitted is not null;
+    public bool HasOmissions => _omitted is not null || _hidden is not null;
 
     /// <summary>The objects that are being written, outermost first.</summary>
     public List<object> Owners => field ??= [];
@@ -45,6 +47,17 @@ internal sealed class WriteScope : IDisposable
         (_omitted ??= []).Add((loss, canBeRebuilt, damaged, content));
     }
 
+    /// <summary>Records a value that JSON lacks. It is lost unless a copy has the same value.</summary>
+    public void Hide(string loss, object? value) => (_hidden ??= []).Add((loss, value));
+
+    /// <summary>Returns a hidden value that differs in a copy. Null if there is none.</summary>
+    public Loss? FindHiddenLoss(WriteScope? copy) =>
+        _hidden
+            ?.Zip(copy?._hidden ?? [])
+            .Where(pair => !AreEqual(pair.First.Value, pair.Second.Value))
+            .Select(pair => new Loss(pair.First.Loss) { WasAccepted = true })
+            .FirstOrDefault();
+
     /// <summary>Returns an omission that reading does not rebuild. Null if there is none.</summary>
     /// <param name="copy">Scope in which the copy was written. Null if there is none.</param>
     /// <param name="root">Contract of the value.</param>
@@ -65,4 +78,12 @@ internal sealed class WriteScope : IDisposable
             );
 
     public void Dispose() => Current = _outer;
+
+    private static bool AreEqual(object? left, object? right) =>
+        Equals(left, right)
+        || (
+            left is IEnumerable first
+            && right is IEnumerable second
+            && first.Cast<object?>().SequenceEqual(second.Cast<object?>())
+        );
 }

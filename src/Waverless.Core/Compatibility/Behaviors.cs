@@ -16,7 +16,7 @@ internal sealed record Behaviors
     public LossPolicy Losses =>
         RefuseLossyValues switch
         {
-            true => LossPolicy.Refuse,
+            true => LossPolicy.RefuseAll,
             false => LossPolicy.Ignore,
             null => DefaultLosses,
         };
@@ -84,6 +84,15 @@ internal sealed record Behaviors
 
     /// <summary>Whether <c>IHttpContextAccessor</c> is empty in functions on every node.</summary>
     public bool HideHttpContext { get; init; }
+
+    /// <summary>Whether the host's JSON options apply to all HTTP requests, and only to them.</summary>
+    public bool UseHostJson { get; init; }
+
+    /// <summary>Whether the exception of a function reaches the host's HTTP middleware.</summary>
+    public bool RethrowExceptions { get; init; }
+
+    /// <summary>Whether calls from code pass null results, blobs and simple parameters.</summary>
+    public bool StrictCalls { get; init; }
 
     /// <summary>
     /// Whether all work inherits the tenant, the caller and the culture, in tagged records.

@@ -5,8 +5,12 @@ namespace Waverless.Compatibility;
 internal sealed class LossPolicy(Action<Loss> report)
 {
     /// <summary>Throws <see cref="NotSupportedException"/>.</summary>
-    public static LossPolicy Refuse { get; } =
+    public static LossPolicy RefuseAll { get; } =
         new(static loss => throw new NotSupportedException(loss.Message));
+
+    /// <summary>Refuses the losses that 1.1.0 refused, for its scripts and running workflows.</summary>
+    public static LossPolicy Refuse { get; } =
+        new(static loss => RefuseAll.Report(loss.WasAccepted ? null : loss));
 
     /// <summary>Writes values without checking them.</summary>
     public static LossPolicy Ignore { get; } = new(static _ => { });
@@ -32,9 +36,18 @@ internal sealed class LossPolicy(Action<Loss> report)
 /// <param name="IsCorruption">False for an omission that a program can intend, such as a dirty flag.</param>
 internal sealed record Loss(string Message, bool IsCorruption = false)
 {
+    /// <summary>Whether 1.1.0 did not detect this kind of loss.</summary>
+    public bool WasAccepted { get; init; }
+
     /// <summary>Returns the first corruption, or else the first loss. Null if there is none.</summary>
     public static Loss? Worst(params IEnumerable<Loss?> losses) =>
-        losses.OfType<Loss>().MaxBy(loss => loss.IsCorruption);
+        losses
+            .OfType<Loss>()
+            .MaxBy(loss =>
+                loss.IsCorruption ? 2
+                : loss.WasAccepted ? 0
+                : 1
+            );
 }
 
 /// <summary>A service whose extension methods write JSON.</summary>

@@ -43,7 +43,7 @@ public static class FunctionInvokerJsonExtensions
         var body = JsonCodec.WritePayload(input, inputType, LossPolicy.Of(invoker));
         var payload = Payload.From(body, "application/json");
         var result = await invoker.InvokeAsync(new InvocationRequest(address, payload), ct);
-        return Read(address, result, outputType);
+        return Read(invoker, address, result, outputType);
     }
 
     /// <summary>Calls a function and waits for its response. Serializes by reflection.</summary>
@@ -71,9 +71,10 @@ public static class FunctionInvokerJsonExtensions
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(invoker);
         var address = FunctionAddress.Parse(function);
+        LossPolicy.Of(invoker).Report(AppOf(invoker, address)?.FindLoss(address, input));
         var payload = Payload.From(WebJson.Write(input, LossPolicy.Of(invoker)), WebJson.MediaType);
         var result = await invoker.InvokeAsync(new InvocationRequest(address, payload), ct);
-        var response = Read(address, result, WebJson.TypeOf<TOut>());
+        var response = Read(invoker, address, result, WebJson.TypeOf<TOut>());
         return result.Body.IsEmpty && default(TOut) is not null
             ? throw new InvocationRefusedException(
                 InvocationStatus.Failed,
@@ -83,6 +84,7 @@ public static class FunctionInvokerJsonExtensions
     }
 
     private static TOut? Read<TOut>(
+        IFunctionInvoker invoker,
         FunctionAddress address,
         InvocationResult result,
         JsonTypeInfo<TOut> outputType
@@ -109,7 +111,8 @@ public static class FunctionInvokerJsonExtensions
 
         try
         {
-            return WebJson.Read(result.Body.Span, result.ContentType, outputType);
+            var type = AppOf(invoker, address)?.ContractOf(result, outputType) ?? outputType;
+            return WebJson.Read(result.Body.Span, result.ContentType, type);
         }
         catch (JsonException e)
         {
@@ -120,4 +123,7 @@ public static class FunctionInvokerJsonExtensions
             );
         }
     }
+
+    private static ITypedApp? AppOf(IFunctionInvoker invoker, FunctionAddress address) =>
+        ITypedApp.Of((invoker as INodeInvoker)?.Catalog, address);
 }

@@ -185,6 +185,12 @@ public sealed class FunctionContext : IInputErrors
     /// <summary>Named placeholders in the key patterns of the function's triggers.</summary>
     internal KeyPlaceholders Placeholders { get; init; } = KeyPlaceholders.None;
 
+    /// <summary>Null if the context belongs to middleware around another runtime.</summary>
+    internal FunctionInputs? Inputs { get; init; }
+
+    /// <summary>Adds the body to the function's result. Null if the result is complete.</summary>
+    internal Func<InvocationResult, Task<InvocationResult>>? AddBody { get; set; }
+
     /// <summary>The entity whose key started the invocation. Null unless a parameter takes it.</summary>
     internal object? TriggerEntity { get; set; }
 

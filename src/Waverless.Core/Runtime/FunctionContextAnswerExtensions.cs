@@ -26,7 +26,7 @@ public static class FunctionContextAnswerExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         return text is null
-            ? InvocationResult.Completed(default, context.ContentType)
+            ? InvocationResult.Completed(default, TypeOfNull(context))
             : InvocationResult.Completed(Encoding.UTF8.GetBytes(text), context.ContentType ?? Text);
     }
 
@@ -42,7 +42,7 @@ public static class FunctionContextAnswerExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         return bytes is null
-            ? InvocationResult.Completed(default, context.ContentType)
+            ? InvocationResult.Completed(default, TypeOfNull(context))
             : InvocationResult.Completed(bytes, context.ContentType ?? Binary);
     }
 
@@ -74,9 +74,10 @@ public static class FunctionContextAnswerExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
+        type = WebPayload.Resolve(context, type);
         var subtype = typeof(T).IsValueType ? null : WebPayload.SubtypeOf(context, value, type);
         var result = InvocationResult.Completed(
-            WebPayload.Write(context, value, subtype ?? type),
+            LateBody.WriteJson(context, value, subtype ?? type),
             context.ContentType ?? context.JsonMediaType
         );
         return context.Protect(result, value, subtype ?? type);
@@ -156,6 +157,12 @@ public static class FunctionContextAnswerExtensions
                     + "A worker without endpoints needs only the package Waverless.AspNetCore."
             );
     }
+
+    // A caller in .NET distinguishes null from an empty value by the missing media type.
+    private static string? TypeOfNull(FunctionContext context) =>
+        context.Behaviors.StrictCalls && !WebPayload.IsRequest(context)
+            ? null
+            : context.ContentType;
 
     private static async ValueTask<InvocationResult> RunAsync(
         FunctionContext context,

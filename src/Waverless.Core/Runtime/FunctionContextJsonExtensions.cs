@@ -164,6 +164,8 @@ public static class FunctionContextJsonExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         var address = FunctionAddress.Parse(function);
+        var app = ITypedApp.Of((context.Host as INodeHost)?.Catalog, address);
+        context.Behaviors.Losses.Report(app?.FindLoss(address, input));
         var body = WebJson.Write(input, context.Behaviors.Losses);
         var result = await context.CallAsync(address, Payload.From(body, WebJson.MediaType));
         return CallResponse.Read(context.Address, address, result, WebJson.TypeOf<TOut>());

@@ -91,7 +91,7 @@ public static class FunctionContextPayloadExtensions
     )
     {
         await context.ReadBytesAsync();
-        return PayloadJson.Read(context, type);
+        return PayloadJson.Read(context, WebPayload.Resolve(context, type));
     }
 
     /// <summary>Deserializes a required payload from JSON.</summary>

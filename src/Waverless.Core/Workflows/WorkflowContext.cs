@@ -212,7 +212,7 @@ public sealed class WorkflowContext
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public Task<InvocationResult> Call(string function, object? input) =>
-        Turn.Call(function, Serializer.Write(input), isJson: true);
+        Turn.CallUntyped(function, input, Serializer.Write(input));
 
     /// <summary>Calls a function with JSON as input and output.</summary>
     /// <typeparam name="TOut">Type of the response.</typeparam>
@@ -228,7 +228,7 @@ public sealed class WorkflowContext
     {
         var json = Serializer;
         var result = await TurnScheduler.ContinueInline(
-            Turn.Call(function, json.Write(input), isJson: true)
+            Turn.CallUntyped(function, input, json.Write(input))
         );
         return json.ReadResponse(result, WebJson.TypeOf<TOut>());
     }

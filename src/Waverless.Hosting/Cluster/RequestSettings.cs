@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -42,12 +43,29 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
                 .Order(StringComparer.Ordinal)
         );
 
-    /// <summary>Applies the callbacks of <c>ConfigureHttpJson</c>.</summary>
+    private IEnumerable<FunctionRegistration> HttpFunctions =>
+        services
+            .GetRequiredService<AppSources>()
+            .Functions.Where(one => !one.Manifest.Http.IsEmpty);
+
+    /// <summary>Applies the callbacks of <c>ConfigureHttpJson</c>, and adds the JSON contexts.</summary>
     public void Configure(JsonSerializerOptions options)
     {
         foreach (var setup in services.GetServices<JsonSetup>())
         {
             setup.Configure(options);
+        }
+
+        if (services.GetRequiredService<Behaviors>().UseHostJson)
+        {
+            // In a native host, results and the OpenAPI document have no other source for these types.
+            var contexts = HttpFunctions
+                .Select(one => one.Json?.TypeInfoResolver)
+                .OfType<JsonSerializerContext>();
+            foreach (var context in contexts.Except(options.TypeInfoResolverChain).ToList())
+            {
+                options.TypeInfoResolverChain.Add(context);
+            }
         }
     }
 
@@ -143,6 +161,28 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
             // Type metadata is cached only for read-only options.
             _json.Options = new JsonSerializerOptions(own);
             _json.Options.MakeReadOnly();
+            ReportIgnored(own);
+        }
+    }
+
+    private void ReportIgnored(JsonSerializerOptions host)
+    {
+        var traps = services.GetRequiredService<Behaviors>().Traps;
+        if (
+            traps.IsWatched(nameof(Behaviors.UseHostJson))
+            && (
+                host.Converters.Count > 0 || host.PropertyNamingPolicy != JsonNamingPolicy.CamelCase
+            )
+            && HttpFunctions.FirstOrDefault(one =>
+                one.Json is { } own && Describe(host).Except(Describe(own)).Any()
+            )
+                is { } function
+        )
+        {
+            traps.Report(
+                nameof(Behaviors.UseHostJson),
+                $"The function '{function.Address}' ignores the host's JSON options."
+            );
         }
     }
 

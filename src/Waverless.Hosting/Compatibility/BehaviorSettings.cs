@@ -67,6 +67,21 @@ internal static class BehaviorSettings
                 options.Compatibility.PropagateContext,
                 isLatest
             ),
+            StrictCalls = Choose(
+                nameof(Behaviors.StrictCalls),
+                options.Compatibility.StrictCalls,
+                isLatest
+            ),
+            RethrowExceptions = Choose(
+                nameof(Behaviors.RethrowExceptions),
+                options.Compatibility.RethrowExceptions,
+                isLatest
+            ),
+            UseHostJson = Choose(
+                nameof(Behaviors.UseHostJson),
+                options.Compatibility.UseHostJson,
+                isLatest
+            ),
             HideHttpContext = Choose(
                 nameof(Behaviors.HideHttpContext),
                 options.Compatibility.HideHttpContext,

@@ -65,6 +65,18 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? HideHttpContext { get; set; }
 
+    /// <summary>Whether the host's JSON options apply to all HTTP requests, and only to them.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? UseHostJson { get; set; }
+
+    /// <summary>Whether the exception of a function reaches the host's HTTP middleware.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? RethrowExceptions { get; set; }
+
+    /// <summary>Whether calls from code pass null results, blobs and simple parameters.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? StrictCalls { get; set; }
+
     /// <summary>
     /// Whether all work inherits the tenant, the caller and the culture, in tagged records.
     /// </summary>

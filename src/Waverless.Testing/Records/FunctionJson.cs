@@ -18,7 +18,7 @@ internal sealed class FunctionJson(IReadOnlyList<FunctionRegistration> functions
         WebJson.Read(body, contentType, (JsonTypeInfo<T>)TypeOf(function, typeof(T)));
 
     /// <summary>Returns the web defaults if the function has no context that contains the type.</summary>
-    private JsonTypeInfo TypeOf(FunctionAddress function, Type type) =>
+    public JsonTypeInfo TypeOf(FunctionAddress function, Type type) =>
         functions.FirstOrDefault(one => one.Address == function)?.Json is { } options
         && options.TryGetTypeInfo(type, out var own)
             ? own

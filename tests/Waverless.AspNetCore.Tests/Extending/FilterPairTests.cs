@@ -30,7 +30,7 @@ public sealed class FilterPairTests
                         await c.SetTextAsync("k", await c.GetTextAsync("k") + "x");
                         if (++runs == 1)
                         {
-                            await store.SetTextAsync("k", "conflict");
+                            await store.OutsideTransaction().SetTextAsync("k", "conflict");
                         }
 
                         return runs;

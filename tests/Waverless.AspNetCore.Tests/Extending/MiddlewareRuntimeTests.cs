@@ -64,6 +64,7 @@ public sealed class MiddlewareRuntimeTests
                 {
                     await context
                         .Services.GetRequiredKeyedService<IKvStore>("app")
+                        .OutsideTransaction()
                         .SetTextAsync("count", $"{count}");
                     await Task.Delay(1);
                 }

@@ -42,7 +42,11 @@ internal sealed class HeadlessCluster : IAsyncDisposable
             own["CertificateFolder"] = cluster.Folder;
             own["DataFolder"] = Path.Combine(cluster.Folder, $"data-{id}");
             own["Http:BackupFolder"] = Path.Combine(cluster.Folder, $"backups-{id}");
-            own["Http:LoopbackRole"] = "deploy";
+            if (id == 1)
+            {
+                own["Http:LoopbackRole"] = "deploy";
+            }
+
             foreach (var (index, port) in ports.Index())
             {
                 own[$"Nodes:{index + 1}:Addr"] = $"127.0.0.1:{port}";

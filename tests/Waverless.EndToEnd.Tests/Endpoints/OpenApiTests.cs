@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Mvc;
@@ -12,6 +13,41 @@ namespace Waverless.EndToEnd.Endpoints;
 /// <summary>Functions in the host's OpenAPI document.</summary>
 public sealed class OpenApiTests
 {
+    [FullRunFact]
+    public async Task A_host_without_reflection_describes_the_json_that_it_accepts_and_sends()
+    {
+        const string Json = """{"TO":"Ada","WEIGHT":3}""";
+        var type = EndpointJson.Default.Parcel;
+        await using var host = await WebHost.StartAsync(
+            waverless =>
+                waverless
+                    .UseDefaults("1.2")
+                    .AddFunction(
+                        "a/echo",
+                        (parcel, _) => ValueTask.FromResult(parcel),
+                        type,
+                        type,
+                        f => f.Post()
+                    ),
+            builder =>
+                builder
+                    .Services.ConfigureHttpJsonOptions(json =>
+                    {
+                        json.SerializerOptions.TypeInfoResolverChain.Clear();
+                        json.SerializerOptions.PropertyNamingPolicy =
+                            JsonNamingPolicy.SnakeCaseUpper;
+                    })
+                    .AddOpenApi(),
+            app => app.MapOpenApi()
+        );
+
+        var document = JsonNode.Parse((await host.SendAsync("GET /openapi/v1.json")).Body)!;
+
+        var members = document["components"]!["schemas"]!["Parcel"]!["properties"]!.AsObject();
+        Assert.Equal(["TO", "WEIGHT"], members.Select(member => member.Key));
+        Assert.Equal(Json, (await host.PostAsync("/a/echo", Json)).Body);
+    }
+
     [FullRunTheory]
     [InlineData(true)]
     [InlineData(false)]

@@ -102,6 +102,10 @@ internal sealed class DeployedFunction
     /// </summary>
     public SensitiveFields? Sensitive => Volatile.Read(ref _sensitive);
 
+    /// <summary>The sensitive fields that only the runs on this node have shown.</summary>
+    public IEnumerable<string> UndeclaredSensitive =>
+        Sensitive?.Names.Except(Manifest.Sensitive) ?? [];
+
     public CommitMode Commit { get; }
 
     /// <summary>

@@ -33,6 +33,8 @@ internal sealed class SensitiveFields
     /// <summary>Whether the whole payload is sensitive.</summary>
     public bool HidesPayload => _declared.Contains(FunctionManifest.WholePayload);
 
+    public IEnumerable<string> Names => _declared;
+
     /// <summary>
     /// Creates the set of sensitive fields from their names. Returns null if there are no names.
     /// </summary>

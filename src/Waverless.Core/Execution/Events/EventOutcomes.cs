@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Flow;
 using Waverless.Invocations;
 
@@ -57,7 +58,7 @@ internal static class EventOutcomes
             Attempt = attempt,
             LastError = text.Length <= 1_024 ? text : text[..1_024],
             Errors = EventErrors.Add(record.Errors, last),
-            StackTrace = stackTrace,
+            StackTrace = SensitiveNote.Add(stackTrace, SensitiveNote.Read(record.StackTrace)),
         };
     }
 }

@@ -307,12 +307,19 @@ internal sealed partial class EventSettlement(
             return RescheduleAsync(lane, pending, excusedMs, pending.Record);
         }
 
+        var stackTrace = parts.Catalog.Current.TryFind(
+            function.Address.App,
+            function.Address.Function,
+            out var own
+        )
+            ? SensitiveNote.Add(result.StackTrace, own.UndeclaredSensitive)
+            : result.StackTrace;
         if (delay is { } wait)
         {
             var dueMs = parts.NowMs + (long)wait.TotalMilliseconds;
 
             // Only a job shows its error between attempts. Other events stay small while they wait.
-            var trace = pending.Job is null ? null : result.StackTrace;
+            var trace = pending.Job is null ? SensitiveNote.Of(stackTrace) : stackTrace;
             return RescheduleAsync(
                 lane,
                 pending,
@@ -322,8 +329,8 @@ internal sealed partial class EventSettlement(
         }
 
         return function.OnPoison == PoisonPolicy.Park && pending.IsOrdered && parked.HasRoom(lane)
-            ? ParkAsync(lane, pending, error, text, result.StackTrace)
-            : DeadLetterAsync(lane, pending, error, text, result.StackTrace);
+            ? ParkAsync(lane, pending, error, text, stackTrace)
+            : DeadLetterAsync(lane, pending, error, text, stackTrace);
     }
 
     private ValueTask ParkAsync(

@@ -177,7 +177,10 @@ internal static class SensitiveInput
             var failed = FailedEvent.Parse(cause.Payload);
             var fields = catalog is null
                 ? SensitiveFields.All
-                : SensitiveFields.Of(catalog, failed.Function);
+                : SensitiveFields.Union(
+                    SensitiveFields.Of(catalog, failed.Function),
+                    SensitiveNote.Read(failed.StackTrace)
+                );
             return fields is null ? null : (failed.Payload, fields);
         }
         catch (Exception e)

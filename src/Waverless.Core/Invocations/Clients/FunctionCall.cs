@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization.Metadata;
 using Waverless.Concurrency;
 
 namespace Waverless.Invocations;
@@ -14,6 +15,9 @@ public sealed class FunctionCall<T>
 
     internal FunctionCall(Task<InvocationResult> running, Func<InvocationResult, T> read) =>
         (_running, _read) = (running, read);
+
+    /// <summary>Contract of the value. Null if the function does not return JSON.</summary>
+    internal JsonTypeInfo<T>? Contract { get; init; }
 
     /// <summary>Returns an awaiter for the value.</summary>
     /// <exception cref="InvocationRefusedException">

@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Events;
 
 namespace Waverless.Kv;
@@ -59,7 +60,7 @@ internal sealed record Erasure(ErasureStep Step, KvKey Key = default, ulong Unti
             Flags = record.Flags & ~EventFlags.HasValue,
             LastError = Notice,
             Errors = [.. record.Errors.Select(error => error with { Text = Notice })],
-            StackTrace = null,
+            StackTrace = SensitiveNote.Of(record.StackTrace),
         };
 
     public Commit ToCommit()

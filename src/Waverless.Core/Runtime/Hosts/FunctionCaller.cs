@@ -41,6 +41,11 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
 
     internal LossPolicy Losses => Context?.Behaviors.Losses ?? LossPolicy.Of(invoker);
 
+    private CatalogSnapshot? Catalog =>
+        (
+            invoker as INodeInvoker ?? Services?.GetService<IFunctionInvoker>() as INodeInvoker
+        )?.Catalog;
+
     /// <summary>
     /// Creates a caller for host code without a scope, such as a singleton. Its clients can also send
     /// messages and jobs, and start workflows.
@@ -105,6 +110,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
                 CallResponse.ThrowIfNotCompleted(Context?.Address, callee, result);
                 return result;
             },
+            null,
             ct
         );
 
@@ -122,6 +128,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
             function,
             input,
             (callee, result) => ReadAny<string>(callee, EnsureSuccess(callee, result), null),
+            null,
             ct
         );
 
@@ -139,6 +146,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
             function,
             input,
             (callee, result) => ReadAny<byte[]>(callee, EnsureSuccess(callee, result), null),
+            null,
             ct
         );
 
@@ -159,6 +167,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
             function,
             input,
             (callee, result) => CallResponse.Read(Context?.Address, callee, result, type)!,
+            type,
             ct
         );
 
@@ -211,7 +220,8 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
 
     /// <summary>Like <see cref="CallResponse.ReadAny"/>, but decodes a script's text and bytes.</summary>
     internal T ReadAny<T>(FunctionAddress callee, InvocationResult result, JsonTypeInfo<T>? type) =>
-        type is not null || result is T || !IsJsonString(callee, result)
+        type is null && result is not T && IsNull(callee, result) ? default!
+        : type is not null || result is T || !IsJsonString(callee, result)
             ? CallResponse.ReadAny(callee, result, type)
         : typeof(T) == typeof(string)
             ? (T)(object)(JsonElement.Parse(result.Body.Span).GetString() ?? "")
@@ -221,11 +231,12 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         string function,
         FunctionInput input,
         Func<FunctionAddress, InvocationResult, T> read,
+        JsonTypeInfo<T>? type,
         CancellationToken ct
     )
     {
         var callee = FunctionAddress.Parse(function);
-        return new(RunAsync(callee, input, ct), result => read(callee, result));
+        return new(RunAsync(callee, input, ct), result => read(callee, result)) { Contract = type };
     }
 
     private static byte[] ReadBase64(FunctionAddress callee, InvocationResult result) =>
@@ -236,14 +247,15 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
             $"'{callee}' returned text; expected bytes."
         );
 
+    private bool IsNull(FunctionAddress callee, in InvocationResult result) =>
+        result is { IsCompleted: true, HttpStatus: < 400, Body.IsEmpty: true, ContentType: null }
+        && ITypedApp.Of(Catalog, callee) is { ReturnsNull: true };
+
     /// <summary>Returns whether a runtime has encoded a string or null as JSON.</summary>
     private bool IsJsonString(FunctionAddress callee, InvocationResult result) =>
         result is { IsCompleted: true, HttpStatus: < 400, ContentType: WebJson.MediaType }
         && WebJson.IsJsonString(result.Body.Span)
-        && (
-            invoker as INodeInvoker ?? Services?.GetService<IFunctionInvoker>() as INodeInvoker
-        )?.Catalog.Apps.GetValueOrDefault(callee.App)
-            is { Traits.ReturnsJson: true };
+        && Catalog?.Apps.GetValueOrDefault(callee.App) is { Traits.ReturnsJson: true };
 
     private InvocationResult EnsureSuccess(FunctionAddress callee, InvocationResult result)
     {
@@ -272,10 +284,4 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
                 ct
             );
     }
-}
-
-/// <summary>The invoker of a node.</summary>
-internal interface INodeInvoker : IFunctionInvoker, IHasLossPolicy
-{
-    CatalogSnapshot Catalog { get; }
 }

@@ -66,11 +66,15 @@ public static class FunctionContextStreamExtensions
         ArgumentNullException.ThrowIfNull(items);
         var ct = context.CancellationToken;
         await using var body = new ResponseBody(context, context.JsonMediaType);
+        type = WebPayload.Resolve(context, type);
         var separator = (byte)'[';
         var sensitive = new HashSet<string>();
         await foreach (var item in items.WithCancellation(ct))
         {
-            byte[] part = [separator, .. WebPayload.Write(context, item, type)];
+            var json = LateBody.IsAsync(context, item, type)
+                ? await LateBody.CollectAsync(context, item, type)
+                : WebPayload.Write(context, item, type);
+            byte[] part = [separator, .. json.Span];
             await body.WriteAsync(part, ct);
             separator = (byte)',';
             sensitive.UnionWith(SensitiveValues.SensitiveNamesOf(item, type));
@@ -95,6 +99,7 @@ public static class FunctionContextStreamExtensions
         ArgumentNullException.ThrowIfNull(context);
         var ct = context.CancellationToken;
         await using var body = await OpenEventsAsync(context);
+        type = type is null ? null : WebPayload.Resolve(context, type);
         var isSensitive = false;
         await SseFormatter.WriteAsync(events, body, Format, ct);
         return context.Protect(body.Result, isSensitive ? [FunctionManifest.WholeResponse] : []);

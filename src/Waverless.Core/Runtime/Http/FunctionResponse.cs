@@ -110,7 +110,7 @@ public sealed class FunctionResponse
     /// ranges, and get status 304 if they already have the content. If the key does not exist after
     /// the function's writes are committed, the status is 404.
     /// </summary>
-    /// <remarks>Other functions and host code that call the function get an empty body.</remarks>
+    /// <remarks>Host code that calls the function gets the content only with <c>ToHttpResult</c>.</remarks>
     /// <param name="key">Key that the function may read.</param>
     /// <param name="contentType">
     /// Media type. Null for the type that is stored with the blob, or
@@ -179,17 +179,18 @@ public sealed class FunctionResponse
     /// <exception cref="InvocationRefusedException">The function may not read the blob.</exception>
     internal InvocationResult ToResult(FunctionContext context, Func<Type, JsonTypeInfo> types)
     {
-        var headers = _blob is { } blob
-            ? _headers.Add(KeyValuePair.Create(BlobBody.Header, BodyOf(context, blob).Encode()))
-            : _headers;
+        var headers =
+            _blob is { } blob && !LateBody.TryAddBlob(context, blob)
+                ? _headers.Add(KeyValuePair.Create(BlobBody.Header, BodyOf(context, blob).Encode()))
+                : _headers;
         var head = new ResponseHead(Status, headers);
         if (_value is null)
         {
             return InvocationResult.Completed(_body, _contentType) with { Head = head };
         }
 
-        var type = types(_value.GetType());
-        var body = WebPayload.Write(context, _value, type);
+        var type = WebPayload.Resolve(context, types(_value.GetType()));
+        var body = LateBody.WriteJson(context, _value, type);
         var result = InvocationResult.Completed(body, WebJson.MediaType) with { Head = head };
         return context.Protect(result, _value, type);
     }

@@ -161,6 +161,7 @@ internal sealed record FunctionDeclaration(
         )
         {
             Endpoint = Endpoint,
+            Json = Json,
             CanDeferCall = CanDeferCall,
             FindMethod = FindMethod,
             IgnoresPayload = IgnoresPayload,

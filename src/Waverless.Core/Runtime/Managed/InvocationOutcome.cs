@@ -5,7 +5,7 @@ using Waverless.Kv;
 namespace Waverless.Runtime.Managed;
 
 /// <summary>
-/// Creates the results of invocations that were interrupted or threw an exception.
+/// Creates the results of invocations that were interrupted, threw an exception, or still lack their body.
 /// </summary>
 internal static class InvocationOutcome
 {
@@ -22,6 +22,19 @@ internal static class InvocationOutcome
         }
 
         return caller.IsCancellationRequested ? Cancelled(call) : null;
+    }
+
+    /// <summary>Adds a late body, unless the function has returned another result.</summary>
+    public static ValueTask<InvocationResult> CompleteAsync(
+        FunctionContext context,
+        InvocationResult result
+    )
+    {
+        var add = context.AddBody;
+        context.AddBody = null;
+        return add is not null && result is { IsCompleted: true, Body.IsEmpty: true }
+            ? new(add(result))
+            : new(result);
     }
 
     /// <summary>Returns the result of an invocation that was cancelled or has timed out.</summary>
@@ -47,6 +60,15 @@ internal static class InvocationOutcome
         }
 
         var result = ResultOf(environment, context, exception, caller);
+        if (
+            environment.Behaviors.RethrowExceptions
+            && context.Trigger is TriggerKind.Http or TriggerKind.Host
+            && (result.Status == InvocationStatus.Conflict || !IsRoutine(result.Status))
+        )
+        {
+            result = result with { Exception = exception };
+        }
+
         return IsRoutine(result.Status)
             ? result
             : result with

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;
@@ -22,7 +24,8 @@ namespace Waverless.Runtime.Managed;
 /// </para>
 /// </remarks>
 internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction[] functions)
-    : IMiddlewareApp
+    : IMiddlewareApp,
+        ITypedApp
 {
     /// <summary>
     /// Maximum number of delegates per app that are still running after their invocation has ended.
@@ -34,6 +37,34 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
 
     /// <inheritdoc/>
     public AppTraits Traits { get; } = TraitsOf(functions);
+
+    /// <inheritdoc/>
+    public bool ReturnsNull => environment.Behaviors.StrictCalls;
+
+    /// <inheritdoc/>
+    public Loss? FindLoss(FunctionAddress function, object? input)
+    {
+        if (input?.GetType() is { IsValueType: false, BaseType.BaseType: not null } subclass)
+        {
+            foreach (var own in functions)
+            {
+                if (own.Address == function)
+                {
+                    return own.FindLoss(subclass);
+                }
+            }
+        }
+
+        return null;
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>An <c>IResult</c> has the host's JSON, and adds the charset.</remarks>
+    public JsonTypeInfo<T> ContractOf<T>(in InvocationResult result, JsonTypeInfo<T> declared) =>
+        environment.Behaviors.UseHostJson
+        && result is { Head: not null, ContentType: "application/json; charset=utf-8" }
+            ? (JsonTypeInfo<T>)environment.Json.ContractOf(declared)
+            : declared;
 
     /// <inheritdoc/>
     public ValueTask WarmAsync(int instances, CancellationToken ct) => ValueTask.CompletedTask;
@@ -70,6 +101,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         var context = new FunctionContext(environment, call, host, ct)
         {
             Placeholders = function?.Placeholders ?? KeyPlaceholders.None,
+            Inputs = function?.Inputs,
         };
         using var held = HeldLimits.Enter(call.Function.LimitedBy);
         LoggerCapture.Begin(host);
@@ -123,21 +155,33 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
                     && (context.Middleware is null || ((INodeHost)host).ConnectsLate);
             }
 
-            if (pending.IsCompleted)
+            var attached = watched;
+            while (true)
             {
-                result = await pending;
-            }
-            else
-            {
-                watched?.Suspend();
-                var running = pending.AsTask();
-                var isLeft =
-                    await IsInterruptedAsync(running, context)
-                    && await ShouldAbandonAsync(running, context, ct);
-                leftBehind = isLeft ? running : null;
-                result = leftBehind is null
-                    ? await running
-                    : InvocationOutcome.OfToken(environment, call, ct);
+                if (pending.IsCompleted)
+                {
+                    result = await pending;
+                }
+                else
+                {
+                    attached?.Suspend();
+                    attached = null;
+                    var running = pending.AsTask();
+                    var isLeft =
+                        await IsInterruptedAsync(running, context)
+                        && await ShouldAbandonAsync(running, context, ct);
+                    leftBehind = isLeft ? running : null;
+                    result = leftBehind is null
+                        ? await running
+                        : InvocationOutcome.OfToken(environment, call, ct);
+                }
+
+                if (leftBehind is not null || context.AddBody is null)
+                {
+                    break;
+                }
+
+                pending = InvocationOutcome.CompleteAsync(context, result);
             }
         }
         catch (Exception e)

@@ -1,6 +1,9 @@
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
@@ -40,9 +43,29 @@ internal sealed record ManagedFunction(
     /// <summary>Description of the function's HTTP endpoints.</summary>
     public EndpointDeclaration Endpoint { get; init; } = new();
 
+    /// <inheritdoc cref="FunctionInputs.Json"/>
+    public Func<JsonSerializerOptions>? Json { get; init; }
+
+    public FunctionInputs Inputs =>
+        field ??= new(Endpoint.Parameters, Json, ReadsQuery, IgnoresPayload);
+
     /// <summary>Whether the function reads its payload while the payload arrives.</summary>
     public bool ReadsStream => Endpoint.Parameters.Any(parameter => parameter.IsStream);
 
     /// <summary>Finds the places of the partition key in the input. Null if there is no key.</summary>
     public Action<PartitionKeySource, JsonNamingPolicy?>? BindKey { get; init; }
+
+    /// <summary>Returns the loss if a parameter would read an input as its base class, or null.</summary>
+    public Loss? FindLoss(Type input) =>
+        Method?.GetParameters().Select(one => one.ParameterType).LastOrDefault(input.IsSubclassOf)
+            is { IsAbstract: false } declared
+        && SensitiveContract.Find(Json?.Invoke(), declared)
+            is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null } contract
+        && !contract.Properties.Any(one => one.IsExtensionData)
+        && WholeContract.LossOfSubtype(input, declared) is { } loss
+            ? loss with
+            {
+                WasAccepted = true,
+            }
+            : null;
 }

@@ -127,7 +127,7 @@ internal sealed class InvocationMiddleware(
                 function.ConnectsLate = !Owner.Resources.KeepConnectionIfUsed();
             }
 
-            return await running;
+            return await InvocationOutcome.CompleteAsync(Owner, await running);
         }
         finally
         {

@@ -44,8 +44,8 @@ public readonly record struct InvocationResult(
     internal Throttle? Throttle
     {
         get =>
-            Status == InvocationStatus.Throttled ? _details as Throttle ?? Throttle.Default : null;
-        init => _details = value ?? _details;
+            Status == InvocationStatus.Throttled ? Details as Throttle ?? Throttle.Default : null;
+        init => Details = value;
     }
 
     /// <summary>Whether the function has failed, but has written its own error response.</summary>
@@ -54,8 +54,8 @@ public readonly record struct InvocationResult(
     /// <summary>Status and headers of the HTTP response. Null if the function has set none.</summary>
     internal ResponseHead? Head
     {
-        get => _details as ResponseHead;
-        init => _details = value ?? _details;
+        get => Details as ResponseHead;
+        init => Details = value;
     }
 
     /// <summary>
@@ -63,8 +63,8 @@ public readonly record struct InvocationResult(
     /// </summary>
     internal InvalidFields? Invalid
     {
-        get => _details as InvalidFields;
-        init => _details = value ?? _details;
+        get => Details as InvalidFields;
+        init => Details = value;
     }
 
     /// <summary>
@@ -72,8 +72,25 @@ public readonly record struct InvocationResult(
     /// </summary>
     internal string? StackTrace
     {
-        get => _details as string;
-        init => _details = value ?? _details;
+        get => Details as string;
+        init => Details = value;
+    }
+
+    /// <summary>Exception for the host's HTTP middleware. It is not masked. Null if there is none.</summary>
+    internal Exception? Exception
+    {
+        get => (_details as Thrown)?.Exception;
+        init => _details = value is null ? _details : new Thrown(value, Details);
+    }
+
+    private object? Details
+    {
+        get => _details is Thrown thrown ? thrown.Details : _details;
+        init =>
+            _details =
+                value is null ? _details
+                : _details is Thrown thrown ? thrown with { Details = value }
+                : value;
     }
 
     /// <summary>
@@ -113,4 +130,6 @@ public readonly record struct InvocationResult(
     /// <param name="error">What failed and what was expected.</param>
     public static InvocationResult Fail(InvocationStatus status, string error) =>
         new(status, default, null, error);
+
+    private sealed record Thrown(Exception Exception, object? Details);
 }

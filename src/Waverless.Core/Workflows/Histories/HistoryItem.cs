@@ -85,6 +85,9 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Value of <see cref="Name"/> at the start of a run that refuses only corruption.</summary>
     public const string PartialValues = "/partial";
 
+    /// <summary>Value of <see cref="Name"/> at the start of a run that refuses every loss.</summary>
+    public const string ExactValues = "/exact";
+
     /// <summary>Value of <see cref="Name"/> for a cancellation that lets resumed branches run.</summary>
     public const string ResumedBranches = "/resume";
 
@@ -142,7 +145,7 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
             Type = WholeValues,
             Name = refusesLoss switch
             {
-                true => "",
+                true => ExactValues,
                 false => LossyValues,
                 null => PartialValues,
             },

@@ -280,6 +280,7 @@ internal sealed class WorkflowRun
                     {
                         HistoryItem.LossyValues => LossPolicy.Ignore,
                         HistoryItem.PartialValues => DefaultLosses,
+                        HistoryItem.ExactValues => LossPolicy.RefuseAll,
                         _ => LossPolicy.Refuse,
                     },
                 };

@@ -149,14 +149,16 @@ internal static class WorkflowFunction
             return [];
         }
 
-        var value = PayloadJson.Read(context, type);
+        var ofRequest = WebPayload.Resolve(context, type);
+        var value = PayloadJson.Read(context, ofRequest);
         if (value is null && !AcceptsMissing())
         {
             throw PayloadJson.InvalidPayload(context, typeof(T), "it is null.");
         }
 
-        // The workflow also reads fields and private setters, which a request must not set.
-        if (JsonCodec.Of(type).HasAddedMembers)
+        // The history must not depend on the host's options. The workflow also reads fields and private
+        // setters, which a request must not set.
+        if (ofRequest != type || JsonCodec.Of(type).HasAddedMembers)
         {
             return JsonCodec.Write(value!, type, context.Behaviors.Losses);
         }

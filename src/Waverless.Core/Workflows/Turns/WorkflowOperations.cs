@@ -84,6 +84,22 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 ),
             };
 
+    /// <summary>Calls a function with a value that was serialized by its run-time type.</summary>
+    public Task<InvocationResult> CallUntyped(string function, object? input, byte[] json)
+    {
+        if (
+            FunctionAddress.TryParse(function, out var target)
+            || FunctionAddress.TryParse($"{turn.Address.App}/{function}", out target)
+        )
+        {
+            run.Serializer.Losses.Report(
+                ITypedApp.Of(turn.Host.Catalog, target)?.FindLoss(target, input)
+            );
+        }
+
+        return Call(function, json, isJson: true);
+    }
+
     public async Task<InvocationResult> Call(
         string function,
         ReadOnlyMemory<byte> payload,

@@ -20,7 +20,10 @@ internal static class DeadLetterMask
         }
 
         var record = letter.Record;
-        var own = SensitiveFields.Of(catalog, letter.Function);
+        var own = SensitiveFields.Union(
+            SensitiveFields.Of(catalog, letter.Function),
+            SensitiveNote.Read(record.StackTrace)
+        );
         if (SensitiveInput.FieldsOf(own, record, catalog) is not { } fields)
         {
             return letter;

@@ -35,6 +35,13 @@ internal static class WebPayload
     public static JsonTypeInfo<T> TypeOf<T>(FunctionContext context, JsonTypeInfo<T> type) =>
         (JsonTypeInfo<T>)TypeOf(context, (JsonTypeInfo)type);
 
+    /// <summary>Returns the contract that applies in place of a contract that code has passed.</summary>
+    public static TInfo Resolve<TInfo>(FunctionContext context, TInfo declared)
+        where TInfo : JsonTypeInfo =>
+        context.Behaviors.UseHostJson && IsRequest(context)
+            ? (TInfo)context.Resources.Environment.Json.ContractOf(declared)
+            : declared;
+
     /// <summary>
     /// Serializes a response. The response to an HTTP request is written as in a minimal API.
     /// </summary>

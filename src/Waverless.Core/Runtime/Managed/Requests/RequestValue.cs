@@ -44,7 +44,7 @@ internal static class RequestValue
         ArgumentNullException.ThrowIfNull(name);
         var texts = part switch
         {
-            RequestPart.Query => WebPayload.QueryValuesOf(context, name),
+            RequestPart.Query => NamedValuesOf(context, name, isList: true),
             RequestPart.Form => context.Form.ValuesOf(name),
             _ => SplitHeader(Find(context, part, name) ?? ""),
         };
@@ -147,7 +147,7 @@ internal static class RequestValue
                 name
             ),
             RequestPart.Form => Join(context.Form.ValuesOf(name)),
-            _ => WebPayload.QueryValuesOf(context, name) switch
+            _ => NamedValuesOf(context, name, isList: false) switch
             {
                 [] => null,
                 [_, _, ..] all
@@ -158,6 +158,22 @@ internal static class RequestValue
                 [var first, ..] => first,
             },
         };
+
+    private static IReadOnlyList<string> NamedValuesOf(
+        FunctionContext context,
+        string name,
+        bool isList
+    ) =>
+        !WebPayload.IsRequest(context)
+        && context
+            is {
+                Behaviors.StrictCalls: true,
+                Trigger: TriggerKind.Host or TriggerKind.Rpc or TriggerKind.Message,
+                Query: null,
+                Inputs: { } inputs
+            }
+            ? inputs.FindInPayload(context.Call, context.Payload, name, isList)
+            : WebPayload.QueryValuesOf(context, name);
 
     private static string? Join(IEnumerable<string> values) =>
         values.ToArray() is { Length: > 0 } all ? string.Join(',', all) : null;

@@ -1,0 +1,28 @@
+using System.Text.Json.Serialization.Metadata;
+using Waverless.Apps;
+using Waverless.Compatibility;
+
+namespace Waverless.Invocations;
+
+/// <summary>An app whose functions have .NET signatures, which untyped callers must respect.</summary>
+internal interface ITypedApp
+{
+    /// <summary>Whether a result without a body and a media type stands for null.</summary>
+    bool ReturnsNull { get; }
+
+    /// <summary>Returns the app of a function. Null if the node lacks it, or its runtime differs.</summary>
+    static ITypedApp? Of(CatalogSnapshot? catalog, FunctionAddress function) =>
+        catalog?.Apps.GetValueOrDefault(function.App)?.Loaded as ITypedApp;
+
+    /// <summary>Returns the loss if a function would read an input as its base class, or null.</summary>
+    Loss? FindLoss(FunctionAddress function, object? input);
+
+    /// <summary>Returns the contract with which host code reads a result.</summary>
+    JsonTypeInfo<T> ContractOf<T>(in InvocationResult result, JsonTypeInfo<T> declared);
+}
+
+/// <summary>The invoker of a node.</summary>
+internal interface INodeInvoker : IFunctionInvoker, IHasLossPolicy
+{
+    CatalogSnapshot Catalog { get; }
+}
