@@ -256,6 +256,19 @@ internal static class Rules
         "[{0}] {1}"
     );
 
+    public static readonly DiagnosticDescriptor DroppedResult = Warning(
+        "WVL041",
+        "The result of a write is dropped",
+        "Only the result of '{0}' reports a refused write; check the result, or add '.EnsureCommittedAsync()'"
+    );
+
+    public static readonly DiagnosticDescriptor DroppedWithoutDefaults = Warning(
+        "WVL042",
+        "The result of a write is dropped in a host without Defaults",
+        "Only the result of '{0}' reports a refused write; check the result, or call UseDefaults(\"1.2\") so "
+            + "that the write throws"
+    );
+
     public static readonly DiagnosticDescriptor BadWorkflow = Error(
         "WVL050",
         "The method cannot be a workflow",

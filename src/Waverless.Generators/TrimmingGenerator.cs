@@ -1,10 +1,14 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Waverless.Generators.Reading;
+using Waverless.Generators.Reading.Entities;
 
 namespace Waverless.Generators;
 
-/// <summary>Makes a trimmed program keep the methods from which delegates can inherit attributes.</summary>
+/// <summary>
+/// Makes a trimmed program keep the methods from which delegates can inherit attributes, and the members of
+/// ids that can be partition keys.
+/// </summary>
 [Generator(LanguageNames.CSharp)]
 internal sealed class TrimmingGenerator : IIncrementalGenerator
 {
@@ -38,6 +42,21 @@ internal sealed class TrimmingGenerator : IIncrementalGenerator
             compilation.Assembly
         )
         where assembly.Modules.First().ReferencedAssemblies.Any(one => one.Name == "Waverless.Core")
+        from dependency in InheritedIn(assembly).Concat(IdsIn(assembly))
+        select dependency;
+
+    private static IEnumerable<string> IdsIn(IAssemblySymbol assembly) =>
+        from method in MethodsOf(assembly.GlobalNamespace)
+        where method.MethodKind == MethodKind.Ordinary
+        from key in PartitionReader.KeysOf(method).Take(1)
+        from input in method
+            .Parameters.Select(one => one.Type)
+            .Concat(key.NamedArguments.Select(one => one.Value.Value).OfType<ITypeSymbol>())
+        from id in IdTypes.In(input, new(SymbolEqualityComparer.Default))
+        select $"[{Analysis}.DynamicDependency({Analysis}.DynamicallyAccessedMemberTypes.All, "
+            + $"{Names.Literal(PathOf(id))}, {Names.Literal(id.ContainingAssembly.Name)})]";
+
+    private static IEnumerable<string> InheritedIn(IAssemblySymbol assembly) =>
         from method in MethodsOf(assembly.GlobalNamespace)
         where method.IsVirtual || method.IsAbstract || method.IsOverride
         where

@@ -262,6 +262,7 @@ public sealed class DiagnosticTests
             .Select(row => row.Data.Item1)
             .Concat(WorkflowMistakes.All.Select(row => row.Data.Item1))
             .Append(AttributeAnalyzerTests.Rule)
+            .Concat(DroppedResultTests.Rules)
             .ToHashSet();
         var rules = typeof(Rules)
             .GetFields()

@@ -37,7 +37,7 @@ internal sealed class AccountFunctions(IPasswordHasher<User> passwords, TimeProv
     {
         var hash = passwords.HashPassword(_nobody, credentials.Password);
         var user = new User(credentials.Name, hash, time.GetUtcNow());
-        var added = await context.AddAsync(user);
+        var added = await context.TryAddAsync(user);
         return added.IsCommitted
             ? await StartSessionAsync(user, origin, device, context)
             : FunctionResponse.Problem(409, $"The name '{user.Name}' is taken.");

@@ -37,7 +37,11 @@ internal sealed class SessionHandler(
         if (now - session.Seen > TimeSpan.FromHours(1))
         {
             // Changes nothing if the user has signed out meanwhile.
-            await store.UpdateAsync(key, old => old with { Seen = now }, SessionCookie.Lifetime);
+            _ = await store.TryUpdateAsync(
+                key,
+                old => old with { Seen = now },
+                SessionCookie.Lifetime
+            );
         }
 
         var identity = new ClaimsIdentity(

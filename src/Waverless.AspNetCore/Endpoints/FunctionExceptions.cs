@@ -7,12 +7,13 @@ using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
 using Waverless.Compatibility;
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.AspNetCore.Endpoints;
 
 /// <summary>
 /// Passes the exception of a function through the host's middleware. Writes the function's problem details
-/// if no middleware handles the exception.
+/// if no middleware handles the exception. A refused write in an endpoint of the host gets the same response.
 /// </summary>
 internal sealed class FunctionExceptions
     : IStartupFilter,
@@ -51,7 +52,11 @@ internal sealed class FunctionExceptions
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) =>
         app =>
         {
-            if (app.ApplicationServices.GetRequiredService<Behaviors>().RethrowExceptions)
+            if (
+                app.ApplicationServices.GetRequiredService<Behaviors>()
+                is { RethrowExceptions: true }
+                    or { ThrowOnRefusedWrites: true }
+            )
             {
                 app.Use(rest =>
                     context =>
@@ -98,7 +103,10 @@ internal sealed class FunctionExceptions
     private static InvocationResult? Find(HttpContext context, Exception exception) =>
         context.Features.Get<Failure>() is { } failure && failure.Result.Exception == exception
             ? failure.Result
-            : null;
+        : exception is KvWriteException { Result.Status: CommitStatus.ConditionFailed } refusal
+        && context.RequestServices?.GetService<Behaviors>() is { ThrowOnRefusedWrites: true }
+            ? CommitFailures.ToResult(refusal)
+        : null;
 
     private sealed record Failure(InvocationResult Result);
 }

@@ -168,6 +168,8 @@ internal static class FunctionResponder
             result.Status == InvocationStatus.Cancelled ? StatusTable.Unavailable
             : result is { Status: InvocationStatus.PermissionDenied, HttpStatus: 403 }
                 ? StatusTable.AccessDenied
+            : result is { Status: InvocationStatus.Conflict, HttpStatus: 409 }
+                ? StatusTable.WriteRefused
             : StatusTable.Of(result.Status);
         if (kind.Status >= StatusCodes.Status500InternalServerError)
         {

@@ -89,6 +89,11 @@ internal static class StatusTable
         "Conflict with another write",
         IsRetryable: true
     );
+    public static readonly ProblemKind WriteRefused = new(
+        409,
+        "write_refused",
+        "The write conflicts with stored data"
+    );
     public static readonly ProblemKind Deadlock = new(
         409,
         "deadlock",

@@ -47,7 +47,12 @@ internal sealed class InitDefaults
             : null;
     }
 
-    public void Apply(object entity, ReadOnlySpan<byte> json)
+    /// <summary>Returns whether a property that has an initializer is zero or null.</summary>
+    public bool HasZero(object entity) =>
+        Array.Exists(InitializedOf(entity), one => IsZero(one, entity));
+
+    /// <summary>Returns the properties whose initializers set another value than zero or null.</summary>
+    public JsonPropertyInfo[] InitializedOf(object entity)
     {
         if (_initialized is null)
         {
@@ -55,8 +60,13 @@ internal sealed class InitDefaults
             _initialized = Array.FindAll(_properties, one => !IsZero(one, sample));
         }
 
+        return _initialized;
+    }
+
+    public void Apply(object entity, ReadOnlySpan<byte> json)
+    {
         var fresh = default(object);
-        foreach (var property in _initialized)
+        foreach (var property in InitializedOf(entity))
         {
             if (IsZero(property, entity) && !Contains(json, property.Name))
             {

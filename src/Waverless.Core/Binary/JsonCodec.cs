@@ -25,6 +25,7 @@ internal sealed class JsonCodec
     private readonly PartialContracts? _partial;
     private readonly Loss? _omittedField;
     private readonly InitDefaults? _defaults;
+    private readonly NestedDefaults? _nested;
     private readonly JsonDialect[] _dialects = [];
     private readonly Lazy<JsonTypeInfo?> _base;
 
@@ -73,6 +74,7 @@ internal sealed class JsonCodec
                         (HasAddedMembers || isStored) && all.HasFlag(ContractTraits.MayBeUnreadable)
                     );
                 _defaults = InitDefaults.Of(Contract);
+                _nested = isStored ? NestedDefaults.Of(Contract) : null;
                 _dialects = JsonDialect.Of(Contract);
                 _rebuildsState = HasAddedMembers && all.HasFlag(ContractTraits.RebuildsState);
                 _partial = isChanged ? whole.Partial : null;
@@ -221,7 +223,9 @@ internal sealed class JsonCodec
             _defaults.Apply(value, json);
         }
 
-        return value;
+        return contract == Contract && _nested?.Complete(value, json) is { } completed
+            ? Read<T>(completed)
+            : value;
     }
 
     private static JsonCodec Cached<T>(JsonTypeInfo<T> type)

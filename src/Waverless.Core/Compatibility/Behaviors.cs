@@ -82,6 +82,15 @@ internal sealed record Behaviors
     /// <summary>Whether an erasure removes the details of the invocations that used the key.</summary>
     public bool EraseHistory { get; init; }
 
+    /// <summary>Whether a refused write of one entity, key, message or timer throws.</summary>
+    public bool ThrowOnRefusedWrites { get; init; }
+
+    /// <summary>Whether indexes are protected, and triggers receive long keys and large entities.</summary>
+    public bool StrictEntities { get; init; }
+
+    /// <summary>Whether queries filter and sort entities where no index does.</summary>
+    public bool QueryBeyondIndexes { get; init; }
+
     /// <summary>Whether <c>IHttpContextAccessor</c> is empty in functions on every node.</summary>
     public bool HideHttpContext { get; init; }
 

@@ -39,6 +39,8 @@ public abstract class EntityField<T>
 public sealed class EntityField<T, TValue>(string name) : EntityField<T>(name)
     where T : class, IEntity<T>
 {
+    private static readonly TypedId? Id = TypedId.Of(typeof(TValue));
+
     /// <summary>
     /// Selects the entities whose property equals the given value. If the value is null, selects the
     /// entities whose property is null.
@@ -53,7 +55,7 @@ public sealed class EntityField<T, TValue>(string name) : EntityField<T>(name)
     /// <summary>Not supported, because indexes cannot be used for "not equal" queries.</summary>
     /// <param name="field">The property.</param>
     /// <param name="value">The value.</param>
-    [Obsolete("Indexes do not support '!='. Use < and > in two queries.", error: true)]
+    [Obsolete("Indexes do not support '!='. Pass a lambda to Where.", error: true)]
     public static EntityFilter<T> operator !=(EntityField<T, TValue> field, TValue value) =>
         throw new NotSupportedException("Indexes do not support '!='.");
 
@@ -120,19 +122,13 @@ public sealed class EntityField<T, TValue>(string name) : EntityField<T>(name)
             );
         }
 
-        var encoded = new KeyBuffer();
-        if (field.IgnoresCase && value is string text)
+        var operand =
+            field.IgnoresCase && value is string text ? text.ToUpperInvariant()
+            : Id is null ? value
+            : Id.ValueOf(value);
+        return new EntityFilter<T>(field.Name, comparison, IndexValue.Encode(operand))
         {
-            IndexValue.Write(encoded, text.ToUpperInvariant());
-        }
-        else
-        {
-            IndexValue.Write(encoded, value);
-        }
-
-        return new EntityFilter<T>(field.Name, comparison, encoded.Written.ToArray())
-        {
-            Operand = value,
+            Operand = operand,
         };
     }
 }

@@ -48,9 +48,12 @@ public sealed class EntityIndex<T>
     /// <summary>Whether the generator added the index for queries with a partition key.</summary>
     public bool IsImplicit { get; init; }
 
+    /// <summary>Hash of the defaults, JSON names and formulas of the properties. Null for none.</summary>
+    public string? Code { get; init; }
+
     internal int PrefixLength => PrefixBytes.Length;
 
-    internal IndexEncoding Encoding => field ??= IndexEncoding.Of(Name, _types);
+    internal IndexEncoding Encoding => field ??= IndexEncoding.Of(Name, _types, Code);
 
     internal ImmutableArray<string> Properties { get; }
 
@@ -89,5 +92,13 @@ public sealed class EntityIndex<T>
         _values(entity, writer);
         writer.Buffer.Write(key.Span);
         return writer.Buffer.ToKey();
+    }
+
+    /// <summary>Returns the encoded values of an entity without truncating text.</summary>
+    internal ReadOnlySpan<byte> WholeValuesOf(T entity)
+    {
+        var writer = new EntityKeyWriter { Buffer = { KeepsLongText = true } };
+        _values(entity, writer);
+        return writer.Buffer.Written;
     }
 }

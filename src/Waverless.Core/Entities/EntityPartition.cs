@@ -70,7 +70,8 @@ public sealed class EntityPartition<T>(
     /// <exception cref="InvalidOperationException">No value of the property has this key.</exception>
     internal object? Parse(string key)
     {
-        if (type == typeof(string) && KeyPart.Read(Encoding.ASCII.GetBytes(key)) is null)
+        var kind = TypedId.Of(type)?.ValueType ?? type;
+        if (kind == typeof(string) && KeyPart.Read(Encoding.ASCII.GetBytes(key)) is null)
         {
             return null;
         }
@@ -78,9 +79,9 @@ public sealed class EntityPartition<T>(
         var invariant = CultureInfo.InvariantCulture;
         var text = PartitionKeyText.Display(key);
         object? value =
-            type == typeof(string) ? text
-            : type == typeof(Guid) ? (Guid.TryParse(key, out var id) ? id : null)
-            : type == typeof(DateOnly)
+            kind == typeof(string) ? text
+            : kind == typeof(Guid) ? (Guid.TryParse(key, out var id) ? id : null)
+            : kind == typeof(DateOnly)
                 ? (DateOnly.TryParse(key, invariant, out var date) ? date : null)
             : decimal.TryParse(key, NumberStyles.AllowLeadingSign, invariant, out var number)
                 ? number
@@ -95,10 +96,6 @@ public sealed class EntityPartition<T>(
     }
 
     /// <summary>Returns the filter that selects the entities with a value.</summary>
-    internal EntityFilter<T> FilterOf(object value)
-    {
-        var encoded = new KeyBuffer();
-        IndexValue.Write(encoded, value);
-        return new EntityFilter<T>(property, Comparison.Equal, encoded.Written.ToArray());
-    }
+    internal EntityFilter<T> FilterOf(object value) =>
+        new(property, Comparison.Equal, IndexValue.Encode(value)) { Operand = value };
 }

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Waverless.Concurrency;
 using Waverless.Entities.Queries;
 using Waverless.Entities.Storing;
@@ -9,8 +10,8 @@ namespace Waverless.Entities;
 
 /// <summary>An immutable query for entities of one type.</summary>
 /// <remarks>
-/// An index must support the filters and the sort order. Otherwise, executing the query throws an
-/// exception that names the missing index. A query of a partitioned type also needs a partition key, or
+/// The query reads one index, and applies the other clauses in memory. Without the defaults of 1.2, the
+/// index must serve all comparisons and the order. A query of a partitioned type needs a partition key, or
 /// <see cref="AcrossPartitions"/>.
 /// </remarks>
 /// <typeparam name="T">Type of the entity.</typeparam>
@@ -39,6 +40,17 @@ public sealed class EntityQuery<T>
     {
         ArgumentNullException.ThrowIfNull(filter);
         return new EntityQuery<T>(_source, _query with { Filters = _query.Filters.Add(filter) });
+    }
+
+    /// <summary>Selects the entities that also meet a condition that uses no index.</summary>
+    /// <param name="predicate">
+    /// The condition. Can be called several times for an entity, and in parallel for several partitions.
+    /// </param>
+    [OverloadResolutionPriority(-1)]
+    public EntityQuery<T> Where(Func<T, bool> predicate)
+    {
+        ArgumentNullException.ThrowIfNull(predicate);
+        return new(_source, _query with { Predicates = _query.Predicates.Add(predicate) });
     }
 
     /// <summary>
@@ -70,7 +82,7 @@ public sealed class EntityQuery<T>
     /// </summary>
     /// <param name="number">Number of the page, starting at 1.</param>
     /// <param name="size">Number of entities per page, from 1 to 1,000.</param>
-    /// <exception cref="InvalidOperationException">No index serves the query.</exception>
+    /// <exception cref="InvalidOperationException">The query lacks a partition key or an index.</exception>
     public async ValueTask<EntityPage<T>> PageAsync(int number, int size)
     {
         CallerContext.Leave();
@@ -111,7 +123,7 @@ public sealed class EntityQuery<T>
     /// </param>
     /// <param name="size">Number of entities per page, from 1 to 1,000.</param>
     /// <exception cref="ArgumentException">The cursor does not belong to this query.</exception>
-    /// <exception cref="InvalidOperationException">No index serves the query.</exception>
+    /// <exception cref="InvalidOperationException">The query lacks a partition key or an index.</exception>
     public async ValueTask<EntitySlice<T>> PageAfterAsync(string? cursor, int size)
     {
         CallerContext.Leave();
@@ -138,7 +150,7 @@ public sealed class EntityQuery<T>
     }
 
     /// <summary>Reads the first entity. Null if there is none.</summary>
-    /// <exception cref="InvalidOperationException">No index serves the query.</exception>
+    /// <exception cref="InvalidOperationException">The query lacks a partition key or an index.</exception>
     public async ValueTask<T?> FirstOrDefaultAsync()
     {
         CallerContext.Leave();
@@ -147,7 +159,7 @@ public sealed class EntityQuery<T>
     }
 
     /// <summary>Counts the entities by reading their index entries.</summary>
-    /// <exception cref="InvalidOperationException">No index serves the query.</exception>
+    /// <exception cref="InvalidOperationException">The query lacks a partition key or an index.</exception>
     public async ValueTask<long> CountAsync()
     {
         CallerContext.Leave();
@@ -161,7 +173,7 @@ public sealed class EntityQuery<T>
     /// read can appear in its old or new state. No entity appears twice, also if the loop
     /// changes it. For this purpose, a query that uses an index keeps the keys that it has returned.
     /// </remarks>
-    /// <exception cref="InvalidOperationException">No index serves the query.</exception>
+    /// <exception cref="InvalidOperationException">The query lacks a partition key or an index.</exception>
     public async IAsyncEnumerable<T> AllAsync()
     {
         CallerContext.Leave();

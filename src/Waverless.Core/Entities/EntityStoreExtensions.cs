@@ -38,6 +38,10 @@ public static class EntityStoreExtensions
     /// Null if it does not expire.
     /// </param>
     /// <param name="ct">Cancels the operation before the commit.</param>
+    /// <exception cref="KvWriteException">
+    /// Another entity has the same unique values, or the store refused the write.
+    /// Without the defaults of 1.2, the result reports this.
+    /// </exception>
     public static ValueTask<CommitResult> SaveAsync<T>(
         this IKvStore store,
         T entity,
@@ -50,10 +54,21 @@ public static class EntityStoreExtensions
         return HostEntityStore.For<T>(store, ct).SaveAsync(entity, lifetime);
     }
 
-    /// <summary>
-    /// Writes an entity that does not exist yet. If it exists, nothing is written, and the status is
-    /// <see cref="CommitStatus.ConditionFailed"/>.
-    /// </summary>
+    /// <summary>Like <see cref="SaveAsync"/>, but returns a refusal as the result.</summary>
+    /// <inheritdoc cref="SaveAsync" path="/param|/typeparam"/>
+    public static ValueTask<CommitResult> TrySaveAsync<T>(
+        this IKvStore store,
+        T entity,
+        TimeSpan? lifetime = null,
+        CancellationToken ct = default
+    )
+        where T : class, IEntity<T>
+    {
+        using var outside = CallerContext.Suspend();
+        return HostEntityStore.For<T>(store, ct).SaveAsync(entity, lifetime, isTry: true);
+    }
+
+    /// <summary>Writes an entity that does not exist yet.</summary>
     /// <typeparam name="T">Type of the entity.</typeparam>
     /// <param name="store">Store of the app.</param>
     /// <param name="entity">The entity.</param>
@@ -62,6 +77,10 @@ public static class EntityStoreExtensions
     /// Null if it does not expire.
     /// </param>
     /// <param name="ct">Cancels the operation before the commit.</param>
+    /// <exception cref="KvWriteException">
+    /// The entity or its unique values exist, or the store refused the write.
+    /// Without the defaults of 1.2, the result reports this.
+    /// </exception>
     public static ValueTask<CommitResult> AddAsync<T>(
         this IKvStore store,
         T entity,
@@ -74,10 +93,21 @@ public static class EntityStoreExtensions
         return HostEntityStore.For<T>(store, ct).AddAsync(entity, lifetime);
     }
 
-    /// <summary>
-    /// Reads and updates an entity atomically. If the entity does not exist, nothing is written, and
-    /// the status is <see cref="CommitStatus.ConditionFailed"/>.
-    /// </summary>
+    /// <summary>Like <see cref="AddAsync"/>, but returns a refusal as the result.</summary>
+    /// <inheritdoc cref="AddAsync" path="/param|/typeparam"/>
+    public static ValueTask<CommitResult> TryAddAsync<T>(
+        this IKvStore store,
+        T entity,
+        TimeSpan? lifetime = null,
+        CancellationToken ct = default
+    )
+        where T : class, IEntity<T>
+    {
+        using var outside = CallerContext.Suspend();
+        return HostEntityStore.For<T>(store, ct).AddAsync(entity, lifetime, isTry: true);
+    }
+
+    /// <summary>Reads and updates an entity atomically.</summary>
     /// <typeparam name="T">Type of the entity.</typeparam>
     /// <param name="store">Store of the app.</param>
     /// <param name="key">Key of the entity, for example <c>Booking.KeyOf(id)</c>.</param>
@@ -90,6 +120,10 @@ public static class EntityStoreExtensions
     /// </param>
     /// <param name="ct">Cancels the operation before the commit.</param>
     /// <exception cref="InvalidOperationException">The updated entity has a different key.</exception>
+    /// <exception cref="KvWriteException">
+    /// The entity does not exist, or its new unique values do, or the store refused the write.
+    /// Without the defaults of 1.2, the result reports this.
+    /// </exception>
     public static ValueTask<CommitResult> UpdateAsync<T>(
         this IKvStore store,
         EntityKey<T> key,
@@ -101,6 +135,21 @@ public static class EntityStoreExtensions
     {
         using var outside = CallerContext.Suspend();
         return HostEntityStore.For<T>(store, ct).UpdateAsync(key, change, lifetime);
+    }
+
+    /// <summary>Like <see cref="UpdateAsync"/>, but returns a refusal as the result.</summary>
+    /// <inheritdoc cref="UpdateAsync" path="/param|/typeparam"/>
+    public static ValueTask<CommitResult> TryUpdateAsync<T>(
+        this IKvStore store,
+        EntityKey<T> key,
+        Func<T, T> change,
+        TimeSpan? lifetime = null,
+        CancellationToken ct = default
+    )
+        where T : class, IEntity<T>
+    {
+        using var outside = CallerContext.Suspend();
+        return HostEntityStore.For<T>(store, ct).UpdateAsync(key, change, lifetime, isTry: true);
     }
 
     /// <summary>
@@ -142,7 +191,8 @@ public static class EntityStoreExtensions
     /// <exception cref="JsonException">The value of an entity is not JSON of this type.</exception>
     /// <exception cref="InvalidOperationException">The migration changes a key.</exception>
     /// <exception cref="KvWriteException">
-    /// The store is full, overloaded or failed, or the app's quota is exceeded.
+    /// The store is full, overloaded or failed, the app's quota is exceeded, or a unique index contains
+    /// duplicates.
     /// </exception>
     public static ValueTask BuildIndexesAsync<T>(
         this IKvStore store,

@@ -163,6 +163,25 @@ public sealed class EntityType<T>
         return keys;
     }
 
+    /// <summary>Returns the encoding of a property in <c>By</c> without truncating text.</summary>
+    internal ReadOnlySpan<byte> WholeValueOf(T entity, string property)
+    {
+        foreach (var index in Indexes)
+        {
+            if (index.Properties.IndexOf(property) is >= 0 and var at)
+            {
+                var rest = IndexValue.Skip(index.WholeValuesOf(entity), at);
+                return rest[..(rest.IndexOf(IndexValue.End) + 1)];
+            }
+        }
+
+        return property == Partition?.Property
+            ? IndexValue.Encode(Partition.ValueOf(entity), keepsLongText: true)
+            : throw new InvalidOperationException(
+                $"{typeof(T).Name}.{property} has no index. Add [Index]."
+            );
+    }
+
     internal byte[] Encode(T entity, LossPolicy losses)
     {
         var json = Codec.Write(entity, losses);

@@ -1,8 +1,8 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// Thrown when a write fails in a method that does not return a <see cref="CommitResult"/>, for
-/// example when a chunk of a blob is written.
+/// Thrown when a write is refused or fails. If a condition was not met, such as that of a unique index,
+/// an HTTP request gets status 409.
 /// </summary>
 /// <param name="result">Result of the failed commit.</param>
 public sealed class KvWriteException(CommitResult result)

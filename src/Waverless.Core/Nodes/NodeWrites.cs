@@ -36,6 +36,7 @@ internal sealed class NodeWrites
         )
         {
             Binder = new(settings.Behaviors),
+            GuardedEntities = settings.Behaviors.StrictEntities ? parts.Entities : null,
             Jobs = events.Jobs,
             Quotas = events.Quotas,
             Contexts = parts.Contexts,

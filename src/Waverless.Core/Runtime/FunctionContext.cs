@@ -183,7 +183,7 @@ public sealed class FunctionContext : IInputErrors
     internal JsonSerializerOptions? HostJson => _resources.Environment.Json.Options;
 
     /// <summary>Named placeholders in the key patterns of the function's triggers.</summary>
-    internal KeyPlaceholders Placeholders { get; init; } = KeyPlaceholders.None;
+    internal KeyPlaceholders Placeholders { get; set; } = KeyPlaceholders.None;
 
     /// <summary>Null if the context belongs to middleware around another runtime.</summary>
     internal FunctionInputs? Inputs { get; init; }

@@ -36,6 +36,10 @@ public static class FunctionContextEntityExtensions
     /// <exception cref="InvocationRefusedException">
     /// The type is not declared with <c>Writes</c>, the entity is too large, or the store is full.
     /// </exception>
+    /// <exception cref="KvWriteException">
+    /// Another entity has the same unique values, or the store refused the write.
+    /// Without the defaults of 1.2, the result reports this.
+    /// </exception>
     public static ValueTask<CommitResult> SaveAsync<T>(
         this FunctionContext context,
         T entity,
@@ -43,10 +47,16 @@ public static class FunctionContextEntityExtensions
     )
         where T : class, IEntity<T> => Open(context).SaveAsync(entity, lifetime);
 
-    /// <summary>
-    /// Writes an entity that does not exist yet. If it exists, nothing is written, and the status is
-    /// <see cref="CommitStatus.ConditionFailed"/>.
-    /// </summary>
+    /// <summary>Like <see cref="SaveAsync"/>, but returns a refusal as the result.</summary>
+    /// <inheritdoc cref="SaveAsync" path="/param|/typeparam"/>
+    public static ValueTask<CommitResult> TrySaveAsync<T>(
+        this FunctionContext context,
+        T entity,
+        TimeSpan? lifetime = null
+    )
+        where T : class, IEntity<T> => Open(context).SaveAsync(entity, lifetime, isTry: true);
+
+    /// <summary>Writes an entity that does not exist yet.</summary>
     /// <typeparam name="T">Type of the entity.</typeparam>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="entity">The entity.</param>
@@ -57,6 +67,10 @@ public static class FunctionContextEntityExtensions
     /// <exception cref="InvocationRefusedException">
     /// The type is not declared with <c>Writes</c>, the entity is too large, or the store is full.
     /// </exception>
+    /// <exception cref="KvWriteException">
+    /// The entity or its unique values exist, or the store refused the write.
+    /// Without the defaults of 1.2, the result reports this.
+    /// </exception>
     public static ValueTask<CommitResult> AddAsync<T>(
         this FunctionContext context,
         T entity,
@@ -64,10 +78,16 @@ public static class FunctionContextEntityExtensions
     )
         where T : class, IEntity<T> => Open(context).AddAsync(entity, lifetime);
 
-    /// <summary>
-    /// Changes an entity. If it does not exist, nothing is written, and the status is
-    /// <see cref="CommitStatus.ConditionFailed"/>.
-    /// </summary>
+    /// <summary>Like <see cref="AddAsync"/>, but returns a refusal as the result.</summary>
+    /// <inheritdoc cref="AddAsync" path="/param|/typeparam"/>
+    public static ValueTask<CommitResult> TryAddAsync<T>(
+        this FunctionContext context,
+        T entity,
+        TimeSpan? lifetime = null
+    )
+        where T : class, IEntity<T> => Open(context).AddAsync(entity, lifetime, isTry: true);
+
+    /// <summary>Changes an entity.</summary>
     /// <typeparam name="T">Type of the entity.</typeparam>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="key">Key of the entity, for example <c>Booking.KeyOf(id)</c>.</param>
@@ -80,6 +100,10 @@ public static class FunctionContextEntityExtensions
     /// <exception cref="InvocationRefusedException">
     /// The type is not declared with <c>Writes</c>, the entity is too large, or the store is full.
     /// </exception>
+    /// <exception cref="KvWriteException">
+    /// The entity does not exist, or its new unique values do, or the store refused the write.
+    /// Without the defaults of 1.2, the result reports this.
+    /// </exception>
     public static ValueTask<CommitResult> UpdateAsync<T>(
         this FunctionContext context,
         EntityKey<T> key,
@@ -87,6 +111,17 @@ public static class FunctionContextEntityExtensions
         TimeSpan? lifetime = null
     )
         where T : class, IEntity<T> => Open(context).UpdateAsync(key, change, lifetime);
+
+    /// <summary>Like <see cref="UpdateAsync"/>, but returns a refusal as the result.</summary>
+    /// <inheritdoc cref="UpdateAsync" path="/param|/typeparam"/>
+    public static ValueTask<CommitResult> TryUpdateAsync<T>(
+        this FunctionContext context,
+        EntityKey<T> key,
+        Func<T, T> change,
+        TimeSpan? lifetime = null
+    )
+        where T : class, IEntity<T> =>
+        Open(context).UpdateAsync(key, change, lifetime, isTry: true);
 
     /// <summary>
     /// Deletes an entity and its index entries. Has no effect if the entity does not exist.

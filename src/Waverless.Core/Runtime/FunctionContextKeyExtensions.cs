@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
@@ -60,33 +61,59 @@ public static class FunctionContextKeyExtensions
     )
         where T : ISpanParsable<T>
     {
-        ArgumentNullException.ThrowIfNull(context);
-        ArgumentNullException.ThrowIfNull(placeholder);
-        if (!context.Placeholders.TryRead(context, placeholder, out var utf8))
+        part = default;
+        var text = TextOf(context, placeholder);
+        if (text is not null && !T.TryParse(text, CultureInfo.InvariantCulture, out part))
         {
-            part = default;
-            return false;
+            part = (T)ParseId(context, placeholder, text, typeof(T));
         }
 
-        var text =
-            (
-                context.Behaviors.KeepKeyPartsEscaped
-                    ? Encoding.UTF8.GetString(utf8)
-                    : KeyPart.Read(utf8)
-            )
-            ?? throw new InvocationRefusedException(
-                InvocationStatus.BadPayload,
-                $"'{context.Address}' was started by the key '{context.Key}', whose '{placeholder}' "
-                    + "is the hash of a long string. Take the entity as a parameter instead."
-            );
-        return T.TryParse(text, CultureInfo.InvariantCulture, out part)
-            ? true
-            : throw new InvocationRefusedException(
-                InvocationStatus.BadPayload,
-                $"'{context.Address}' was started by the key '{context.Key}', whose "
-                    + $"'{placeholder}' is '{text}'; expected {TypeText.Of(typeof(T))}."
-            );
+        return text is not null && part is not null;
     }
+
+    /// <summary>Returns a placeholder's value as a strongly typed id. Used by generated code.</summary>
+    /// <param name="context">Context of the invocation.</param>
+    /// <param name="placeholder">Name of the placeholder in the trigger's key pattern.</param>
+    /// <param name="type">Type of the id.</param>
+    /// <param name="isOptional">Whether a missing placeholder results in null.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static object? GetKeyId(
+        FunctionContext context,
+        string placeholder,
+        [DynamicallyAccessedMembers(TypedId.Members)] Type type,
+        bool isOptional
+    ) =>
+        TextOf(context, placeholder) is { } text ? ParseId(context, placeholder, text, type)
+        : isOptional ? null
+        : throw NoKey(context, $"'{placeholder}' of the key", TypeText.Of(type) + "?");
+
+    private static string? TextOf(FunctionContext context, string placeholder)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(placeholder);
+        return !context.Placeholders.TryRead(context, placeholder, out var utf8) ? null
+            : context.Behaviors.KeepKeyPartsEscaped ? Encoding.UTF8.GetString(utf8)
+            : KeyPart.Read(utf8)
+                ?? context.Placeholders.LongParts?.GetValueOrDefault(Encoding.UTF8.GetString(utf8))
+                ?? throw new InvocationRefusedException(
+                    InvocationStatus.BadPayload,
+                    $"'{context.Address}' was started by the key '{context.Key}', whose '{placeholder}' "
+                        + "is the hash of a long string. Take the entity as a parameter instead."
+                );
+    }
+
+    private static object ParseId(
+        FunctionContext context,
+        string placeholder,
+        string text,
+        Type type
+    ) =>
+        TypedId.Of(type)?.FromValue(text)
+        ?? throw new InvocationRefusedException(
+            InvocationStatus.BadPayload,
+            $"'{context.Address}' was started by the key '{context.Key}', whose "
+                + $"'{placeholder}' is '{text}'; expected {TypeText.Of(type)}."
+        );
 
     private static InvocationRefusedException NoKey(
         FunctionContext context,

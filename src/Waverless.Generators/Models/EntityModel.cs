@@ -42,7 +42,8 @@ internal sealed record EntityModel(
 /// <summary>A part of a key: literal text, or the value of a property.</summary>
 /// <param name="Text">The text, or the name of the property.</param>
 /// <param name="Type">Type of the property. Null for literal text.</param>
-internal sealed record KeyPiece(string Text, string? Type);
+/// <param name="IsId">Whether the type is a strongly typed id.</param>
+internal sealed record KeyPiece(string Text, string? Type, bool IsId = false);
 
 /// <summary>A property that can be indexed.</summary>
 /// <param name="Name">Name of the property.</param>
@@ -50,12 +51,16 @@ internal sealed record KeyPiece(string Text, string? Type);
 /// <param name="RuntimeType">Type of the property for <c>typeof</c>.</param>
 /// <param name="IsIndexed">Whether an index contains the property.</param>
 /// <param name="IgnoresCase">Whether the indexes contain the text in upper case.</param>
+/// <param name="IdType">Type of a strongly typed id, as C# code. Null for other properties.</param>
+/// <param name="Code">Hash of the default, JSON name and formula. Empty if there are none.</param>
 internal sealed record EntityProperty(
     string Name,
     string Type,
     string RuntimeType,
     bool IsIndexed,
-    bool IgnoresCase
+    bool IgnoresCase,
+    string? IdType,
+    string Code
 );
 
 /// <summary>Describes the JSON of an entity that has no JSON context.</summary>

@@ -1,5 +1,6 @@
 using Microsoft.CodeAnalysis;
 using Waverless.Generators.Models;
+using Waverless.Generators.Reading.Entities;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.Generators.Reading;
@@ -87,7 +88,8 @@ internal sealed class ParametersReader
             IsEntity = type.Find(Names.Entity) is not null,
             IsInSomeKeys = placeholders.Contains(parameter.Name),
             IsInAllKeys = placeholders.AllContain(parameter.Name),
-            IsSpanParsable = QueryParsers.Implements(value, "ISpanParsable"),
+            CanBeKeyPart =
+                QueryParsers.Implements(value, "ISpanParsable") || IdTypes.Contains(value),
             Text = QueryArgument.FormOf(parameter),
             Payload =
                 PlainPayload.Read(parameter) is not null ? PayloadForm.Plain

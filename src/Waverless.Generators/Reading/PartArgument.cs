@@ -13,6 +13,13 @@ internal static class PartArgument
         var type = ParameterShape.Underlying(parameter.Type) ?? parameter.Type;
         var (whole, part) = (Names.Of(parameter.Type), Names.Of(type));
         var name = Names.Literal(parameter.Name);
+        if (!QueryParsers.Implements(type, "ISpanParsable"))
+        {
+            var isOptional = ParameterShape.IsOptional(parameter) ? "true" : "false";
+            var id = $"{Keys}.GetKeyId(context, {name}, typeof({part}), {isOptional})";
+            return new Argument(whole, $"({whole})({id} ?? default({whole}))!");
+        }
+
         if (!ParameterShape.IsOptional(parameter))
         {
             return new Argument(whole, $"{Keys}.GetKeyPart<{part}>(context, {name})");

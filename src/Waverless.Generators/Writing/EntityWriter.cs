@@ -67,14 +67,18 @@ internal static class EntityWriter
                 .ToList();
             var values = string.Concat(
                 properties.Select(one =>
-                    $".Value(entity.@{one.Name}{(one.IgnoresCase ? "?.ToUpperInvariant()" : "")})"
+                    one.IdType is { } id
+                        ? $".Value({Unwrap(id, $"entity.@{one.Name}")})"
+                        : $".Value(entity.@{one.Name}{(one.IgnoresCase ? "?.ToUpperInvariant()" : "")})"
                 )
             );
             var types = properties.Select(one =>
                 $"typeof({(one.IgnoresCase ? "global::System.StringComparer" : one.RuntimeType)})"
             );
+            var hashes = string.Concat(properties.Select(one => one.Code));
             var flags =
-                (entity.Unique.Contains(at) ? " IsUnique = true," : "")
+                (hashes.Length > 0 ? $" Code = \"{hashes}\"," : "")
+                + (entity.Unique.Contains(at) ? " IsUnique = true," : "")
                 + (at >= entity.DeclaredIndexes ? " IsImplicit = true," : "")
                 + (index.All(entity.Copied.Contains) ? " IsCopiedByMigration = true," : "");
             var initializer = flags.Length > 0 ? $" {{{flags.TrimEnd(',')} }}" : "";
@@ -92,7 +96,7 @@ internal static class EntityWriter
                     ? ");"
                     : $") {{ Partition = new({Names.Literal(parts[position].Text)}, "
                         + $"typeof({parts[position].Type}), {position}, "
-                        + $"static entity => entity.@{entity.PartitionBy}) }};"
+                        + $"static entity => {ValueOf(parts[position], $"entity.@{entity.PartitionBy}")}) }};"
             );
     }
 
@@ -113,7 +117,7 @@ internal static class EntityWriter
             code.Line(
                 piece.Type is null
                     ? $"        .Literal({Names.Literal(piece.Text)})"
-                    : $"        .Part({ParameterOf(piece.Text)})"
+                    : $"        .Part({ValueOf(piece, ParameterOf(piece.Text))})"
             );
         }
 
@@ -152,6 +156,12 @@ internal static class EntityWriter
 
     private static IEnumerable<string> Parts(EntityModel entity, string before) =>
         entity.Key.Where(piece => piece.Type is not null).Select(piece => $"{before}@{piece.Text}");
+
+    private static string ValueOf(KeyPiece piece, string code) =>
+        piece.IsId ? Unwrap(piece.Type!, code) : code;
+
+    private static string Unwrap(string type, string id) =>
+        $"{Namespace}.Keys.EntityKeyWriter.Unwrap(typeof({type}), {id})!";
 
     private static string ParameterOf(string property) =>
         $"@{char.ToLowerInvariant(property[0])}{property[1..]}";

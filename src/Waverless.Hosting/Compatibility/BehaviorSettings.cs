@@ -87,6 +87,21 @@ internal static class BehaviorSettings
                 options.Compatibility.HideHttpContext,
                 isLatest
             ),
+            QueryBeyondIndexes = Choose(
+                nameof(Behaviors.QueryBeyondIndexes),
+                options.Compatibility.QueryBeyondIndexes,
+                isLatest
+            ),
+            StrictEntities = Choose(
+                nameof(Behaviors.StrictEntities),
+                options.Compatibility.StrictEntities,
+                isLatest
+            ),
+            ThrowOnRefusedWrites = Choose(
+                nameof(Behaviors.ThrowOnRefusedWrites),
+                options.Compatibility.ThrowOnRefusedWrites,
+                isLatest
+            ),
             EraseHistory = Choose(
                 nameof(Behaviors.EraseHistory),
                 options.Compatibility.EraseHistory,

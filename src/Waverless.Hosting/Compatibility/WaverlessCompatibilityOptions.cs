@@ -61,6 +61,18 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? EraseHistory { get; set; }
 
+    /// <summary>Whether a refused write of one entity, key, message or timer throws.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? ThrowOnRefusedWrites { get; set; }
+
+    /// <summary>Whether indexes are protected, and triggers receive long keys and large entities.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? StrictEntities { get; set; }
+
+    /// <summary>Whether queries filter and sort entities where no index does.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? QueryBeyondIndexes { get; set; }
+
     /// <summary>Whether <c>IHttpContextAccessor</c> is empty in functions on every node.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? HideHttpContext { get; set; }

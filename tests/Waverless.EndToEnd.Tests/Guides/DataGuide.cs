@@ -50,13 +50,15 @@ public sealed class DataGuide
         var value = "v"u8.ToArray();
 
         await store.SetTextAsync("session_7", "anna", TimeSpan.FromMinutes(20));
-        await store.CommitAsync(
-            new KvBatch().Set(
-                "offer_7",
-                value,
-                new DateTimeOffset(2127, 1, 1, 0, 0, 0, TimeSpan.Zero)
+        await store
+            .CommitAsync(
+                new KvBatch().Set(
+                    "offer_7",
+                    value,
+                    new DateTimeOffset(2127, 1, 1, 0, 0, 0, TimeSpan.Zero)
+                )
             )
-        );
+            .EnsureCommittedAsync();
 
         var read = await store.GetAsync("offer_7", new ArrayBufferWriter<byte>());
         Assert.Equal(4_954_435_200_000, read.DeadlineMs);
@@ -236,10 +238,12 @@ public sealed class DataGuide
             await using var writer = await store.OpenBlobWriteAsync("films/2", ct);
             await writer.WriteAsync(bytes, ct); // in chunks of 256 KiB, not visible yet
             var blob = await writer.CompleteAsync(ct);
-            await store.CommitAsync(
-                new KvBatch().RequireAbsent("films/2").SetBlob(blob).Set("index", "1"u8),
-                ct
-            );
+            await store
+                .CommitAsync(
+                    new KvBatch().RequireAbsent("films/2").SetBlob(blob).Set("index", "1"u8),
+                    ct
+                )
+                .EnsureCommittedAsync();
         }
 
         async Task ReadAsync()

@@ -11,6 +11,28 @@ public sealed class EntitiesGuide
 {
     private static readonly DateTimeOffset Monday = new(2026, 12, 21, 9, 0, 0, TimeSpan.Zero);
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("2")]
+    public async Task Optional_filters_need_no_index_for_their_combination(string? room)
+    {
+        await using var host = await GuideHost.StartAsync(waverless =>
+            waverless.UseDefaults("1.2")
+        );
+        var store = host.Store("hotel");
+        var booking = new Booking(Guid.NewGuid(), "2", DateTimeOffset.UnixEpoch, "Ann");
+        DateTimeOffset? since = room is null ? booking.Start : null;
+
+        var added = await store.TryAddAsync(booking);
+        var answer = added.IsCommitted ? "booked" : "not booked";
+        var query = store.Query<Booking>().Where(one => one.Guest.Contains('A'));
+        query = room is null ? query : query.Where(Booking.By.Room == room);
+        query = since is null ? query : query.Where(Booking.By.Start >= since.Value);
+        var found = await query.OrderBy(Booking.By.Room).PageAsync(1, 20);
+
+        Assert.Equal(("booked", booking), (answer, Assert.Single(found.Items)));
+    }
+
     [Fact]
     public async Task Entities_are_saved_and_queried()
     {
@@ -161,3 +183,8 @@ public static class HotelFunctions
 [Entity("ticket_{Tenant}_{Id}", PartitionBy = nameof(Tenant))]
 [Index(nameof(Tenant), nameof(Code), IsUnique = true)]
 public sealed partial record Ticket(string Tenant, int Id, [property: Index] int Rank, string Code);
+
+public readonly record struct StayId(Guid Value);
+
+[Entity("stay_{Id}")]
+public sealed partial record Stay(StayId Id, [property: Index] StayId? Previous);

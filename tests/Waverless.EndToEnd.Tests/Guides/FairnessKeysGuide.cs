@@ -60,11 +60,7 @@ public sealed class FairnessKeysGuide
     private static async Task EnqueueAsync(IKvStore store, string url)
     {
         var options = new MessageOptions { FairnessKey = "acme" };
-        var result = await store.EnqueueTextAsync("send", url, options);
-        if (!result.IsCommitted)
-        {
-            throw new InvalidOperationException(result.Reason);
-        }
+        await store.EnqueueTextAsync("send", url, options);
     }
 
     private Task SendAsync() => _open.Task;

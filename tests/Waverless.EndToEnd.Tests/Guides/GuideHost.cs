@@ -1,9 +1,11 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Waverless.Apps;
 using Waverless.EndToEnd.Hosts;
 using Waverless.Events;
 using Waverless.Hosting;
+using Waverless.Invocations;
 using Waverless.Kv;
 
 namespace Waverless.EndToEnd.Guides;
@@ -56,6 +58,23 @@ internal sealed class GuideHost : IAsyncDisposable
             var page = await letters.ListAsync(new DeadLetterQuery { App = app });
             return page.Letters.Count == count;
         });
+
+    /// <summary>Calls a function that must succeed.</summary>
+    public async Task CompleteAsync(string function, string input = "", string? partitionKey = null)
+    {
+        var result = await Services
+            .GetRequiredService<IFunctionInvoker>()
+            .InvokeAsync(
+                new InvocationRequest(
+                    FunctionAddress.Parse(function),
+                    Payload.From(System.Text.Encoding.UTF8.GetBytes(input))
+                )
+                {
+                    PartitionKey = partitionKey,
+                }
+            );
+        Assert.True(result.IsCompleted, result.Error);
+    }
 
     public async ValueTask DisposeAsync()
     {

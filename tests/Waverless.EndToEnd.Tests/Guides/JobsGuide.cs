@@ -46,11 +46,13 @@ public sealed class JobsGuide
         );
 
         var id = jobs.NewId("shop/import");
-        await store.CommitAsync(
-            new KvBatch()
-                .Set("import_7", Encoding.UTF8.GetBytes(id))
-                .EnqueueJob(id, "shop/import", "tea"u8)
-        );
+        await store
+            .CommitAsync(
+                new KvBatch()
+                    .Set("import_7", Encoding.UTF8.GetBytes(id))
+                    .EnqueueJob(id, "shop/import", "tea"u8)
+            )
+            .EnsureCommittedAsync();
 
         var first = await jobs.WaitAsync(later);
         var next = await jobs.WaitAsync(first!.ContinuedBy!);

@@ -36,16 +36,18 @@ public sealed class MessagesGuide
         order = "2"u8.ToArray();
 
         // In host code: the key and the message are committed together.
-        await store.CommitAsync(
-            new KvBatch()
-                .Set($"order_{id}", order)
-                .Enqueue(
-                    "mail/send",
-                    order,
-                    delay: TimeSpan.FromSeconds(1),
-                    idempotencyKey: $"mail-{id}"
-                )
-        );
+        await store
+            .CommitAsync(
+                new KvBatch()
+                    .Set($"order_{id}", order)
+                    .Enqueue(
+                        "mail/send",
+                        order,
+                        delay: TimeSpan.FromSeconds(1),
+                        idempotencyKey: $"mail-{id}"
+                    )
+            )
+            .EnsureCommittedAsync();
 
         Assert.Equal("2", await host.TextAsync("mail", "sent_2"));
     }

@@ -47,9 +47,11 @@ public sealed class TimersGuide
             "remind",
             FunctionTimer.Once(DateTimeOffset.UtcNow)
         );
-        await store.CommitAsync(
-            new KvBatch().Set("order_18", "tea"u8).SetTimer(reminder).DeleteTimer("cart-18")
-        );
+        await store
+            .CommitAsync(
+                new KvBatch().Set("order_18", "tea"u8).SetTimer(reminder).DeleteTimer("cart-18")
+            )
+            .EnsureCommittedAsync();
 
         Assert.NotNull(await host.TextAsync("shop", "reminded_18"));
         Assert.Equal("invoice", Assert.Single(await timers.ListAsync()).Timer.Name);

@@ -104,7 +104,9 @@ public sealed partial class TransactionsGuide
     static async Task HoldAsync(IKvStore store)
     {
         await using var held = await store.LockAsync("report");
-        await store.CommitAsync(new KvBatch().RequireLock(held).Set("report", "again"u8));
+        await store
+            .CommitAsync(new KvBatch().RequireLock(held).Set("report", "again"u8))
+            .EnsureCommittedAsync();
     }
 
     internal sealed record Transfer(string From, string To, int Amount);

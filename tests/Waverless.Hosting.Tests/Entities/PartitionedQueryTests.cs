@@ -136,6 +136,7 @@ public sealed class PartitionedQueryTests
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 2)]
+    [ExpectsLog(LogId.TrapMet)]
     public async Task A_query_conflicts_only_with_writes_of_its_own_key(bool isOwn, int expected)
     {
         await using var desk = await Desk.StartAsync();

@@ -63,7 +63,7 @@ public sealed class PartitionedStoreTests
     public async Task Edits_erasure_and_the_integrity_check_reach_each_partition()
     {
         await using var desk = await Desk.StartAsync();
-        var store = (AppKvStore)desk.Store;
+        var store = (AppKvStore)desk.Node.Node.Store("desk");
         ValueTask<CommitResult> EditAsync(string key, string text) =>
             new KeyEdit(store, key, default).SetAsync(
                 Encoding.UTF8.GetBytes(text),

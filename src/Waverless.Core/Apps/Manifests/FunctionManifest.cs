@@ -112,6 +112,9 @@ public sealed record FunctionManifest
     /// </summary>
     public bool ValueAtEvent { get; init; }
 
+    /// <summary>Whether a parameter receives the entity whose key started the invocation.</summary>
+    internal bool TakesEntity { get; init; }
+
     /// <summary>
     /// What happens to an event after its last failed attempt. Default:
     /// <see cref="PoisonPolicy.DeadLetter"/>.

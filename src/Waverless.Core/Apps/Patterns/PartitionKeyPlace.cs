@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Waverless.Binary;
+using Waverless.Entities.Keys;
 using Waverless.Invocations;
 using Waverless.Kv;
 
@@ -40,6 +41,12 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
     /// <summary>Whether the payload's type ignores the member when it is deserialized.</summary>
     public bool IsComputed { get; init; }
 
+    /// <summary>The JSON names of the value in an id. Null if the type wraps no value.</summary>
+    private string[]? Wrapped =>
+        TypedId.Of(Type) is { IsWrapper: true, JsonName: var name }
+            ? [name, .. JsonDialect.Policies.Select(policy => policy?.ConvertName(name) ?? name)]
+            : null;
+
     /// <summary>Returns the place of a member in a payload of an unknown type.</summary>
     public static PartitionKeyPlace OfMember(string path) =>
         new(KeyInputPart.Payload, path, typeof(string))
@@ -48,20 +55,18 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
         };
 
     public static bool Supports(Type type) =>
-        type == typeof(string)
-        || type == typeof(Guid)
-        || type == typeof(DateOnly)
-        || Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.UInt64;
+        TypedId.IsKeyType(type) || type.IsEnum || TypedId.Of(type) is not null;
 
     /// <summary>Converts any spelling of a value to the value's key.</summary>
-    public static FoundKey Parse(string text, Type type)
+    /// <remarks>The text of an id in a request can differ from the text of its value.</remarks>
+    public static FoundKey Parse(string text, Type type, bool isOfRequest = false)
     {
         if (text.Length == 0)
         {
             return new(Error: "is empty; expected a value");
         }
 
-        return Format(text, type) is { } value
+        return Format(text, type, isOfRequest) is { Length: > 0 } value
             ? new(PartitionKeyText.Encode(value), value)
             : new(Error: $"is not valid; expected a value of type {type.Name}");
     }
@@ -99,7 +104,7 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
             _ => Path.IsEmpty ? "the payload" : $"the payload member '{Name}'",
         };
 
-    private static string? Format(string text, Type type)
+    private static string? Format(string text, Type type, bool isOfRequest)
     {
         var culture = CultureInfo.InvariantCulture;
         if (type == typeof(string))
@@ -117,6 +122,11 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
             return DateOnly.TryParse(text, culture, out var day)
                 ? day.ToString("O", culture)
                 : null;
+        }
+
+        if (!type.IsPrimitive && TypedId.Of(type) is { } typed)
+        {
+            return typed.TextOf(isOfRequest ? typed.FromRequest(text) : typed.FromValue(text));
         }
 
         if (!type.IsEnum)
@@ -137,7 +147,8 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
             : null;
     }
 
-    private FoundKey Parse(string? text) => text is null ? default : Parse(text, Type);
+    private FoundKey Parse(string? text) =>
+        text is null ? default : Parse(text, Type, isOfRequest: true);
 
     private FoundKey ParseOnly(IReadOnlyList<string> values) =>
         values switch
@@ -149,7 +160,13 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
 
     private FoundKey InPayload(ReadOnlySpan<byte> payload)
     {
-        if (Path.IsEmpty && !(payload.Contains((byte)'"') && WebJson.IsJsonString(payload)))
+        var isWrapped =
+            Path.IsEmpty && payload.TrimStart(" \t\r\n"u8).StartsWith("{"u8) && Wrapped is not null;
+        if (
+            Path.IsEmpty
+            && !isWrapped
+            && !(payload.Contains((byte)'"') && WebJson.IsJsonString(payload))
+        )
         {
             return Parse(Encoding.UTF8.GetString(payload));
         }
@@ -177,22 +194,30 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
 
     private FoundKey InValue(ref Utf8JsonReader json, int depth)
     {
-        if (depth == Path.Length)
+        var isObject = json.TokenType == JsonTokenType.StartObject;
+        var names =
+            depth < Path.Length ? Path[depth]
+            : depth == Path.Length && isObject ? Wrapped
+            : null;
+        if (names is null)
         {
             return json.TokenType switch
             {
                 JsonTokenType.Null => default,
-                JsonTokenType.String => Parse(json.GetString()),
-                JsonTokenType.Number => Parse(Encoding.UTF8.GetString(json.ValueSpan)),
+                JsonTokenType.String => Parse(
+                    json.GetString()!,
+                    Type,
+                    isOfRequest: depth == Path.Length
+                ),
+                JsonTokenType.Number => Parse(Encoding.UTF8.GetString(json.ValueSpan), Type),
                 _ => new(Error: "is not valid; expected a JSON string or number"),
             };
         }
 
         FoundKey? found = null;
-        var isObject = json.TokenType == JsonTokenType.StartObject;
         while (isObject && json.Read() && json.TokenType == JsonTokenType.PropertyName)
         {
-            var isOnPath = HasName(ref json, Path[depth]);
+            var isOnPath = HasName(ref json, names);
             json.Read();
             if (isOnPath)
             {

@@ -1,11 +1,13 @@
 using System.Collections;
 using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Compatibility;
+using Waverless.Entities.Keys;
 
 namespace Waverless.Entities.Json;
 
@@ -74,6 +76,20 @@ public sealed class EntityContract : IJsonTypeInfoResolver
             (JsonConverter<TEnum>)Converter<TEnum>(converter, options),
             JsonMetadataServices.GetEnumConverter<TEnum>(options)
         );
+
+    /// <summary>Returns the converter of a strongly typed id.</summary>
+    /// <typeparam name="TId">Type of the id.</typeparam>
+    /// <param name="options">Options of the contract.</param>
+    public static JsonConverter IdConverter<[DynamicallyAccessedMembers(TypedId.Members)] TId>(
+        JsonSerializerOptions options
+    ) =>
+        typeof(TId).GetCustomAttribute<JsonConverterAttribute>(inherit: false) is { } declared
+            ? Converter<TId>(
+                declared.CreateConverter(typeof(TId))
+                    ?? (JsonConverter)Activator.CreateInstance(declared.ConverterType!)!,
+                options
+            )
+            : new TypedIdConverter<TId>(TypedId.Require(typeof(TId)));
 
     /// <summary>Adds the type of a member, or a type that its converter uses.</summary>
     /// <typeparam name="TValue">The type.</typeparam>

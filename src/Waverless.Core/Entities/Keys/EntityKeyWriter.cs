@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 
 namespace Waverless.Entities.Keys;
 
@@ -7,6 +8,14 @@ namespace Waverless.Entities.Keys;
 public sealed class EntityKeyWriter
 {
     internal KeyBuffer Buffer { get; } = new();
+
+    /// <summary>Returns the value that keys and indexes contain for a strongly typed id.</summary>
+    /// <param name="type">Declared type of the id.</param>
+    /// <param name="id">The id, or null.</param>
+    public static object? Unwrap(
+        [DynamicallyAccessedMembers(TypedId.Members)] Type type,
+        object? id
+    ) => TypedId.Require(type).ValueOf(id);
 
     /// <summary>Appends text without changes.</summary>
     /// <param name="text">The text.</param>

@@ -13,6 +13,9 @@ internal static class IndexText
     /// <summary>Maximum length of the encoded text without the hash, in bytes.</summary>
     public const int BytesMax = 100;
 
+    /// <summary>Number of bytes that every truncated text keeps. A character has up to 7 bytes.</summary>
+    public const int BytesKept = BytesMax - 6;
+
     // Each character from U+0000 to U+0022 is written as two bytes: Escape, and then the character's
     // code plus EscapedOffset.
     private const byte Escape = (byte)'"';
@@ -33,7 +36,7 @@ internal static class IndexText
         {
             var before = into.Length;
             Write(into, rune);
-            if (into.Length - start > BytesMax)
+            if (into.Length - start > BytesMax && !into.KeepsLongText)
             {
                 into.Truncate(before);
                 into.Write(Escape);

@@ -35,6 +35,14 @@ internal static class IndexValue
         into.Write(End);
     }
 
+    /// <summary>Returns the encoding of a value.</summary>
+    public static byte[] Encode(object? value, bool keepsLongText = false)
+    {
+        var buffer = new KeyBuffer { KeepsLongText = keepsLongText };
+        Write(buffer, value);
+        return buffer.Written.ToArray();
+    }
+
     /// <summary>Returns the bytes that follow a number of encoded values.</summary>
     public static ReadOnlySpan<byte> Skip(ReadOnlySpan<byte> bytes, int count)
     {

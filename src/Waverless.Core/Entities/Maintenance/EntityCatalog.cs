@@ -14,6 +14,11 @@ internal sealed class EntityCatalog
     /// <summary>Starts an index build for an app. Null if the node runs no builds.</summary>
     public Action<string, EntityKind>? Builder { get; set; }
 
+    /// <summary>Whether any type has an index.</summary>
+    public bool HasIndexes { get; set; }
+
+    public AppEntities? Find(string app) => _apps.GetValueOrDefault(app);
+
     public AppEntities Of(string app) =>
         _apps.GetOrAdd(app, static (name, catalog) => new AppEntities(name, catalog), this);
 }
@@ -29,6 +34,11 @@ internal sealed class AppEntities(string app, EntityCatalog catalog)
     {
         if (!_kinds.Contains(kind))
         {
+            if (kind.HasIndexes)
+            {
+                catalog.HasIndexes = true;
+            }
+
             ImmutableInterlocked.Update(
                 ref _kinds,
                 static (kinds, added) => kinds.Contains(added) ? kinds : kinds.Add(added),

@@ -24,6 +24,8 @@ internal abstract class EntityKind
     /// <summary>Name of the property that is the partition key. Null if there is none.</summary>
     public abstract string? KeyName { get; }
 
+    public abstract bool HasIndexes { get; }
+
     /// <summary>Encodings of the declared indexes, in their order.</summary>
     public abstract IReadOnlyList<IndexEncoding> Indexes { get; }
 
@@ -78,6 +80,8 @@ internal sealed class EntityKind<T> : EntityKind
     public override PartitionRule? Rule => T.Entity.Partition?.Rule;
 
     public override string? KeyName => T.Entity.Partition?.Property;
+
+    public override bool HasIndexes => !T.Entity.Indexes.IsEmpty;
 
     public override IReadOnlyList<IndexEncoding> Indexes =>
         [.. T.Entity.Indexes.Select(index => index.Encoding)];
@@ -139,13 +143,17 @@ internal sealed class EntityKind<T> : EntityKind
             layout = (await source.GetLayoutsAsync()).Stored;
             try
             {
-                foreach (
-                    var number in layout.Spreads(T.Entity.Pattern) ? layout.AllPartitions() : [0]
-                )
+                var numbers = layout.Spreads(T.Entity.Pattern) ? layout.AllPartitions() : [0];
+                foreach (var number in numbers)
                 {
                     await RunAsync(
                         new IndexBuild<T>(source.Open(layout, number), isMigration, source.Losses)
                     );
+                }
+
+                foreach (var number in source.Behaviors.StrictEntities ? numbers : [])
+                {
+                    await IndexCheck.DemandUniqueAsync<T>(source.Open(layout, number));
                 }
             }
             catch (Exception failure)

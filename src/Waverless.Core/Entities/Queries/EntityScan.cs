@@ -17,7 +17,7 @@ internal sealed class EntityScan<T>(IEntitySource source, QueryPlan<T> plan, lon
     private IEntityStore? _onlyStore;
     private HashSet<KvKey>? _seen;
     private uint? _epoch;
-    private PartitionScan<T>[] _partitions = [];
+    private FilteredScan<T>[] _partitions = [];
     private MergedScan? _merged;
 
     /// <summary>Returns the next entries. Null after the last one.</summary>
@@ -77,7 +77,7 @@ internal sealed class EntityScan<T>(IEntitySource source, QueryPlan<T> plan, lon
     private MergedScan Merge(KvRange range) =>
         new(
             range,
-            Array.ConvertAll<PartitionScan<T>, Func<KvRange, ValueTask<KvPage>>>(
+            Array.ConvertAll<FilteredScan<T>, Func<KvRange, ValueTask<KvPage>>>(
                 _partitions,
                 partition => partition.ReadAsync
             )
@@ -111,7 +111,7 @@ internal sealed class EntityScan<T>(IEntitySource source, QueryPlan<T> plan, lon
             : plan.PartitionKey is { } key && layout.Rules.Contains(type.Partition!.Rule)
                 ? [layout.PartitionOfValue(key)]
             : layout.AllPartitions();
-        (_epoch, _merged, _partitions) = (layout.Epoch, null, new PartitionScan<T>[numbers.Length]);
+        (_epoch, _merged, _partitions) = (layout.Epoch, null, new FilteredScan<T>[numbers.Length]);
         for (var at = 0; at < numbers.Length; at++)
         {
             var store = source.Open(layout, numbers[at], isDetached);

@@ -16,6 +16,9 @@ internal readonly record struct QueryDefinition<T>(
 )
     where T : class, IEntity<T>
 {
+    /// <summary>The conditions that use no index.</summary>
+    public ImmutableArray<Func<T, bool>> Predicates { get; init; } = [];
+
     /// <summary>Finds the partition key and the index of the query.</summary>
     /// <param name="source">Source of the entities.</param>
     /// <param name="count">Maximum number of entries that the query needs.</param>
@@ -27,6 +30,7 @@ internal readonly record struct QueryDefinition<T>(
         string? cursor = null
     )
     {
+        var isExact = source.Behaviors.QueryBeyondIndexes;
         var (filters, key) = (Filters, (string?)null);
         if (T.Entity.Partition is { } partition)
         {
@@ -40,7 +44,7 @@ internal readonly record struct QueryDefinition<T>(
                 {
                     return new(
                         source,
-                        QueryPlan<T>.Create(filters, Order, IsDescending, key) with
+                        QueryPlan<T>.Create(filters, Order, IsDescending, key, isExact) with
                         {
                             Range = default,
                         },
@@ -50,7 +54,13 @@ internal readonly record struct QueryDefinition<T>(
             }
         }
 
-        var plan = QueryPlan<T>.Create(filters, Order, IsDescending, key);
+        var plan = QueryPlan<T>.Create(filters, Order, IsDescending, key, isExact);
+        plan = Predicates.IsEmpty
+            ? plan
+            : plan with
+            {
+                Predicates = plan.Predicates.AddRange(Predicates),
+            };
         plan = IsAcross ? plan with { IsAcross = true } : plan;
         return new(source, string.IsNullOrEmpty(cursor) ? plan : plan.After(cursor), count);
     }

@@ -20,6 +20,20 @@ internal sealed record QueryPlan<T>(
     /// <summary>Whether the query ignores the partition key of the function.</summary>
     public bool IsAcross { get; init; }
 
+    /// <summary>Whether whole texts are compared, and only a verified index is read.</summary>
+    public bool IsExact { get; init; }
+
+    /// <summary>Number of leading values of the index that all entries in the range share.</summary>
+    public int FixedCount { get; init; }
+
+    /// <summary>The conditions that the range does not guarantee.</summary>
+    public ImmutableArray<Func<T, bool>> Predicates { get; init; } = [];
+
+    /// <summary>
+    /// The stored entries, if <see cref="Index"/> only describes a sort in memory. Otherwise null.
+    /// </summary>
+    public QueryPlan<T>? Unsorted { get; init; }
+
     /// <summary>Finds the index for a query.</summary>
     /// <exception cref="InvalidOperationException">
     /// No index serves the query. The message names the missing index.
@@ -28,7 +42,8 @@ internal sealed record QueryPlan<T>(
         ImmutableArray<EntityFilter<T>> filters,
         ImmutableArray<string> order,
         bool isDescending,
-        string? partitionKey
+        string? partitionKey,
+        bool isExact
     )
     {
         var type = T.Entity;
@@ -55,11 +70,13 @@ internal sealed record QueryPlan<T>(
             );
         if (!isPossible)
         {
-            throw new InvalidOperationException(
-                $"No index can serve this query of {typeof(T).Name}. A query may compare one property "
-                    + "with '<', '<=', '>', '>=' or StartsWith, and must sort by that property first. "
-                    + "Any other property may be compared once with '=='."
-            );
+            return isExact
+                ? Combine(filters, order, isDescending, partitionKey)
+                : throw new InvalidOperationException(
+                    $"No index can serve this query of {typeof(T).Name}. A query may compare one property "
+                        + "with '<', '<=', '>', '>=' or StartsWith, and must sort by that property first. "
+                        + "Any other property may be compared once with '=='."
+                );
         }
 
         var index = type.Indexes.FirstOrDefault(index => Serves(index, fixedNames, sorted));
@@ -76,19 +93,24 @@ internal sealed record QueryPlan<T>(
             );
         }
 
-        return index is null
-            ? throw MissingIndex([
+        return index is not null
+                ? new(
+                    index,
+                    RangeOf(index, equal, limits, isExact) with
+                    {
+                        Reverse = isDescending,
+                    },
+                    partitionKey
+                )
+                {
+                    IsExact = isExact,
+                    FixedCount = equal.Count,
+                }
+            : isExact ? Combine(filters, order, isDescending, partitionKey)
+            : throw MissingIndex([
                 .. fixedNames.OrderBy(name => name != type.Partition?.Property),
                 .. sorted,
-            ])
-            : new(
-                index,
-                RangeOf(index, equal, limits) with
-                {
-                    Reverse = isDescending,
-                },
-                partitionKey
-            );
+            ]);
     }
 
     /// <summary>Returns the plan for the entries that follow a cursor.</summary>
@@ -119,6 +141,85 @@ internal sealed record QueryPlan<T>(
         return this with { Range = rest };
     }
 
+    /// <summary>
+    /// Plans a query that no index serves completely. The choice does not depend on the data, so cursors
+    /// stay valid.
+    /// </summary>
+    private static QueryPlan<T> Combine(
+        ImmutableArray<EntityFilter<T>> filters,
+        ImmutableArray<string> order,
+        bool isDescending,
+        string? partitionKey
+    )
+    {
+        EntityFilter<T>? EqualityOf(string name) =>
+            filters.FirstOrDefault(one =>
+                one.Property == name && one.Comparison == Comparison.Equal
+            );
+        bool IsFree(string name) => EqualityOf(name) is null;
+
+        var sorted = order.Distinct().Where(IsFree).ToArray();
+        var best = (
+            from index in T.Entity.Indexes
+            let equal = index
+                .Properties.TakeWhile(name => !IsFree(name))
+                .Select(name => EqualityOf(name)!)
+                .ToList()
+            let limits = filters
+                .Where(one => one.Property == index.Properties.ElementAtOrDefault(equal.Count))
+                .ToList()
+            let isSorted = index.Properties.Where(IsFree).Take(sorted.Length).SequenceEqual(sorted)
+            where
+                partitionKey is null
+                    ? equal.Count + limits.Count > 0 || (isSorted && sorted.Length > 0)
+                    : equal.Exists(one => one.Property == T.Entity.Partition!.Property)
+            orderby equal.Count descending, limits.Count > 0 descending, isSorted descending
+            select new
+            {
+                index,
+                equal,
+                limits,
+                isSorted,
+            }
+        ).FirstOrDefault();
+        var range =
+            best is not null ? RangeOf(best.index, best.equal, best.limits, isExact: true)
+            : partitionKey is null ? T.Entity.Range
+            : T.Entity.Partition!.RangeOf(partitionKey);
+        var plan = new QueryPlan<T>(
+            best?.index,
+            range with
+            {
+                Reverse = isDescending,
+            },
+            partitionKey
+        )
+        {
+            IsExact = true,
+            FixedCount = best?.equal.Count ?? 0,
+            Predicates =
+            [
+                .. filters.Except(best?.equal ?? []).Select(one => new Func<T, bool>(one.Matches)),
+            ],
+        };
+        if (best?.isSorted ?? sorted.Length == 0)
+        {
+            return plan;
+        }
+
+        var sort = new EntityIndex<T>(
+            sorted,
+            (entity, key) =>
+                Array.ForEach(sorted, name => key.Buffer.Write(T.Entity.WholeValueOf(entity, name)))
+        );
+        return plan with
+        {
+            Index = sort,
+            Range = KvRange.Prefix(sort.Prefix) with { Reverse = isDescending },
+            Unsorted = plan,
+        };
+    }
+
     private static bool Serves(EntityIndex<T> index, List<string> equal, List<string> sorted) =>
         index.Properties.Length >= equal.Count + sorted.Count
         && index.Properties.Take(equal.Count).All(equal.Contains)
@@ -127,7 +228,8 @@ internal sealed record QueryPlan<T>(
     private static KvRange RangeOf(
         EntityIndex<T> index,
         List<EntityFilter<T>> equal,
-        List<EntityFilter<T>> limits
+        List<EntityFilter<T>> limits,
+        bool isExact
     )
     {
         var prefix = new KeyBuffer();
@@ -159,7 +261,7 @@ internal sealed record QueryPlan<T>(
                 (byte[])
                     [
                         .. prefix.Written,
-                        .. limit.Value.AsSpan(0, limit.Value.Length - 1),
+                        .. (isExact ? limit.WholeValue : limit.Value).AsSpan(..^1),
                         // Each encoded value ends with the byte End. A bound that ends with End sorts
                         // before all index entries with that value. A bound that ends with End + 1
                         // sorts after them.

@@ -24,6 +24,9 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
     /// <summary>Whether the commit fails if the entity already exists.</summary>
     public bool IsNew { get; init; }
 
+    /// <summary>Whether a refusal is a result with all settings.</summary>
+    public bool IsTry { get; init; }
+
     private static StoredEntity Absent => new(T.Entity, null, []);
 
     /// <summary>Replaces the entity, or deletes it if the value is null.</summary>
@@ -49,7 +52,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
             )
             {
                 _spare = _batch;
-                return result;
+                return Check(result, "already exists");
             }
         }
     }
@@ -64,7 +67,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
             var state = await store.ExpectStateAsync(T.Entity.StateKey);
             if (await store.GetAsync(key) is not { } entry || T.Entity.IsForeign(entry))
             {
-                return CommitResult.ConditionFailed(0);
+                return Check(CommitResult.ConditionFailed(0), "does not exist");
             }
 
             var old = T.Entity.Decode(entry);
@@ -72,10 +75,22 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
             var result = await CommitAsync(store, state, described, change(old));
             if (result.Status != CommitStatus.ConditionFailed || _isDuplicate)
             {
-                return result;
+                return Check(result, "was not changed");
             }
         }
     }
+
+    private CommitResult Check(CommitResult result, string unmet) =>
+        result.IsCommitted || IsTry || !source.Behaviors.ThrowOnRefusedWrites
+            ? result
+            : throw new KvWriteException(
+                result is { Status: CommitStatus.ConditionFailed, Reason: null }
+                    ? result with
+                    {
+                        Reason = $"The {typeof(T).Name} '{key}' {unmet}.",
+                    }
+                    : result
+            );
 
     private async ValueTask<CommitResult> CommitAsync(
         IEntityStore store,

@@ -53,31 +53,41 @@ internal static class EntityOperations
     public static ValueTask<CommitResult> SaveAsync<T>(
         this IEntitySource store,
         T entity,
-        TimeSpan? lifetime
+        TimeSpan? lifetime,
+        bool isTry = false
     )
         where T : class, IEntity<T> =>
-        new EntityChange<T>(store, KeyOf(entity)) { Lifetime = lifetime }.CommitAsync(entity);
+        new EntityChange<T>(store, KeyOf(entity))
+        {
+            Lifetime = lifetime,
+            IsTry = isTry,
+        }.CommitAsync(entity);
 
     public static ValueTask<CommitResult> AddAsync<T>(
         this IEntitySource store,
         T entity,
-        TimeSpan? lifetime
+        TimeSpan? lifetime,
+        bool isTry = false
     )
         where T : class, IEntity<T> =>
-        new EntityChange<T>(store, KeyOf(entity)) { Lifetime = lifetime, IsNew = true }.CommitAsync(
-            entity
-        );
+        new EntityChange<T>(store, KeyOf(entity))
+        {
+            Lifetime = lifetime,
+            IsTry = isTry,
+            IsNew = true,
+        }.CommitAsync(entity);
 
     public static ValueTask<CommitResult> UpdateAsync<T>(
         this IEntitySource store,
         EntityKey<T> key,
         Func<T, T> change,
-        TimeSpan? lifetime
+        TimeSpan? lifetime,
+        bool isTry = false
     )
         where T : class, IEntity<T>
     {
         ArgumentNullException.ThrowIfNull(change);
-        var update = new EntityChange<T>(store, key.Key) { Lifetime = lifetime };
+        var update = new EntityChange<T>(store, key.Key) { Lifetime = lifetime, IsTry = isTry };
         return update.UpdateAsync(old =>
         {
             var value = change(old);

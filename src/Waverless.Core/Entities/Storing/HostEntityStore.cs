@@ -14,7 +14,15 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
 {
     private static readonly ConditionalWeakTable<object, EntityCache> Caches = [];
 
-    public LossPolicy Losses => LossPolicy.Of(store);
+    private static readonly Behaviors Initial = new();
+
+    private IIndexingStore? Inner =>
+        field ??= store as IIndexingStore ?? DecoratedStore.Find(store) as IIndexingStore;
+
+    public Behaviors Behaviors => Inner?.Behaviors ?? Initial;
+
+    public LossPolicy Losses =>
+        Behaviors.RefuseLossyValues == true ? Behaviors.Losses : LossPolicy.Of(store);
 
     public string? PartitionKey => null;
 
@@ -50,6 +58,12 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
 
     public IEntityStore Open(KeyPartitioner layout, int number, bool isDetached = false)
     {
+        // A decorator in a transaction reads uncommitted values, which no other caller may see.
+        if (store is not IIndexingStore && Inner?.JoinedEntities is not null)
+        {
+            return new Partition(store, layout, number, new(), ct) { IsJoined = true };
+        }
+
         // The app of an injected store can depend on the caller.
         var app = (object?)(store as IIndexingStore)?.Entities ?? store;
 
@@ -72,6 +86,8 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
     {
         public (KeyPartitioner Layout, int Number) Place => (layout, number);
 
+        public bool IsJoined { get; init; }
+
         private IStorePartition? Own =>
             field ??= (store as IIndexingStore)?.Open(layout, number, ct);
 
@@ -86,11 +102,15 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
 
         public ValueTask<CommitResult> CommitAsync(KvBatch batch)
         {
+            batch.MaintainsIndexes = true;
             if (store is not IIndexingStore own)
             {
                 // The index state was read in partition 0. A condition on a key of that partition makes
-                // the node reject entities of other partitions.
-                return store.CommitAsync(batch.RequireAbsent(IndexKeys.Prefix), ct);
+                // the node reject entities of other partitions. A transaction has only one partition.
+                return store.CommitAsync(
+                    IsJoined ? batch : batch.RequireAbsent(IndexKeys.Prefix),
+                    ct
+                );
             }
 
             // After a failed condition, the caller reads again in the current layout.
@@ -125,6 +145,8 @@ internal interface IIndexingStore : IPartitionedStore
 {
     /// <summary>The entity types of the app. Null for a store that contains no entities.</summary>
     AppEntities? Entities { get; }
+
+    Behaviors Behaviors { get; }
 
     /// <summary>The entities in the transaction that the store has joined. Null if there is none.</summary>
     IEntitySource? JoinedEntities => null;

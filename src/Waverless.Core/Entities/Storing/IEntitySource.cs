@@ -10,6 +10,8 @@ internal interface IEntitySource : IHasLossPolicy
     /// <summary>Partition key of the invocation. Null for host code and invocations without one.</summary>
     string? PartitionKey { get; }
 
+    Behaviors Behaviors { get; }
+
     ValueTask<KvEntry?> GetAsync(KvKey key);
 
     ValueTask<AppLayouts> GetLayoutsAsync();

@@ -20,7 +20,11 @@ internal static class IndexCheck
         [.. T.Entity.Parts, .. T.Entity.Indexes.Select(index => index.Encoding.Line)];
 
     /// <summary>Returns whether a query can read an index. Requests a build if one is needed.</summary>
-    public static async ValueTask<bool> CanReadAsync<T>(IEntityStore store, EntityIndex<T> index)
+    public static async ValueTask<bool> CanReadAsync<T>(
+        IEntityStore store,
+        EntityIndex<T> index,
+        bool trustsSample = true
+    )
         where T : class, IEntity<T>
     {
         var state = await IndexState.ReadAsync(store, T.Entity.StateKey);
@@ -31,21 +35,63 @@ internal static class IndexCheck
         }
 
         var stored = state.EncodingOf(index.Name);
+        var isRecorded = stored is not null && stored.Code == index.Encoding.Code;
+        var isVerified = isRecorded && !stored!.IsSampled;
         var canRead =
             isComplete
-            && (
-                stored is not null
-                    ? stored.Merge(index.Encoding, isSampled: false) is not null
-                    : await CompareAsync(store, index, EntriesPerQuery) is not Finding.Different
-            );
+            && (stored ?? index.Encoding).Merge(index.Encoding, isSampled: false) is not null;
+        if (canRead && !(trustsSample ? isRecorded : isVerified))
+        {
+            var finding = await CompareAsync(store, index, EntriesPerQuery);
+            canRead = finding == Finding.Equal || (trustsSample && finding == Finding.SampleEqual);
+        }
 
         // Without a state, no entity method has written the keys, and other writes maintain no index.
-        if (state.Revision is not null && (!canRead || stored is not { IsSampled: false }))
+        if (state.Revision is not null && !(canRead && isVerified))
         {
             store.RequestBuild(EntityKind<T>.Instance);
         }
 
         return canRead;
+    }
+
+    /// <summary>Throws if a build has added entities with the same values to a unique index.</summary>
+    /// <exception cref="KvWriteException">The message names two of the entities.</exception>
+    public static async ValueTask DemandUniqueAsync<T>(IEntityStore store)
+        where T : class, IEntity<T>
+    {
+        foreach (var index in T.Entity.Indexes.Where(index => index.IsUnique))
+        {
+            var (previous, values) = (default(KvKey), default(KvKey));
+            await foreach (var entry in store.ScanAllAsync(KvRange.Prefix(index.Prefix)))
+            {
+                var own = new KvKey(entry.Key.Utf8[..^index.EntityKeyOf(entry.Key).Length]);
+
+                // A value can pass to another entity between two pages.
+                if (
+                    own == values
+                    && !UniqueCheck.HasNull(own.Span[index.PrefixLength..])
+                    && await store.GetAsync(previous) is not null
+                )
+                {
+                    var (first, second) = (
+                        new KvKey(previous.Utf8[own.Utf8.Length..]),
+                        new KvKey(entry.Key.Utf8[own.Utf8.Length..])
+                    );
+                    var names = string.Join(" and ", index.Properties);
+                    throw new KvWriteException(
+                        CommitResult.ConditionFailed(UniqueCheck.Condition) with
+                        {
+                            Reason =
+                                $"'{first}' and '{second}' have the same {names}, although the index of "
+                                + $"{typeof(T).Name} is unique. Change or delete one of these entities.",
+                        }
+                    );
+                }
+
+                (previous, values) = (entry.Key, own);
+            }
+        }
     }
 
     /// <summary>Returns whether each listed index is known to have the current encoding.</summary>
@@ -101,7 +147,11 @@ internal static class IndexCheck
         where T : class, IEntity<T>
     {
         var stored = state.EncodingOf(index.Name);
-        if (stored is not null && !(stored.IsSampled && isThorough))
+        if (
+            stored is not null
+            && stored.Code == index.Encoding.Code
+            && !(stored.IsSampled && isThorough)
+        )
         {
             return stored.Merge(index.Encoding, stored.IsSampled);
         }

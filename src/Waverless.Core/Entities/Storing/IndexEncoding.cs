@@ -1,4 +1,5 @@
 using System.Globalization;
+using Waverless.Entities.Keys;
 
 namespace Waverless.Entities.Storing;
 
@@ -18,6 +19,11 @@ namespace Waverless.Entities.Storing;
 internal sealed record IndexEncoding(string Index, IReadOnlyList<string> Facts, bool IsSampled)
 {
     private const string Sampled = "sampled";
+    private const string CodeName = "code=";
+
+    /// <summary>The fact about the defaults, names and formulas of the values. Null for none.</summary>
+    public string? Code =>
+        Facts.FirstOrDefault(fact => fact.StartsWith(CodeName, StringComparison.Ordinal));
 
     public string Line =>
         field ??= string.Join(
@@ -25,8 +31,12 @@ internal sealed record IndexEncoding(string Index, IReadOnlyList<string> Facts, 
             [$"={Index}", .. Facts, .. IsSampled ? [Sampled] : (string[])[]]
         );
 
-    public static IndexEncoding Of(string index, Type[] types) =>
-        new(index, [.. types.SelectMany(FactsOf)], IsSampled: false);
+    public static IndexEncoding Of(string index, Type[] types, string? code = null) =>
+        new(
+            index,
+            [.. types.SelectMany(FactsOf), .. code is null ? (string[])[] : [CodeName + code]],
+            IsSampled: false
+        );
 
     /// <summary>Returns whether a line of the state is the encoding of an index.</summary>
     public static bool Describes(string line, string index) =>
@@ -42,20 +52,24 @@ internal sealed record IndexEncoding(string Index, IReadOnlyList<string> Facts, 
     }
 
     /// <summary>Returns whether this encoding contains all facts of another one.</summary>
-    public bool Covers(IndexEncoding other) => !other.Facts.Except(Facts).Any();
+    public bool Covers(IndexEncoding other) =>
+        Code == other.Code && !other.Facts.Except(Facts).Any();
 
     /// <summary>Returns the facts of both encodings. Null if the encodings conflict.</summary>
     public IndexEncoding? Merge(IndexEncoding other, bool isSampled)
     {
         var facts = Facts.Union(other.Facts).ToList();
-        return facts.DistinctBy(fact => fact.Split('=')[0]).Count() == facts.Count
+        return
+            (Code is null || Code == other.Code)
+            && facts.DistinctBy(fact => fact.Split('=')[0]).Count() == facts.Count
             ? new IndexEncoding(Index, facts, isSampled)
             : null;
     }
 
     private static IEnumerable<string> FactsOf(Type declared, int position)
     {
-        var type = Nullable.GetUnderlyingType(declared) ?? declared;
+        var underlying = Nullable.GetUnderlyingType(declared);
+        var type = TypedId.Of(declared)?.ValueType ?? underlying ?? declared;
         var kind = Type.GetTypeCode(type) switch
         {
             _ when type.IsEnum => "enum",
@@ -66,7 +80,7 @@ internal sealed record IndexEncoding(string Index, IReadOnlyList<string> Facts, 
         };
 
         // If the JSON lacks the property, a nullable type is indexed as null and another type as zero.
-        yield return $"{position}={kind}{(type == declared ? "" : "?")}";
+        yield return $"{position}={kind}{(underlying is null ? "" : "?")}";
         if (type.IsEnum)
         {
             var numbers = Enum.GetValuesAsUnderlyingType(type);

@@ -63,7 +63,12 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
             var all = states.Select(state => state.EncodingOf(name)).ToList();
             var merged = all.Aggregate(
                 (one, other) =>
-                    other is null ? null : one?.Merge(other, one.IsSampled || other.IsSampled)
+                    other is null
+                        ? null
+                        : one?.Merge(
+                            other,
+                            one.IsSampled || other.IsSampled || one.Code != other.Code
+                        )
             );
             if (merged is not null || all.TrueForAll(encoding => encoding is null))
             {

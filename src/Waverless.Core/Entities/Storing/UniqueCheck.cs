@@ -82,7 +82,7 @@ internal static class UniqueCheck
             );
     }
 
-    private static bool HasNull(ReadOnlySpan<byte> values) =>
+    public static bool HasNull(ReadOnlySpan<byte> values) =>
         values[0] == IndexValue.Null || values.IndexOf([IndexValue.End, IndexValue.Null]) >= 0;
 
     /// <summary>Computes FNV-1a, which gives the same result in all processes.</summary>

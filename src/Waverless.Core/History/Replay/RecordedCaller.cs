@@ -34,15 +34,21 @@ internal static class RecordedCaller
             : null;
 
     /// <summary>
-    /// Returns the context to record. An implied key is omitted, because it can be sensitive.
+    /// Returns the context to record. Implied and long keys are omitted, because they can be sensitive.
     /// </summary>
     public static WorkContext ContextOf(Invocation call, bool propagates) =>
         propagates
             ? call.Context.Lasting with
             {
                 FairnessKey = call.Context.HasNamedKey ? call.FairnessKey : null,
+                Baggage = call.Context.Baggage.With(BaggageTag.LongKey, null),
             }
-            : new() { Baggage = call.Context.Baggage.With(BaggageTag.Scoped, null) };
+            : new()
+            {
+                Baggage = call
+                    .Context.Baggage.With(BaggageTag.Scoped, null)
+                    .With(BaggageTag.LongKey, null),
+            };
 
     /// <summary>Returns whether a function could read something that its replay would lack.</summary>
     public static bool IsIncomplete(

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Waverless.Apps;
 using Waverless.Binary;
+using Waverless.Events;
 using Waverless.Kv;
 
 namespace Waverless.Invocations;
@@ -73,14 +74,24 @@ internal readonly record struct CallKey(
 
     /// <summary>Returns the key of an invocation as its caller wrote it. Null if it has none.</summary>
     /// <exception cref="InvocationRefusedException">Only the hash of the key is known.</exception>
-    public static string? TextOf(Invocation call)
-    {
-        if (call.PartitionKey is not { } key)
-        {
-            return null;
-        }
+    public static string? TextOf(Invocation call) =>
+        call.PartitionKey is not { } key
+            ? null
+            : Entities.Keys.KeyPart.Read(Encoding.UTF8.GetBytes(key))
+                ?? FindLongText(call)
+                ?? throw new InvocationRefusedException(
+                    InvocationStatus.BadPayload,
+                    $"The partition key of '{call.Address}' is the hash of a long string. Pass the string in "
+                        + "the payload, or use EncodedPartitionKey."
+                );
 
-        if (Entities.Keys.KeyPart.Read(Encoding.UTF8.GetBytes(key)) is { } text)
+    /// <summary>Returns the text of a truncated key from the context or the input, or null.</summary>
+    public static string? FindLongText(Invocation call)
+    {
+        if (
+            call.CurrentBaggage[BaggageTag.LongKey] is { } text
+            && PartitionKeyText.Encode(text) == call.PartitionKey
+        )
         {
             return text;
         }
@@ -89,13 +100,7 @@ internal readonly record struct CallKey(
             call.Function.PartitionBy is not { } source ? default
             : call.Event is { } record ? source.Find(record)
             : Find(source, call.Request ?? new(call.Address, call.Payload));
-        return found.Key == key && found.Text is not null
-            ? found.Text
-            : throw new InvocationRefusedException(
-                InvocationStatus.BadPayload,
-                $"The partition key of '{call.Address}' is the hash of a long string. Pass the string in "
-                    + "the payload, or use EncodedPartitionKey."
-            );
+        return found.Key == call.PartitionKey ? found.Text : null;
     }
 
     /// <summary>Searches the input of a call for the declared key.</summary>

@@ -94,7 +94,11 @@ internal sealed class ContextRule(Behaviors behaviors)
     /// <exception cref="ArgumentException">The headers exceed a limit.</exception>
     public InvocationRequest Apply(InvocationRequest request, IServiceProvider? scope)
     {
-        if (request.Hops > 0 || OfHost(scope, request.User) is not { IsEmpty: false } sender)
+        var key = behaviors.PropagateContext ? request.PartitionKey : null;
+        if (
+            request.Hops > 0
+            || OfHost(scope, request.User).WithLongKey(key) is not { IsEmpty: false } sender
+        )
         {
             return request;
         }

@@ -43,6 +43,13 @@ internal static class CommitFailures
                 : result.Reason ?? $"The result of the commit of '{function}' is unknown."
         );
 
+    /// <summary>Returns a conflict whose head shows that a retry does not resolve it.</summary>
+    public static InvocationResult ToResult(KvWriteException refusal) =>
+        InvocationResult.Fail(InvocationStatus.Conflict, refusal.Message) with
+        {
+            Head = new(409, []),
+        };
+
     /// <summary>Converts a failure of the store to the error of an invocation.</summary>
     public static InvocationRefusedException ToException(StorageException failure) =>
         new(StatusOf(failure), failure.Message);

@@ -77,6 +77,9 @@ internal sealed record Message(
     /// <summary>Phrase that completes "the partition key ...". Null unless the key is invalid.</summary>
     public string? KeyError { get; init; }
 
+    /// <summary>The text of a truncated partition key. Null if the key is short or inherited.</summary>
+    public string? LongKey { get; init; }
+
     /// <summary>Value that selects the partition in a keyed app if the message has no key at all.</summary>
     public string? Spread { get; init; }
 
@@ -226,7 +229,13 @@ internal sealed record Message(
                 target.App == app ? inherited : null
             )
             : default;
-        return this with { PartitionKey = found.Key, KeyError = found.Error, IsBound = true };
+        return this with
+        {
+            PartitionKey = found.Key,
+            LongKey = PartitionKeyText.IsTruncated(found.Key) ? found.Text : null,
+            KeyError = found.Error,
+            IsBound = true,
+        };
     }
 
     /// <summary>Whether the sender decides the key. A workflow that has started keeps its own.</summary>

@@ -35,7 +35,8 @@ internal static class WorkKeys
         if (function.Manifest.PartitionBy is not { } source)
         {
             return new(
-                given is null ? Of(function, payload, inherited) : PartitionKeyText.Encode(given)
+                given is null ? Of(function, payload, inherited) : PartitionKeyText.Encode(given),
+                given
             );
         }
 
@@ -46,7 +47,7 @@ internal static class WorkKeys
             (found.Key ?? key) == key
                 ? null
                 : $"is '{found.Text}' in the payload, but '{own.Text}' in the options; expected one key";
-        return new(key, Error: own.Error ?? found.Error ?? mismatch);
+        return new(key, own.Text ?? found.Text, own.Error ?? found.Error ?? mismatch);
     }
 
     /// <summary>Returns the key with which a function runs an event. Null if there is none.</summary>

@@ -23,6 +23,8 @@ internal sealed class AppKvStore(
 {
     public LossPolicy Losses => commits.Losses;
 
+    public Behaviors Behaviors => commits.Jobs.Behaviors;
+
     public string App => app;
 
     /// <summary>The same store, in which a read of a blob's key returns the descriptor.</summary>
@@ -38,6 +40,8 @@ internal sealed class AppKvStore(
 
     private bool ReadsBlobs { get; init; } =
         commits.Jobs.Behaviors.CompleteReads && app != PartitionId.MetadataApp;
+
+    string IKvStore.App => DecoratedStore.Report(this, app);
 
     public IKvStore OutsideTransaction() => this;
 
@@ -199,13 +203,19 @@ internal sealed class AppKvStore(
         ArgumentNullException.ThrowIfNull(batch);
         Losses.Report(batch.Loss);
         var context = app == PartitionId.MetadataApp ? default : commits.Contexts.OfHost(Scope);
-        return IsOpen ? Commit(batch, context, ct) : CommitWhenReadyAsync(batch, context, ct);
+        var write =
+            IsOpen && !PlainWrites.NeedCheck(commits, app, batch)
+                ? Commit(batch, context, ct)
+                : CommitWhenReadyAsync(batch, context, ct);
+
+        // The node checks the results of its own writes to the metadata.
+        return batch.IsSingle && app != PartitionId.MetadataApp ? write.Under(Behaviors) : write;
     }
 
     public async ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default)
     {
         CallerContext.Leave();
-        return await new KeyEdit(this, key, ct).EraseAsync();
+        return await new KeyEdit(this, key, ct).EraseAsync().Under(Behaviors);
     }
 
     public async ValueTask<int> GetPartitionAsync(KvKey key, CancellationToken ct = default)
@@ -398,7 +408,7 @@ internal sealed class AppKvStore(
             Messages = batch.Messages,
             Timers = batch.Timers,
             NamedKeys = batch.NamedKeys,
-            IsHostBatch = !batch.IsSingleSend,
+            IsHostBatch = !batch.IsSingle,
         };
         if (batch.IdempotencyKey is not null)
         {
@@ -467,9 +477,11 @@ internal sealed class AppKvStore(
             return CommitResult.Rejected(CommitRejection.Unavailable, loss);
         }
 
-        return
-            commits.ChangingGateOf(app) is { } gate && await gate.WaitAsync(null, ct) is { } reason
-            ? CommitResult.Rejected(CommitRejection.Unavailable, reason)
+        return commits.ChangingGateOf(app) is { } gate
+            && await gate.WaitAsync(null, ct) is { } reason
+                ? CommitResult.Rejected(CommitRejection.Unavailable, reason)
+            : await PlainWrites.FindErrorAsync(commits, app, batch, writer: null, ct) is { } error
+                ? CommitResult.Rejected(CommitRejection.Malformed, error)
             : await Commit(batch, context, ct);
     }
 }

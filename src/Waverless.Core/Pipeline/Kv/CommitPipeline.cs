@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Compatibility;
+using Waverless.Entities.Maintenance;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
@@ -40,6 +41,9 @@ internal sealed class CommitPipeline(
 
     /// <summary>Writes the status of jobs.</summary>
     public required JobRecords Jobs { get; init; }
+
+    /// <summary>The types whose keys accept no plain writes. Null if such writes are allowed.</summary>
+    public EntityCatalog? GuardedEntities { get; init; }
 
     public required LossPolicy Losses { get; init; }
 

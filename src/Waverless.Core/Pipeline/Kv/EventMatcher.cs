@@ -181,10 +181,21 @@ internal readonly ref struct EventMatcher(
         return record;
     }
 
-    private static bool CarriesValue(TriggerTarget target, in CommitOperation operation) =>
+    private bool CarriesValue(TriggerTarget target, in CommitOperation operation) =>
         target.ValueAtEvent
         && operation.Tag.IsPut()
-        && operation.Value.Length <= EventRecord.ValueBytesMax;
+        && (
+            operation.Value.Length <= EventRecord.ValueBytesMax
+            || (
+                pipeline.Jobs.Behaviors.StrictEntities
+                && pipeline.Catalog.TryFind(
+                    target.Function.App,
+                    target.Function.Function,
+                    out var function
+                )
+                && function.Manifest.TakesEntity
+            )
+        );
 
     /// <summary>
     /// Returns the key in the form <c>@app/key</c>, which functions of other apps use to read it.

@@ -233,6 +233,7 @@ internal sealed class AppTimers(
     )
     {
         var context = commits.Contexts.OfHost(Scope);
+        context = context.PrefersTags ? context.WithLongKey(ownKey) : context;
         await commits.OpenAsync(ready, app, ct);
         var home = Locate(partition).Home;
         ThrowIfNumbered(partition);

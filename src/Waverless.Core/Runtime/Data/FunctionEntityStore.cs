@@ -11,6 +11,8 @@ namespace Waverless.Runtime;
 /// <summary>Access to entities from a function.</summary>
 internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySource
 {
+    public Behaviors Behaviors => context.Behaviors;
+
     public LossPolicy Losses => context.Behaviors.Losses;
 
     public string? PartitionKey => context.Call.PartitionKey;
@@ -66,7 +68,11 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
             : layout.Count == 1 ? ScanStoredAsync(range)
             : new OwnedScan(layout, number, ScanStoredAsync).ReadAsync(range);
 
-        public ValueTask<CommitResult> CommitAsync(KvBatch batch) => context.CommitAsync(batch);
+        public ValueTask<CommitResult> CommitAsync(KvBatch batch)
+        {
+            batch.MaintainsIndexes = true;
+            return context.CommitAsync(batch);
+        }
 
         public void RequestBuild(EntityKind kind) =>
             context

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Entities;
+using Waverless.Entities.Keys;
 using Waverless.Functions;
 using Waverless.Invocations;
 
@@ -207,7 +208,9 @@ internal sealed class DelegateBinding
             IsEntity = QueryParsers.Implements(type, typeof(IEntity<>)),
             IsInSomeKeys = name is not null && _declaration.Placeholders.Contains(name),
             IsInAllKeys = name is not null && _declaration.Placeholders.AllContain(name),
-            IsSpanParsable = QueryParsers.Implements(parameter.ValueType, typeof(ISpanParsable<>)),
+            CanBeKeyPart =
+                QueryParsers.Implements(parameter.ValueType, typeof(ISpanParsable<>))
+                || TypedId.Of(type) is not null,
             Text = name is null ? TextForm.None : QueryArgument.FormOf(parameter),
             Payload = isPlain ? PayloadForm.Plain : PayloadForm.Json,
         };

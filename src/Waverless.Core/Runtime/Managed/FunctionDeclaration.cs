@@ -122,6 +122,7 @@ internal sealed record FunctionDeclaration(
         {
             Http = [.. http.Select(one => one with { IgnoresAsync = IgnoresRespondAsync })],
             Rpc = Manifest.Rpc || hasNoTrigger,
+            TakesEntity = TriggerEntity is not null,
         };
         var endpoint = (code is null || http.IsEmpty ? Endpoint : Endpoint.For(code)) with
         {
@@ -154,7 +155,7 @@ internal sealed record FunctionDeclaration(
     ) =>
         new(
             Address,
-            TriggerEntity?.Wrap(handler) ?? handler,
+            LongKeyParts.Wrap(Manifest, TriggerEntity?.Wrap(handler) ?? handler),
             Placeholders,
             ReadsQuery || readsQuery,
             Reads.With(needs ?? RequestNeeds.None)

@@ -78,6 +78,10 @@ internal sealed class FunctionRegistration
                         declaration with
                         {
                             TriggerEntity = binding.Entity,
+                            Manifest = declaration.Manifest with
+                            {
+                                TakesEntity = binding.Entity is not null,
+                            },
                         },
                         binding.Bind
                     );

@@ -106,6 +106,9 @@ internal static class InvocationOutcome
                 {
                     Invalid = refused.Invalid,
                 };
+            case KvWriteException { Result.Status: CommitStatus.ConditionFailed } refusal
+                when context.Behaviors.ThrowOnRefusedWrites:
+                return CommitFailures.ToResult(refusal);
             case KvWriteException refused:
                 return CommitFailures.ToResult(refused.Result, call.Address);
             case StorageException { Error: StorageError.Unavailable }:

@@ -28,8 +28,11 @@ public sealed class KvBatch
     /// <summary>The cascade of the events, if host code commits the batch and waits for them.</summary>
     internal CascadeRef Cascade { get; set; }
 
-    /// <summary>Whether the batch only carries the message of an <c>EnqueueAsync</c> call.</summary>
-    internal bool IsSingleSend { get; init; }
+    /// <summary>Whether the batch carries the one change of a call such as <c>SetAsync</c>.</summary>
+    internal bool IsSingle { get; init; }
+
+    /// <summary>Whether the batch also changes the index entries of the entities that it changes.</summary>
+    internal bool MaintainsIndexes { get; set; }
 
     /// <summary>The worst loss in the JSON of the values. Null if there is none.</summary>
     internal Loss? Loss { get; private set; }

@@ -5,6 +5,7 @@ using Waverless.Concurrency;
 namespace Waverless.Kv;
 
 /// <summary>Convenience methods for <see cref="IKvStore"/>.</summary>
+/// <remarks>With the defaults of 1.2, a refused write throws <see cref="KvWriteException"/>.</remarks>
 public static class KvStoreExtensions
 {
     /// <summary>Returns a key with its value. Null if the key is absent.</summary>
@@ -55,7 +56,7 @@ public static class KvStoreExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(store);
-        return store.CommitAsync(new KvBatch().Set(key, value.Span), ct);
+        return store.CommitAsync(new KvBatch { IsSingle = true }.Set(key, value.Span), ct);
     }
 
     /// <summary>Writes a value that expires.</summary>
@@ -75,7 +76,10 @@ public static class KvStoreExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(store);
-        return store.CommitAsync(new KvBatch().Set(key, value.Span, lifetime), ct);
+        return store.CommitAsync(
+            new KvBatch { IsSingle = true }.Set(key, value.Span, lifetime),
+            ct
+        );
     }
 
     /// <summary>Writes text as a value in UTF-8.</summary>
@@ -117,7 +121,7 @@ public static class KvStoreExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(store);
-        return store.CommitAsync(new KvBatch().Delete(key), ct);
+        return store.CommitAsync(new KvBatch { IsSingle = true }.Delete(key), ct);
     }
 
     /// <summary>
@@ -168,6 +172,6 @@ public static class KvStoreExtensions
         await using var writer = await store.OpenBlobWriteAsync(key, ct);
         (writer.ContentType, writer.FileName) = (contentType, fileName);
         var blob = await writer.CompleteAsync(content, ct);
-        return await store.CommitAsync(new KvBatch().SetBlob(blob), ct);
+        return await store.CommitAsync(new KvBatch { IsSingle = true }.SetBlob(blob), ct);
     }
 }

@@ -2,6 +2,7 @@ using System.Text;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.Workflows;
 
@@ -233,6 +234,8 @@ internal sealed class StepRunner(
 
         var error =
             failure is InvocationRefusedException refused ? ErrorClasses.Of(refused.Status)
+            : failure is KvWriteException write && turn.Host.Behaviors.ThrowOnRefusedWrites
+                ? ErrorClasses.Of(CommitFailures.StatusOf(write.Result))
             : failure is OperationCanceledException && turn.Function.Resources.DeadlineFired
                 ? ErrorClass.TimedOut
             : ErrorClass.Failed;

@@ -82,7 +82,7 @@ internal sealed class EntityReader
         var json = default(EntityShape);
         if (context is null)
         {
-            var shape = new ShapeReader(_type, _compilation);
+            var shape = new ShapeReader(_type, _compilation, [.. parts, .. indexed]);
             json = shape.Read();
             if (shape.Error is { } reason)
             {
@@ -109,13 +109,21 @@ internal sealed class EntityReader
             new EquatableArray<KeyPiece>([.. key]),
             new EquatableArray<EntityProperty>([
                 .. _properties
-                    .Where(property => SimpleTypes.CanIndex(property.Type))
+                    .Where(property =>
+                        SimpleTypes.IsSimple(property.Type)
+                        || indexed.Contains(property.Name)
+                        || property.Name == partition
+                    )
                     .Select(property => new EntityProperty(
                         property.Name,
                         Names.OfNullable(property.Type),
                         Names.Of(property.Type),
                         indexed.Contains(property.Name) || property.Name == partition,
-                        reader.IgnoringCase.Contains(property.Name)
+                        reader.IgnoringCase.Contains(property.Name),
+                        IdTypes.NameOf(property.Type),
+                        indexed.Contains(property.Name)
+                            ? new IndexedCode(_type, _compilation).HashOf(property)
+                            : ""
                     )),
             ]),
             new EquatableArray<string>([.. indexes.Select(index => string.Join(",", index))]),
@@ -203,13 +211,19 @@ internal sealed class EntityReader
                     property is null
                         ? $"names the property '{names[i]}', which does not exist"
                         : $"contains '{names[i]}' of type '{Names.Short(property.Type)}'; expected "
-                            + "string, Guid, DateOnly or an integer that is not nullable",
+                            + "string, Guid, DateOnly or an integer that is not nullable, or a typed id",
                     text
                 );
                 break;
             }
 
-            pieces.Add(new KeyPiece(property.Name, Names.Of(property.Type)));
+            pieces.Add(
+                new KeyPiece(
+                    property.Name,
+                    Names.Of(property.Type),
+                    IdTypes.Contains(property.Type)
+                )
+            );
         }
 
         return pieces;

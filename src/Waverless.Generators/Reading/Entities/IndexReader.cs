@@ -171,9 +171,9 @@ internal sealed class IndexReader(
             ? $"names '{name}', which is not a property"
         : SimpleTypes.CanIndex(property.Type) ? null
         : $"contains '{name}' of type '{Names.Short(property.Type)}'; expected text, a number, a "
-            + "date, a time, a Guid, a bool or an enum";
+            + "date, a time, a Guid, a bool or an enum, or a strongly typed id";
 
-    private static bool IsSet(AttributeData attribute, string name) =>
+    public static bool IsSet(AttributeData attribute, string name) =>
         attribute.NamedArguments.Any(one => one.Key == name && one.Value.Value is true);
 
     private static string[] NamesOf(AttributeData attribute) =>

@@ -5,7 +5,14 @@ using Waverless.Generators.Models;
 namespace Waverless.Generators.Reading.Entities;
 
 /// <summary>Describes an entity without a JSON context as calls of <c>EntityContract</c>.</summary>
-internal sealed class ShapeReader(INamedTypeSymbol entity, Compilation compilation)
+/// <param name="entity">The entity type.</param>
+/// <param name="compilation">Its compilation.</param>
+/// <param name="keyed">Names of the properties in the key and in indexes.</param>
+internal sealed class ShapeReader(
+    INamedTypeSymbol entity,
+    Compilation compilation,
+    List<string> keyed
+)
 {
     private const string Hint = "; set Json to a JSON context that contains the type";
 
@@ -117,7 +124,7 @@ internal sealed class ShapeReader(INamedTypeSymbol entity, Compilation compilati
                 && one.Parameters.All(parameter => MemberOf(parameter, members) is not null)
             )
             .OrderByDescending(one => one.Json("JsonConstructor") is not null)
-            .ThenByDescending(one => one.Parameters.All(value => SimpleTypes.CanIndex(value.Type)))
+            .ThenByDescending(one => one.Parameters.All(value => SimpleTypes.IsSimple(value.Type)))
             .ThenByDescending(one =>
                 one.DeclaredAccessibility is Accessibility.Public or Accessibility.Internal
             )
@@ -191,9 +198,22 @@ internal sealed class ShapeReader(INamedTypeSymbol entity, Compilation compilati
             || property is null
             || setter is not null
             || EntityMembers.IsAutomatic(property);
-        var converters = SimpleTypes.Converters(valueType, ConverterOf);
         var owner = Names.Of(member.ContainingType);
         var isInherited = !SymbolEqualityComparer.Default.Equals(member.ContainingType, type);
+        var isRequired = isArgument || (setter is not null && !isInherited);
+
+        // Another type may only resemble an id, and must not make an entity without the member fail.
+        var canBeId =
+            hasState
+            && (
+                isRequired
+                || keyed.Contains(member.Name)
+                || SimpleTypes.WithoutNull(valueType).IsRecord
+            );
+        var converters =
+            canBeId || SimpleTypes.IsSimple(valueType)
+                ? SimpleTypes.Converters(valueType, ConverterOf)
+                : null;
         var access = $"{(isInherited ? $"(({owner})entity)" : "entity")}.@{member.Name}";
         var canGet =
             IsAccessible(property?.GetMethod ?? member) && !EntityMembers.IsForbidden(member);
@@ -223,7 +243,7 @@ internal sealed class ShapeReader(INamedTypeSymbol entity, Compilation compilati
         if (converters is null)
         {
             var reason = $"'{member.Name}' has the type '{Names.Short(valueType)}'";
-            if (isArgument || (setter is not null && !isInherited))
+            if (isRequired)
             {
                 Error ??= reason + Hint;
             }

@@ -24,16 +24,21 @@ internal static class SimpleTypes
     ];
 
     /// <summary>Returns whether values of a type can be indexed.</summary>
-    public static bool CanIndex(ITypeSymbol type) => NameOf(WithoutNull(type)) is not null;
+    public static bool CanIndex(ITypeSymbol type) => IsSimple(type) || IdTypes.Contains(type);
+
+    public static bool IsSimple(ITypeSymbol type) => NameOf(WithoutNull(type)) is not null;
 
     /// <summary>Returns whether values of a type can be parts of a key.</summary>
     public static bool CanBeKey(ITypeSymbol type) =>
         (type.IsValueType || type.NullableAnnotation != NullableAnnotation.Annotated)
         && (
-            type.SpecialType is SpecialType.System_String
-            || type.SpecialType is >= SpecialType.System_SByte and <= SpecialType.System_UInt64
-            || (NameOf(type) is "Guid" or "DateOnly")
+            IsKeyValue(type) || (ParameterShape.Underlying(type) is null && IdTypes.Contains(type))
         );
+
+    public static bool IsKeyValue(ITypeSymbol type) =>
+        type.SpecialType is SpecialType.System_String
+        || type.SpecialType is >= SpecialType.System_SByte and <= SpecialType.System_UInt64
+        || (NameOf(type) is "Guid" or "DateOnly");
 
     /// <summary>
     /// Returns the calls that add the JSON converters of a type. Null if the type is complex.
@@ -46,18 +51,27 @@ internal static class SimpleTypes
     )
     {
         var value = WithoutNull(type);
-        if (NameOf(value) is not { } name)
+        var name = NameOf(value);
+        if (name is null && !IdTypes.Contains(value))
         {
             return null;
         }
 
         var valueName = Names.Of(value);
         var converter =
-            value.TypeKind != TypeKind.Enum ? $"{Services}.{name}Converter"
+            name is null ? $"{Contract}.IdConverter<{valueName}>(options)"
+            : value.TypeKind != TypeKind.Enum ? $"{Services}.{name}Converter"
             : converterOf(value, value) is { } declared
                 ? $"{Contract}.EnumConverter<{valueName}>({declared}, options)"
             : $"{Services}.GetEnumConverter<{valueName}>(options)";
         var added = $".Type<{valueName}>(static options => {converter})";
+
+        // The converter of an id can ask the options for the contract of its value.
+        foreach (var wrapped in name is null ? ["String", "Guid", "Int32", "Int64"] : (string[])[])
+        {
+            added += $".Type<global::System.{wrapped}>(static _ => {Services}.{wrapped}Converter)";
+        }
+
         return SymbolEqualityComparer.Default.Equals(value, type)
             ? added
             : $"{added}.Type<{valueName}?>("

@@ -94,6 +94,7 @@ internal sealed class NestedCalls(
                 return rejection;
             }
 
+            context = context.PrefersTags ? context.WithLongKey(caller.PartitionKey) : context;
             caller = caller with { PartitionKey = key.Key };
             var route = new CallRoute(
                 TriggerKind.Rpc,

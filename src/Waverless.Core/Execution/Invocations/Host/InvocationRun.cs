@@ -259,12 +259,15 @@ internal sealed class InvocationRun : IDisposable
     public WorkContext Outgoing()
     {
         var (rule, ambient) = (Commits.Contexts, Ambient);
-        return Context.Named(ambient?.NamedKey) with
+        var context = Context.Named(ambient?.NamedKey) with
         {
             Baggage = rule.ReadsScopes
                 ? rule.Read(Call.CurrentBaggage, ambient?.Sender?.Scope())
                 : Call.CurrentBaggage,
         };
+        return context.PrefersTags && PartitionKeyText.IsTruncated(Call.PartitionKey)
+            ? context.WithLongKey(CallKey.FindLongText(Call))
+            : context;
     }
 
     public HeldLocks EnsureLocks()

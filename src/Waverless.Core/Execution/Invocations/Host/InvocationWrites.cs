@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Entities.Maintenance;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
@@ -13,6 +14,23 @@ internal readonly struct InvocationWrites(InvocationRun run)
     public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(batch);
+        return PlainWrites.NeedCheck(run.Commits, run.Function.Address.App, batch)
+            ? CheckAndWriteAsync(batch, ct)
+            : WriteAsync(batch, ct);
+    }
+
+    private async ValueTask<CommitResult> CheckAndWriteAsync(KvBatch batch, CancellationToken ct)
+    {
+        run.Permissions.Demand(batch.Commit);
+        var app = run.Function.Address.App;
+        return
+            await PlainWrites.FindErrorAsync(run.Commits, app, batch, run.Function, ct) is { } error
+            ? throw new InvocationRefusedException(InvocationStatus.PermissionDenied, error)
+            : await WriteAsync(batch, ct);
+    }
+
+    private ValueTask<CommitResult> WriteAsync(KvBatch batch, CancellationToken ct)
+    {
         var function = run.Function;
         var reachesOther = run.Permissions.Demand(batch.Commit);
         var buffered = run.Transaction?.Writes.Messages.Count ?? 0;

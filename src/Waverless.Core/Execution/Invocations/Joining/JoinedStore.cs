@@ -1,5 +1,6 @@
 using System.Buffers;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
@@ -16,6 +17,10 @@ internal sealed class JoinedStore(
 ) : JoinedService(commits, ready), IIndexingStore
 {
     public string App => store().App;
+
+    string IKvStore.App => DecoratedStore.Report(this, App);
+
+    public Behaviors Behaviors => Commits.Jobs.Behaviors;
 
     public AppEntities? Entities => store().Entities;
 

@@ -38,7 +38,7 @@ internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, Nod
     ) =>
         Joins(out var run)
             ? ChangeAsync(run, new KvBatch().SetTimer(timer), partition)
-            : Timers.SetAsync(timer, partition, ct);
+            : Timers.SetAsync(timer, partition, ct).Under(Commits.Jobs.Behaviors);
 
     public ValueTask<CommitResult> DeleteAsync(
         string name,
@@ -47,7 +47,7 @@ internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, Nod
     ) =>
         Joins(out var run)
             ? ChangeAsync(run, new KvBatch().DeleteTimer(name), partition)
-            : Timers.DeleteAsync(name, partition, ct);
+            : Timers.DeleteAsync(name, partition, ct).Under(Commits.Jobs.Behaviors);
 
     public async ValueTask<TimerState?> GetAsync(
         string name,

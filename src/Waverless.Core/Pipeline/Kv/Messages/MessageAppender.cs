@@ -116,7 +116,9 @@ internal readonly ref struct MessageAppender(
             Payload = message.Payload,
             OrderingKey = options.OrderingKey is { } key ? Encoding.UTF8.GetBytes(key) : default,
             Cascade = isRoot ? default : origin.Cascade with { Depth = depth },
-            Context = context.For(partitionKey),
+            Context = context
+                .For(partitionKey)
+                .WithLongKey(context.PrefersTags ? message.LongKey : null),
             CreatedMs = message.ForwardedFromMs ?? nowMs,
             PartitionKey = partitionKey,
             LastError = isTooDeep ? CascadeLimits.DepthExceeded : null,

@@ -9,8 +9,19 @@ namespace Waverless.Runtime.Managed;
 [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
 internal static class KeyPartArgument
 {
-    public static ParameterBinder Bind(FunctionParameter parameter) =>
-        (ParameterBinder)QueryParsers.Call(BindParsed<int>, parameter.ValueType, parameter);
+    public static ParameterBinder Bind(FunctionParameter parameter)
+    {
+        var (name, type, isOptional) = (
+            parameter.Declaration.Name!,
+            parameter.ValueType,
+            parameter.IsOptional
+        );
+        return QueryParsers.Implements(type, typeof(ISpanParsable<>))
+            ? (ParameterBinder)QueryParsers.Call(BindParsed<int>, type, parameter)
+            : context =>
+                FunctionContextKeyExtensions.GetKeyId(context, name, type, isOptional)
+                ?? parameter.Default;
+    }
 
     private static ParameterBinder BindParsed<T>(FunctionParameter parameter)
         where T : ISpanParsable<T>

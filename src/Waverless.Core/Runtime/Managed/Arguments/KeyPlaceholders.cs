@@ -16,6 +16,12 @@ internal sealed class KeyPlaceholders(
 
     public IEnumerable<KeyTemplate> Templates => triggers.Select(trigger => trigger.Template);
 
+    /// <summary>The strings that the invocation's key has truncated, by their encodings.</summary>
+    public IReadOnlyDictionary<string, string>? LongParts { get; private init; }
+
+    public KeyPlaceholders With(IReadOnlyDictionary<string, string> longParts) =>
+        new(triggers) { LongParts = longParts };
+
     public KeyPlaceholders Add(KeyTriggerKind kind, KeyTemplate template) =>
         new(triggers.Add((kind, template)));
 

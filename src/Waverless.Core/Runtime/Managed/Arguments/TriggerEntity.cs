@@ -102,7 +102,16 @@ internal sealed record TriggerEntity(
             );
         }
 
-        return await context.GetAsync(key) is { } entry ? Decode(entry with { Key = own }) : null;
+        // The current entity would be a new one with the key of the deleted one.
+        var needsDeleted =
+            context is
+            {
+                Trigger: TriggerKind.KeyDelete or TriggerKind.KeyExpired,
+                Call.Function.ValueAtEvent: true
+            };
+        return !needsDeleted && await context.GetAsync(key) is { } entry
+            ? Decode(entry with { Key = own })
+            : null;
     }
 
     private static KeyPattern WithoutApp(KeyPattern pattern) =>

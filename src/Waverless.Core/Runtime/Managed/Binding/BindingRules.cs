@@ -148,9 +148,9 @@ internal sealed class BindingRules
     public static string? RefuseKeyPart(BoundParameter bound) =>
         bound.Source is not (ArgumentSource.KeyPart or ArgumentSource.Request) ? null
         : !IsKeyPart(bound.Facts) ? null
-        : !bound.Facts.IsSpanParsable
+        : !bound.Facts.CanBeKeyPart
             ? "has the name of a key placeholder, but its type does not implement ISpanParsable; expected "
-                + "a type such as string, int, long or Guid"
+                + "a type such as string, int, long or Guid, or a strongly typed id"
         : bound.Facts is { IsOptional: false, IsInAllKeys: false }
             ? "has the name of a placeholder that only some of the function's key patterns contain; "
                 + "expected a nullable parameter"

@@ -50,7 +50,7 @@ internal sealed record ParameterFacts(string? ValueName, string? TypeName, strin
 
     public bool IsInAllKeys { get; init; }
 
-    public bool IsSpanParsable { get; init; }
+    public bool CanBeKeyPart { get; init; }
 
     public TextForm Text { get; init; }
 

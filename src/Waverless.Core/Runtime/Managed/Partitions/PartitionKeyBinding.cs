@@ -58,7 +58,7 @@ internal sealed class PartitionKeyBinding(
         if (places.Find(one => !PartitionKeyPlace.Supports(one.Type)) is { } other)
         {
             return $"is {other} of type {other.Type.Name}; expected a string, an integer, a Guid, a "
-                + "DateOnly or an enum. If its text is one of these, set the key type";
+                + "DateOnly or an enum, or a typed id. If its text is one of these, set the key type";
         }
 
         // A sender in .NET writes a computed property to the JSON, but a client can write any value.

@@ -7,6 +7,7 @@ using Waverless.Compatibility;
 namespace Waverless.Kv;
 
 /// <summary>Methods that enqueue messages from host code.</summary>
+/// <remarks>With the defaults of 1.2, a refused write throws <see cref="KvWriteException"/>.</remarks>
 public static class KvStoreMessageExtensions
 {
     /// <summary>Enqueues a message for a function.</summary>
@@ -31,7 +32,7 @@ public static class KvStoreMessageExtensions
     {
         ArgumentNullException.ThrowIfNull(store);
         var chosen = options ?? MessageOptions.Default;
-        var batch = new KvBatch { IsSingleSend = true };
+        var batch = new KvBatch { IsSingle = true };
         return store.CommitAsync(batch.Enqueue(function, payload.Span, chosen), ct);
     }
 

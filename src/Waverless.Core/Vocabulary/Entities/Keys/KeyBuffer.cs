@@ -8,6 +8,9 @@ internal sealed class KeyBuffer
 {
     private byte[] _bytes = new byte[128];
 
+    /// <summary>Whether indexed text is never truncated. Such a key is only compared in memory.</summary>
+    public bool KeepsLongText { get; set; }
+
     public int Length { get; private set; }
 
     public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, Length);

@@ -79,6 +79,27 @@ internal static class KeyPart
         return encoded.Written.SequenceEqual(part) ? decoded : text;
     }
 
+    /// <summary>Returns whether a key can contain a truncated string.</summary>
+    public static bool ContainsHash(ReadOnlySpan<byte> key)
+    {
+        while (
+            key.IndexOf("--"u8) is >= 0 and var at && key.Length >= at + Marker.Length + HashDigits
+        )
+        {
+            if (
+                key.Slice(at + Marker.Length, HashDigits)
+                    .IndexOfAnyExceptInRange((byte)'0', (byte)'F') < 0
+            )
+            {
+                return true;
+            }
+
+            key = key[(at + 1)..];
+        }
+
+        return false;
+    }
+
     /// <summary>
     /// Hashes a string and appends the first <see cref="HashDigits"/> digits to a buffer.
     /// </summary>

@@ -16,12 +16,17 @@ internal enum BaggageTag : ushort
 
     /// <summary>The names of the culture and the UI culture, with a space between them.</summary>
     Culture = 38,
+
+    /// <summary>The text of a partition key whose normal form is truncated.</summary>
+    LongKey = 40,
 }
 
 /// <summary>The values of a <see cref="WorkContext"/> that the node passes on without using them.</summary>
 internal readonly record struct Baggage
 {
     public const int HeadersMax = 64;
+
+    public const int LongKeyCharsMax = 4_096;
 
     /// <summary>Maximum size of the names and values of all headers in UTF-8.</summary>
     public const int HeaderBytesMax = 8 * 1024;

@@ -1,4 +1,5 @@
 using Waverless.Flow;
+using Waverless.Kv;
 
 namespace Waverless.Events;
 
@@ -87,6 +88,17 @@ internal readonly record struct WorkContext
             {
                 FairnessKey = key,
                 IsKeyImplied = true,
+            }
+            : this;
+
+    /// <summary>Adds the text of a partition key if its normal form is truncated. Ignores null.</summary>
+    public WorkContext WithLongKey(string? text) =>
+        text is { Length: <= Baggage.LongKeyCharsMax }
+        && PartitionKeyText.IsTruncated(PartitionKeyText.Encode(text))
+        && !PartitionKeyText.IsTruncated(text)
+            ? this with
+            {
+                Baggage = Baggage.With(BaggageTag.LongKey, text),
             }
             : this;
 

@@ -1,0 +1,26 @@
+using Waverless.Compatibility;
+using Waverless.Concurrency;
+
+namespace Waverless.Kv;
+
+/// <summary>Extension methods for the results of writes.</summary>
+public static class KvCommitExtensions
+{
+    /// <summary>Waits for a write, and throws unless the write took effect.</summary>
+    /// <param name="write">The write, for example <c>store.CommitAsync(batch)</c>.</param>
+    /// <exception cref="KvWriteException">The write was refused, or its result is unknown.</exception>
+    public static async ValueTask<CommitResult> EnsureCommittedAsync(
+        this ValueTask<CommitResult> write
+    )
+    {
+        CallerContext.Leave();
+        var result = await write;
+        return result.IsCommitted ? result : throw new KvWriteException(result);
+    }
+
+    /// <summary>Applies <see cref="Behaviors.ThrowOnRefusedWrites"/> to a write.</summary>
+    internal static ValueTask<CommitResult> Under(
+        this ValueTask<CommitResult> write,
+        Behaviors behaviors
+    ) => behaviors.ThrowOnRefusedWrites ? write.EnsureCommittedAsync() : write;
+}

@@ -1,0 +1,61 @@
+using System.Text.Json;
+using Waverless.Apps;
+using Waverless.Entities.Keys;
+using Waverless.Invocations;
+using Waverless.Kv;
+
+namespace Waverless.Runtime.Managed;
+
+/// <summary>Finds the strings that a trigger's key has truncated in the key's value.</summary>
+internal static class LongKeyParts
+{
+    public static FunctionHandler Wrap(FunctionManifest function, FunctionHandler handler) =>
+        function is { Triggers.IsEmpty: false, Batch: null, AllKeys: null, IsWorkflow: false }
+            ? context =>
+                context is { Behaviors.StrictEntities: true, Key: { } key }
+                && KeyPart.ContainsHash(key.Span)
+                    ? RunAsync(context, key, handler)
+                    : handler(context)
+            : handler;
+
+    private static async ValueTask<InvocationResult> RunAsync(
+        FunctionContext context,
+        KvKey key,
+        FunctionHandler handler
+    )
+    {
+        var value = context.Events is [{ Value: { } carried }]
+            ? carried
+            : (await context.GetAsync(key))?.Value ?? default;
+        var (parts, call) = (Find(key.ToString(), value.Span), context.Call);
+        context.Placeholders = context.Placeholders.With(parts);
+        call.Context = call.Context.WithLongKey(parts.GetValueOrDefault(call.PartitionKey ?? ""));
+        return await handler(context);
+    }
+
+    private static Dictionary<string, string> Find(string key, ReadOnlySpan<byte> value)
+    {
+        var parts = new Dictionary<string, string>();
+        try
+        {
+            for (var json = new Utf8JsonReader(value); !value.IsEmpty && json.Read(); )
+            {
+                if (
+                    json.TokenType == JsonTokenType.String
+                    && json.GetString() is { } text
+                    && PartitionKeyText.Encode(text) is var part
+                    && key.Contains(part, StringComparison.Ordinal)
+                )
+                {
+                    parts[part] = text;
+                }
+            }
+        }
+        catch (Exception invalid) when (invalid is JsonException or InvalidOperationException)
+        {
+            // The value is not an entity. The function fails only if it needs the string.
+        }
+
+        return parts;
+    }
+}
