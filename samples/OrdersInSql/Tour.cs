@@ -1,4 +1,7 @@
 using Microsoft.EntityFrameworkCore;
+using OrdersInSql.Api;
+using OrdersInSql.Data;
+using OrdersInSql.Domain;
 
 namespace OrdersInSql;
 

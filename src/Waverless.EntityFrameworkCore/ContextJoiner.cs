@@ -6,6 +6,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Npgsql;
+using Waverless.Invocations;
 using Waverless.Storage.Postgres.Sql;
 
 namespace Waverless.EntityFrameworkCore;
@@ -37,6 +38,19 @@ internal sealed class ContextJoiner<TContext>
         var database = FunctionDatabase.Of(scope);
         if (
             database is null
+            && JoinedService.Current
+                is { Behaviors.CompleteContexts: true, Host: InvocationHost { Run.IsAtomic: true } }
+        )
+        {
+            throw Refusal(
+                "the host does not call UsePostgres, so each rerun would repeat the changes. Call "
+                    + "UsePostgres, also in a test. To commit the context separately, register it with "
+                    + "AddDbContext."
+            );
+        }
+
+        if (
+            database is null
             && Interlocked.Exchange(ref _hasWarned, 1) == 0
             && scope.GetService<ILoggerFactory>() is { } loggers
         )
@@ -46,7 +60,9 @@ internal sealed class ContextJoiner<TContext>
 
         if (database is not { IsInFunction: true })
         {
-            return ActivatorUtilities.CreateInstance<TContext>(scope);
+            var own = ActivatorUtilities.CreateInstance<TContext>(scope);
+            scope.GetService<HostTransactions>()?.Add(() => OutboxOf(own));
+            return own;
         }
 
         var connection = database.CanBeginLate
@@ -62,6 +78,18 @@ internal sealed class ContextJoiner<TContext>
         {
             context.Dispose();
             throw;
+        }
+    }
+
+    private static ContextOutbox? OutboxOf(TContext context)
+    {
+        try
+        {
+            return ContextTransactions.Of(context)?.Outbox;
+        }
+        catch (ObjectDisposedException)
+        {
+            return null;
         }
     }
 
@@ -126,6 +154,7 @@ internal sealed class ContextJoiner<TContext>
         CheckEnums(context, database);
         context.Database.SetDbConnection(connection);
         transactions.Join(database, Name);
+        database.SaveBeforeCommit(new ContextChanges(context, transactions, database));
         if (context.Database.CreateExecutionStrategy().RetriesOnFailure)
         {
             throw Refusal(

@@ -19,7 +19,10 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         IDisposable
 {
     private readonly List<SavepointTransaction> _savepoints = [];
-    private bool _isDisposed;
+
+    public bool IsDisposed { get; private set; }
+
+    public ContextOutbox Outbox => field ??= new(connection);
 
     /// <summary>Null outside of functions.</summary>
     public FunctionDatabase? Database { get; private set; }
@@ -55,7 +58,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         database.Join(transaction =>
         {
             IsWaiting = false;
-            if (_isDisposed)
+            if (IsDisposed)
             {
                 return;
             }
@@ -71,25 +74,25 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         Database = database;
     }
 
-    public void Dispose() => _isDisposed = true;
+    public void Dispose() => IsDisposed = true;
 
     public IDbContextTransaction BeginTransaction() =>
         Database is null
-            ? connection.BeginTransaction()
+            ? ForNewTransaction().BeginTransaction()
             : BeginTransaction(IsolationLevel.Unspecified);
 
     public Task<IDbContextTransaction> BeginTransactionAsync(
         CancellationToken cancellationToken = default
     ) =>
         Database is null
-            ? connection.BeginTransactionAsync(cancellationToken)
+            ? ForNewTransaction().BeginTransactionAsync(cancellationToken)
             : BeginTransactionAsync(IsolationLevel.Unspecified, cancellationToken);
 
     public IDbContextTransaction BeginTransaction(IsolationLevel isolationLevel)
     {
         if (Database is null)
         {
-            return connection.BeginTransaction(isolationLevel);
+            return ForNewTransaction().BeginTransaction(isolationLevel);
         }
 
         var joined = Database.Begin();
@@ -106,7 +109,8 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
     {
         if (Database is null)
         {
-            return await connection.BeginTransactionAsync(isolationLevel, cancellationToken);
+            return await ForNewTransaction()
+                .BeginTransactionAsync(isolationLevel, cancellationToken);
         }
 
         var joined = await Database.RequestAsync(cancellationToken);
@@ -155,7 +159,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
 
     public IDbContextTransaction? UseTransaction(DbTransaction? transaction, Guid transactionId) =>
         Database is null
-            ? connection.UseTransaction(transaction, transactionId)
+            ? ForNewTransaction().UseTransaction(transaction, transactionId)
             : Keep(transaction);
 
     public Task<IDbContextTransaction?> UseTransactionAsync(
@@ -169,7 +173,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         CancellationToken cancellationToken = default
     ) =>
         Database is null
-            ? connection.UseTransactionAsync(transaction, transactionId, cancellationToken)
+            ? ForNewTransaction().UseTransactionAsync(transaction, transactionId, cancellationToken)
             : Task.FromResult(Keep(transaction));
 
     public void EnlistTransaction(Transaction? transaction) =>
@@ -179,6 +183,12 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
 
     public Task ResetStateAsync(CancellationToken cancellationToken = default) =>
         connection.ResetStateAsync(cancellationToken);
+
+    private IRelationalConnection ForNewTransaction()
+    {
+        Outbox.DiscardFailed();
+        return connection;
+    }
 
     private SavepointTransaction CreateSavepoint(NpgsqlTransaction joined, IsolationLevel level)
     {
@@ -192,7 +202,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         }
 
         _savepoints.RemoveAll(static savepoint => savepoint.HasEnded);
-        return new SavepointTransaction(joined);
+        return new SavepointTransaction(joined, Database!);
     }
 
     private IDbContextTransaction? Keep(DbTransaction? transaction) =>

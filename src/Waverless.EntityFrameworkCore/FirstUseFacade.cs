@@ -11,8 +11,10 @@ namespace Waverless.EntityFrameworkCore;
 /// Begins the function's transaction before <c>DbContext.Database</c> returns the connection. Libraries such
 /// as Dapper would otherwise open the connection themselves.
 /// </summary>
-internal sealed class FirstUseFacade(IRelationalDatabaseFacadeDependencies inner)
-    : IRelationalDatabaseFacadeDependencies
+internal sealed class FirstUseFacade(
+    IRelationalDatabaseFacadeDependencies inner,
+    ICurrentDbContext current
+) : IRelationalDatabaseFacadeDependencies
 {
     public IRelationalConnection RelationalConnection
     {
@@ -29,7 +31,13 @@ internal sealed class FirstUseFacade(IRelationalDatabaseFacadeDependencies inner
 
     public IDbContextTransactionManager TransactionManager => inner.TransactionManager;
 
-    public IDatabaseCreator DatabaseCreator => inner.DatabaseCreator;
+    public IDatabaseCreator DatabaseCreator =>
+        current.Context.Database.IsNpgsql()
+            ? new ApplicationTables(
+                (IRelationalDatabaseCreator)inner.DatabaseCreator,
+                current.Context.GetService<RelationalDatabaseCreatorDependencies>()
+            )
+            : inner.DatabaseCreator;
 
     public IExecutionStrategy ExecutionStrategy => inner.ExecutionStrategy;
 

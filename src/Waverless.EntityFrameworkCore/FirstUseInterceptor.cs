@@ -47,7 +47,7 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
         InterceptionResult<int> result
     )
     {
-        ContextTransactions.Of(eventData.Context)?.Database?.Begin();
+        FindForSave(eventData)?.Begin();
         return result;
     }
 
@@ -57,13 +57,32 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
         CancellationToken cancellationToken = default
     )
     {
-        if (ContextTransactions.Of(eventData.Context)?.Database is { } database)
+        if (FindForSave(eventData) is { } database)
         {
             await database.RequestAsync(cancellationToken);
         }
 
         return result;
     }
+
+    // The function's transaction cannot have the scope's isolation level, timeout or other participants.
+    private static InvalidOperationException RefuseScope(FunctionDatabase database)
+    {
+        database.ObserveAmbient();
+        return new(
+            "The context of a function cannot use a TransactionScope, because the function is already a "
+                + "transaction. Remove the scope, or call Database.BeginTransaction instead."
+        );
+    }
+
+    /// <summary>Returns null outside of functions.</summary>
+    private static FunctionDatabase? FindForSave(DbContextEventData save) =>
+        ContextTransactions.Of(save.Context) switch
+        {
+            { Database: { } database, CurrentAmbientTransaction: not null }
+                when save.Context!.ChangeTracker.HasChanges() => throw RefuseScope(database),
+            var transactions => transactions?.Database,
+        };
 
     /// <summary>Returns null outside of functions.</summary>
     private static FunctionDatabase? FindUnopened(ConnectionEventData opening) =>
@@ -73,6 +92,9 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
             { Database: not null, IsWaiting: false } => throw new NpgsqlException(
                 "The function's connection was lost, or the function has ended. Its transaction cannot "
                     + "continue."
+            ),
+            { Database: { } database, CurrentAmbientTransaction: not null } => throw RefuseScope(
+                database
             ),
             var transactions => transactions?.Database,
         };

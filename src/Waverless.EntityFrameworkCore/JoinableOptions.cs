@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Npgsql.EntityFrameworkCore.PostgreSQL.Infrastructure;
@@ -31,6 +32,7 @@ internal static class JoinableOptions
 
         options.ReplaceService<IDbContextTransactionManager, ContextTransactions>();
         options.ReplaceService<IDatabaseFacadeDependencies, FirstUseFacade>();
+        options.ReplaceService<IInterceptors, ContextInterceptors>();
         options.AddInterceptors(FirstUseInterceptor.Instance, TransactionGuard.Instance);
         if (
             relational?.ExecutionStrategyFactory is { } ordinary

@@ -3,14 +3,15 @@ using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Npgsql;
+using Waverless.Storage.Postgres.Sql;
 
 namespace Waverless.EntityFrameworkCore;
 
 /// <summary>
 /// A transaction that code has begun in a function. A commit keeps its changes in the function's
-/// transaction. A rollback, or disposal without a commit, undoes them.
+/// transaction. A rollback, or disposal without a commit, undoes them and is reported to the run.
 /// </summary>
-internal sealed class SavepointTransaction(NpgsqlTransaction outer)
+internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionDatabase database)
     : IDbContextTransaction,
         IInfrastructure<DbTransaction>
 {
@@ -45,8 +46,7 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer)
 
     public void Rollback()
     {
-        ThrowIfEnded();
-        HasEnded = true;
+        BeginRollback();
         outer.Rollback(Name);
         outer.Release(Name);
     }
@@ -54,8 +54,7 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer)
     /// <remarks>Ignores the token, because the function must not commit these changes.</remarks>
     public async Task RollbackAsync(CancellationToken cancellationToken = default)
     {
-        ThrowIfEnded();
-        HasEnded = true;
+        BeginRollback();
         await outer.RollbackAsync(Name, CancellationToken.None);
         await outer.ReleaseAsync(Name, CancellationToken.None);
     }
@@ -86,6 +85,16 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer)
     }
 
     public ValueTask DisposeAsync() => NeedsRollback ? new(RollbackAsync()) : default;
+
+    private void BeginRollback()
+    {
+        ThrowIfEnded();
+        HasEnded = true;
+        database.OnRollback(
+            "A transaction of a DbContext was rolled back, or disposed without a commit. To undo only "
+                + "some SQL, use CreateSavepoint and RollbackToSavepoint."
+        );
+    }
 
     private void ThrowIfEnded()
     {

@@ -4,7 +4,8 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 namespace Waverless.EntityFrameworkCore;
 
 /// <summary>
-/// Prevents a context in a function from storing changes outside the function's commit.
+/// Prevents a context in a function from storing changes outside the function's commit. Elsewhere, adds
+/// the work of interceptors to the commit of a save.
 /// </summary>
 internal sealed class TransactionGuard : IDbTransactionInterceptor
 {
@@ -14,14 +15,30 @@ internal sealed class TransactionGuard : IDbTransactionInterceptor
         DbTransaction transaction,
         TransactionEventData eventData,
         InterceptionResult result
-    ) => Check(eventData, result);
+    )
+    {
+        if (ContextTransactions.Of(eventData.Context) is { Database: null } own)
+        {
+            ContextOutbox.Wait(own.Outbox.OnCommittingAsync(CancellationToken.None));
+        }
 
-    public ValueTask<InterceptionResult> TransactionCommittingAsync(
+        return Check(eventData, result);
+    }
+
+    public async ValueTask<InterceptionResult> TransactionCommittingAsync(
         DbTransaction transaction,
         TransactionEventData eventData,
         InterceptionResult result,
         CancellationToken cancellationToken = default
-    ) => new(Check(eventData, result));
+    )
+    {
+        if (ContextTransactions.Of(eventData.Context) is { Database: null } own)
+        {
+            await own.Outbox.OnCommittingAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        return Check(eventData, result);
+    }
 
     public InterceptionResult TransactionRollingBack(
         DbTransaction transaction,
@@ -43,6 +60,6 @@ internal sealed class TransactionGuard : IDbTransactionInterceptor
         new(
             "Do not commit or roll back the function's transaction. The node commits it when the "
                 + "function returns, and rolls it back when the function throws. To undo a part, "
-                + "call BeginTransaction first."
+                + "use a savepoint."
         );
 }

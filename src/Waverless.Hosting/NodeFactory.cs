@@ -20,6 +20,7 @@ using Waverless.Hosting.Views;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
 using Waverless.Nodes;
 using Waverless.Runtime.Middleware;
@@ -63,7 +64,7 @@ internal static class NodeFactory
         // NodeDetails reports the mean processor usage since the previous reading of this meter. Start
         // the meter now, so that the first reading has a value.
         services.GetRequiredService<ProcessMeter>();
-        return new Node(
+        var node = new Node(
             new NodeParts
             {
                 Engine = engine,
@@ -153,6 +154,10 @@ internal static class NodeFactory
                 },
             }
         );
+        node.Commits.Outbox = node.Parts.Settings.Behaviors.JoinServices
+            ? services.GetService<IWorkOutbox>()
+            : null;
+        return node;
     }
 
     public static BackgroundHealth CreateHealth(IServiceProvider services) =>

@@ -6,8 +6,11 @@ using Waverless.Cluster;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Logs;
+using Waverless.Invocations;
+using Waverless.Kv.Messages;
 using Waverless.Runtime.Managed;
 using Waverless.Storage.Postgres;
+using Waverless.Storage.Postgres.Sending;
 using Waverless.Storage.Postgres.Sql;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -105,8 +108,15 @@ public static class WaverlessPostgresExtensions
             provider.GetRequiredService<NodeLoggers>()
         ));
 
+        services.TryAddSingleton<ApplicationDatabase>();
+        services.TryAddSingleton<OutboxTable>();
+        services.TryAddSingleton<OutboxRelay>();
+        services.AddHostedService(provider => provider.GetRequiredService<OutboxRelay>());
+        services.TryAddSingleton<IWorkOutbox, PostgresOutbox>();
+        services.TryAddScoped<HostTransactions>();
+        ContextServices.BindSenders(services);
         services.TryAddScoped<ITransactionScope>(provider => new FunctionDatabase(
-            (PostgresCluster?)provider.GetService<ISharedDatabase>()
+            provider.GetRequiredService<ApplicationDatabase>()
         ));
         services.TryAddScoped<NpgsqlTransaction>(provider =>
             ((FunctionDatabase)provider.GetRequiredService<ITransactionScope>()).Begin()

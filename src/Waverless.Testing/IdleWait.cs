@@ -207,6 +207,11 @@ internal sealed class IdleWait(TestSession session, Node node)
     private async Task<bool> IsIdleAsync()
     {
         var changes = session.Activity.Changes;
+        if (node.Commits.Outbox is { } outbox)
+        {
+            await outbox.FlushAsync(retries: true, CancellationToken.None);
+        }
+
         for (var i = 0; i < 3; i++)
         {
             await Task.Run(static () => { });

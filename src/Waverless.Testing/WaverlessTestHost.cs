@@ -18,7 +18,7 @@ using Waverless.Testing.Programs;
 namespace Waverless.Testing;
 
 /// <summary>
-/// Runs an application with Waverless in a test. All data is in memory, and time passes only when
+/// Runs an application with Waverless in a test. The node's data is in memory, and time passes only when
 /// the test calls <see cref="AdvanceAsync"/>. Many hosts can run at the same time.
 /// </summary>
 public sealed class WaverlessTestHost : IAsyncDisposable

@@ -36,10 +36,11 @@ public sealed class SetupTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task The_test_host_runs_functions_without_SQL_and_explains_the_others()
+    public async Task The_test_host_needs_its_database_only_for_functions_with_SQL()
     {
+        var missing = $"{SharedServer.Server.ConnectionString};Database=missing";
         await using var host = await PostgresHost.StartAsync(w =>
-            Set(w, "ConnectionString", Unused)
+            Set(w, "ConnectionString", missing)
                 .UseDefaults("1.2")
                 .UsePostgres()
                 .AddFunction("shop/sql", (NpgsqlTransaction sql) => "done")

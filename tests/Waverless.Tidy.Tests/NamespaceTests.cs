@@ -12,6 +12,7 @@ public sealed partial class NamespaceTests
     [
         "Microsoft.Extensions.DependencyInjection",
         "Microsoft.AspNetCore.Builder",
+        "Microsoft.EntityFrameworkCore",
         "System",
         "System.Runtime.CompilerServices",
         "Company.Host",

@@ -153,6 +153,9 @@ internal sealed record Behaviors
     /// <summary>Whether a function's DbContext takes its connection at its first use.</summary>
     public bool ConnectContextsLate { get; init; }
 
+    /// <summary>Whether a run saves its DbContext, and commits nothing after a rollback.</summary>
+    public bool CompleteContexts { get; init; }
+
     /// <summary>Whether transactions are labelled although the host has an application name.</summary>
     public bool LabelSqlTransactions { get; init; }
 

@@ -68,6 +68,13 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
     public static WorkKind Outbox { get; } =
         new("outbox", "Sending the messages of", "Messages to other partitions are delayed.");
 
+    public static WorkKind HostOutbox { get; } =
+        new(
+            "host_outbox",
+            "Delivering the messages of",
+            "Work that host code has enqueued in its transactions is delayed."
+        );
+
     public static WorkKind Completions { get; } =
         new(
             "completions",

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Waverless.Kv;
 
 namespace Waverless.Jobs;
@@ -86,4 +87,12 @@ public interface IJobs
     /// <remarks>Its changes remain if the calling function fails, and repeat if it runs again.</remarks>
     IJobs OutsideTransaction() =>
         throw new NotSupportedException($"{GetType().Name} does not implement OutsideTransaction.");
+
+    /// <summary>Returns a copy that enqueues jobs only if a transaction commits.</summary>
+    /// <param name="transaction">An open Npgsql transaction in the database of <c>UsePostgres</c>.</param>
+    /// <exception cref="InvalidOperationException">
+    /// The host lacks <c>UsePostgres</c> or the defaults of 1.2, or the transaction has ended.
+    /// </exception>
+    IJobs InTransaction(DbTransaction transaction) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement InTransaction.");
 }

@@ -366,6 +366,7 @@ public sealed class FunctionContext : IInputErrors
         await _gate.WaitAsync(Address);
         try
         {
+            _resources.ObserveAmbient();
             return await Host.CommitAsync(batch, _resources.WaitToken);
         }
         finally

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;
@@ -157,4 +158,12 @@ public interface IWorkflows
     /// <remarks>Its changes remain if the calling function fails, and repeat if it runs again.</remarks>
     IWorkflows OutsideTransaction() =>
         throw new NotSupportedException($"{GetType().Name} does not implement OutsideTransaction.");
+
+    /// <summary>Returns a copy that starts and signals workflows only if a transaction commits.</summary>
+    /// <param name="transaction">An open Npgsql transaction in the database of <c>UsePostgres</c>.</param>
+    /// <exception cref="InvalidOperationException">
+    /// The host lacks <c>UsePostgres</c> or the defaults of 1.2, or the transaction has ended.
+    /// </exception>
+    IWorkflows InTransaction(DbTransaction transaction) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement InTransaction.");
 }

@@ -6,6 +6,7 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Logs;
 using Waverless.Kv.Messages;
 
 namespace Waverless.Workflows;
@@ -17,6 +18,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         IHasLossPolicy
 {
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
+    private static readonly byte[] Restart = WorkflowMessage.Restart.Encode();
 
     public LossPolicy Losses => commits.Losses;
 
@@ -60,18 +62,51 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CancellationToken ct
     )
     {
-        var (address, sender) = (AddressOf(function), commits.Contexts.OfHost(Scope));
+        var sender = commits.Contexts.OfHost(Scope);
+        var start = await CreateStartAsync(function, input, options, ct);
+        await FollowOutboxAsync(start.Target, start.Options.OrderingKey!, ct);
+        return (start.Options.OrderingKey!, await BeginAsync(start, sender, null, ct));
+    }
+
+    /// <summary>Returns the message for <see cref="BeginAsync"/>.</summary>
+    public async ValueTask<Message> CreateStartAsync(
+        string function,
+        ReadOnlyMemory<byte> input,
+        WorkflowOptions options,
+        CancellationToken ct
+    )
+    {
+        var address = AddressOf(function);
         await commits.OpenAsync(ready, address.App, ct);
-        var catalog = commits.Catalog;
-        var deployed = WorkflowMessage.EnsureDeployed(catalog, address);
+        WorkflowMessage.EnsureDeployed(commits.Catalog, address);
         var message = WorkflowMessage.Start(
             function,
             options.Id ?? commits.Jobs.NewKey(),
             input.ToArray(),
             options.Delay
         );
-        message = WorkflowMessage.Bind(message, options, catalog, commits.Jobs, sender: null);
-        var id = message.Options.OrderingKey!;
+        message = options.RestartIfEnded ? message with { Request = Restart } : message;
+        return WorkflowMessage.Bind(message, options, commits.Catalog, commits.Jobs, sender: null);
+    }
+
+    /// <summary>Starts a workflow. Returns false, and commits nothing, if its id is in use.</summary>
+    public async ValueTask<bool> BeginAsync(
+        Message message,
+        WorkContext sender,
+        ISharedTransaction? within,
+        CancellationToken ct
+    )
+    {
+        var (address, id) = (message.Target, message.Options.OrderingKey!);
+        var deployed = WorkflowMessage.EnsureDeployed(commits.Catalog, address);
+        var restarts = message.Request.Span.SequenceEqual(Restart);
+        if (restarts)
+        {
+            message = message with
+            {
+                Request = new WorkflowInput(WorkflowInputKind.Start).Encode(),
+            };
+        }
 
         // Most ids are new, so the first attempt reads nothing.
         var location = LocationOf(address, id);
@@ -82,14 +117,15 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
                 run.WithKey(message.PartitionKey, deployed),
                 message,
                 sender,
+                within,
                 ct
             )
         )
         {
             await location.ReadAsync(ct);
-            if (location.Status is { } existing && !(existing.HasEnded && options.RestartIfEnded))
+            if (location.Status is { } existing && !(existing.HasEnded && restarts))
             {
-                return (id, false);
+                return false;
             }
 
             run = location.Status is null
@@ -97,7 +133,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
                 : await location.RestartedAsync(commits.Jobs.Now, ct);
         }
 
-        return (id, true);
+        return true;
     }
 
     /// <summary>Assigns an id to a run and sends its start. Returns false after a conflict.</summary>
@@ -106,6 +142,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         Workflow run,
         Message start,
         WorkContext sender,
+        ISharedTransaction? within,
         CancellationToken ct
     )
     {
@@ -128,15 +165,9 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
             }
         }
 
-        if (
-            !await TryCommitAsync(
-                location.Directory,
-                location.Assign(location.IfUnchanged(), run),
-                messages,
-                ct,
-                sender
-            )
-        )
+        var commit = location.Assign(location.IfUnchanged(), run);
+        commit.Transaction = within;
+        if (!await TryCommitAsync(location.Directory, commit, messages, ct, sender))
         {
             return false;
         }
@@ -163,7 +194,18 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CallerContext.Leave();
         var address = AddressOf(function);
         await commits.OpenAsync(ready, address.App, ct);
+        await FollowOutboxAsync(address, id, ct);
         var location = await LocationOf(address, id).ReadAsync(ct);
+        if (location.Status is null && commits.Outbox is { } outbox)
+        {
+            var (subject, read) = (OutboxEntry.OrderOf(address, id), location.IfUnchanged());
+            var waiting = await outbox.DeliverAsync(subject, location.Directory, read, ct);
+            if ((await location.ReadAsync(ct)).Status is null && waiting is not null)
+            {
+                throw OutboxEntry.Waiting($"The workflow '{id}'");
+            }
+        }
+
         if (location.Status is { HasEnded: true })
         {
             await commits.Queues.WaitForDeliveryAsync(location.Home, location.StatusRevision);
@@ -397,6 +439,12 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
             ? result.IsCommitted
             : throw new KvWriteException(result);
     }
+
+    private Task FollowOutboxAsync(FunctionAddress function, string id, CancellationToken ct) =>
+        commits.Outbox is { HasSends: true } outbox
+        && outbox.IsSending(OutboxEntry.OrderOf(function, id))
+            ? outbox.FlushAsync(retries: false, ct)
+            : Task.CompletedTask;
 
     private KeyPartitioner LayoutOf(string app) =>
         commits.Catalog.Apps.GetValueOrDefault(app)?.Partitions

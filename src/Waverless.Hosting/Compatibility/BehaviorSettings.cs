@@ -154,6 +154,11 @@ internal static class BehaviorSettings
                 options.Compatibility.LabelSqlTransactions,
                 isLatest
             ),
+            CompleteContexts = Choose(
+                nameof(Behaviors.CompleteContexts),
+                options.Compatibility.CompleteContexts,
+                isLatest
+            ),
             ConnectContextsLate = Choose(
                 nameof(Behaviors.ConnectContextsLate),
                 options.Compatibility.ConnectContextsLate,

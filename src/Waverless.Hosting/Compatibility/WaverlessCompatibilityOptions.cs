@@ -160,6 +160,10 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? ConnectContextsLate { get; set; }
 
+    /// <summary>Whether a run saves its DbContext, and commits nothing after a rollback.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? CompleteContexts { get; set; }
+
     /// <summary>
     /// Whether the transactions of functions add their node to an <c>Application Name</c> that the host has
     /// set. Other nodes need this label to end the transactions of a lost node.

@@ -6,6 +6,7 @@ using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Timers;
 using Waverless.Workflows;
 
@@ -25,7 +26,8 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
 
     private readonly ConcurrentDictionary<(ServiceDescriptor, object?), object> _singletons = new();
     private readonly bool _hasOutbox =
-        root.GetService<IServiceProviderIsService>()?.IsService(typeof(IWorkOutbox)) == true;
+        root.GetRequiredService<Behaviors>().JoinServices
+        && root.GetService<IWorkOutbox>() is not null;
 
     /// <summary>An execution context without any <see cref="AsyncLocal{T}"/> values.</summary>
     public static ExecutionContext EmptyContext => field ??= OnNewThread(ExecutionContext.Capture)!;

@@ -167,6 +167,11 @@ internal sealed class GrantCalls(OperationContext context)
         var value = await grant.Unwrap(
             grant.Invoker.Invoke(grant.Registration.Function, arguments.AsSpan())
         );
+        if (grant.IsScoped && !function.Gate.IsClosed)
+        {
+            await function.Resources.SaveAsync();
+        }
+
         await using var body = new ReplyBuffer(context, operation);
         if (grant.Result is { } result)
         {

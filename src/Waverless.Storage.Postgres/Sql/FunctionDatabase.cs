@@ -1,11 +1,13 @@
 using System.Data;
 using System.Diagnostics.CodeAnalysis;
 using Npgsql;
+using Waverless.Compatibility;
 using Waverless.Hosting.Threads;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Workflows;
 
 namespace Waverless.Storage.Postgres.Sql;
 
@@ -13,12 +15,18 @@ namespace Waverless.Storage.Postgres.Sql;
 /// The database connection and transaction of an invocation. They are opened when the function
 /// requests the transaction, and closed with the service scope of the invocation.
 /// </summary>
-internal sealed class FunctionDatabase(PostgresCluster? cluster)
+internal sealed class FunctionDatabase(ApplicationDatabase database)
     : ITransactionScope,
         IAsyncDisposable,
         IDisposable
 {
+    /// <summary>Most rounds of saves, whose interceptors can make further changes.</summary>
+    private const int SaveRoundsMax = 16;
+
     private readonly Lock _lock = new();
+    private List<IUnsavedChanges>? _unsaved;
+    private System.Transactions.Transaction? _ambient;
+    private volatile string? _rollback;
     private FunctionContext? _context;
     private FunctionTransaction? _transaction;
     private NpgsqlConnection? _connection;
@@ -47,6 +55,20 @@ internal sealed class FunctionDatabase(PostgresCluster? cluster)
         Context is { Behaviors.ConnectContextsLate: true, Call.Function.IsWorkflow: false }
         && _connection is null;
 
+    public bool NeedsSave =>
+        (_unsaved is not null || _rollback is not null)
+        && (
+            Context.Behaviors.CompleteContexts
+            || Context.Behaviors.Traps.IsWatched(nameof(Behaviors.CompleteContexts))
+        );
+
+    /// <summary>Number of uncommitted writes and messages of the function or the calling step.</summary>
+    public int WriteCount =>
+        (StepScope.Of(Context) is { } step ? step.Store?.Host : Context.Host)
+            is InvocationHost { Run.Transaction: { HasWrites: true } open }
+            ? open.Writes.Messages.Count + open.Writes.Buffered.OperationCount
+            : 0;
+
     private FunctionContext Context =>
         _context
         ?? throw new InvalidOperationException(
@@ -54,15 +76,7 @@ internal sealed class FunctionDatabase(PostgresCluster? cluster)
                 + "functions and to the steps of workflows. Other code must open its own connection."
         );
 
-    private FunctionConnections Connections =>
-        cluster?.Functions
-        ?? throw new InvalidOperationException(
-            cluster is null
-                ? "The test host keeps its data in memory, so functions have no database transaction. "
-                    + "Test SQL in a host that calls UsePostgres with a test database, without "
-                    + "WaverlessTestHost and AddWaverlessTesting."
-                : "The host has not connected to its database yet."
-        );
+    private FunctionConnections Connections => database.Connections;
 
     /// <summary>Returns the instance of a service scope. Null if the host does not use PostgreSQL.</summary>
     public static FunctionDatabase? Of(IServiceProvider scope) =>
@@ -72,6 +86,82 @@ internal sealed class FunctionDatabase(PostgresCluster? cluster)
     public void CheckBeforeCommit(Func<string?> check) => _transaction!.Checks.Add(check);
 
     public void Open(FunctionContext context) => _context = context;
+
+    public void SaveBeforeCommit(IUnsavedChanges changes) => (_unsaved ??= []).Add(changes);
+
+    /// <summary>Records a rollback, with the sentences that explain it to the user.</summary>
+    public void OnRollback(string reason) => _rollback ??= reason;
+
+    public void ObserveAmbient()
+    {
+        try
+        {
+            if (System.Transactions.Transaction.Current is { } current && current != _ambient)
+            {
+                _ambient = current;
+                current.TransactionCompleted += (_, ended) =>
+                {
+                    if (
+                        ended.Transaction!.TransactionInformation.Status
+                        != System.Transactions.TransactionStatus.Committed
+                    )
+                    {
+                        OnRollback("A TransactionScope was not completed.");
+                    }
+                };
+            }
+        }
+        catch (InvalidOperationException)
+        {
+            // The scope has been completed, so it no longer has a current transaction.
+        }
+    }
+
+    public async ValueTask SaveAsync(CancellationToken ct)
+    {
+        if (!Context.Behaviors.CompleteContexts)
+        {
+            ReportTrap();
+            return;
+        }
+
+        for (var round = 0; _rollback is null && FindUnsaved() is [_, ..] unsaved; round++)
+        {
+            if (round == SaveRoundsMax)
+            {
+                throw new InvalidOperationException(
+                    $"A DbContext still has changes after {SaveRoundsMax} saves. Check its interceptors."
+                );
+            }
+
+            foreach (var changes in unsaved)
+            {
+                await changes.SaveAsync(ct);
+            }
+        }
+
+        if (_rollback is { } reason)
+        {
+            // Code that only reads often disposes its transaction without a commit.
+            await using var hasRows = new NpgsqlCommand(
+                "SELECT txid_current_if_assigned() IS NOT NULL",
+                (await RequestAsync(ct)).Connection
+            );
+            if (
+                WriteCount > 0
+                || FindUnsaved() is not []
+                || await hasRows.ExecuteScalarAsync(ct) is true
+            )
+            {
+                _transaction!.Fail(
+                    new(InvocationStatus.Failed, $"The whole run was rolled back. {reason}")
+                    {
+                        IsRequested = true,
+                    }
+                );
+            }
+        }
+    }
 
     public async ValueTask ConnectAsync(CancellationToken ct) =>
         _spare ??= await OpenAsync(Connections.Node.Sources.Functions.CreateConnection(), ct);
@@ -132,12 +222,13 @@ internal sealed class FunctionDatabase(PostgresCluster? cluster)
     public Task<NpgsqlTransaction> RequestAsync(CancellationToken ct)
     {
         _isRequested = true;
+        ObserveAmbient();
         return BeginAsync(ct);
     }
 
     public TransactionFailure? FailureOf(Exception exception)
     {
-        var failure = cluster?.Functions?.HandleFailure(exception, _used);
+        var failure = database.Connected?.HandleFailure(exception, _used);
         return failure is null ? null : _transaction?.Fail(failure) ?? failure;
     }
 
@@ -176,6 +267,26 @@ internal sealed class FunctionDatabase(PostgresCluster? cluster)
         finally
         {
             _ = isReplaced && PoolReserve.TryChange(-1);
+        }
+    }
+
+    private List<IUnsavedChanges> FindUnsaved() => _unsaved?.FindAll(one => one.HasChanges()) ?? [];
+
+    private void ReportTrap()
+    {
+        try
+        {
+            if (WriteCount > 0 && (_rollback is not null || FindUnsaved() is not []))
+            {
+                Context.Behaviors.Traps.Report(
+                    nameof(Behaviors.CompleteContexts),
+                    $"'{Context.Address}' commits keys or messages despite a rollback or unsaved rows."
+                );
+            }
+        }
+        catch (InvalidOperationException)
+        {
+            // Invalid changes that are never saved must not fail the run.
         }
     }
 

@@ -159,6 +159,21 @@ internal sealed class FunctionTransaction(
         }
     }
 
+    public void CommitWithoutLog()
+    {
+        try
+        {
+            if (TryBeginCommit())
+            {
+                transaction.Commit();
+            }
+        }
+        catch (Exception e) when (IsFailure(e))
+        {
+            Fail(e);
+        }
+    }
+
     /// <summary>Appends an entry to the log and commits the transaction.</summary>
     public async ValueTask<LogOutcome> AppendAsync(LogEntry entry, LogWriter log)
     {

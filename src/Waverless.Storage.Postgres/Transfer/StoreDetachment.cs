@@ -9,6 +9,7 @@ using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Log;
+using Waverless.Storage.Postgres.Sending;
 using Waverless.Storage.Recovery;
 
 namespace Waverless.Storage.Postgres.Transfer;
@@ -43,6 +44,14 @@ internal static class StoreDetachment
             mayCreate: false,
             ct
         );
+        if (await cluster.CountAsync(OutboxTable.Count, ct) is > 0 and var waiting)
+        {
+            throw new StorageException(
+                StorageError.Failed,
+                $"The outbox still has {waiting} messages. Run a host until it has delivered them."
+            );
+        }
+
         var connections = cluster.Connections;
         await SetOwnerAsync(connections, Self, ct);
         try

@@ -113,7 +113,7 @@ internal sealed partial class Partition
 
         Failpoints.Hit(Failpoint.CommitDecided);
         Trim();
-        var outcome = _context.Write(_batch);
+        var outcome = CommitRows(commit) ?? _context.Write(_batch);
         OnWritten(outcome);
         if (!outcome.IsWritten)
         {
@@ -139,7 +139,11 @@ internal sealed partial class Partition
         {
             (_write.Commits, _write.Outcome) = ((first, Apply(group, first)), WriteOutcome.Written);
             Trim();
-            if (_batch.Count > 0 && !_context.SharedSync.TryWrite(_write))
+            if (_batch.Count > 0 && CommitRows(group[first].Commit) is { } failed)
+            {
+                _write.Outcome = failed;
+            }
+            else if (_batch.Count > 0 && !_context.SharedSync.TryWrite(_write))
             {
                 return false;
             }
@@ -181,6 +185,15 @@ internal sealed partial class Partition
 
     /// <summary>Discards the in-memory state. The next commit loads it from the store.</summary>
     public void DiscardState() => _state = null;
+
+    /// <summary>Commits the SQL of a decided commit in a test host. Returns null on success.</summary>
+    private static WriteOutcome? CommitRows(Commit commit)
+    {
+        commit.Transaction?.CommitWithoutLog();
+        return commit.Transaction?.Failure is { } failure
+            ? new(CommitStatus.Rejected, CommitRejection.TransactionFailed, failure.Reason)
+            : null;
+    }
 
     private PartitionState GetState()
     {

@@ -7,6 +7,7 @@ namespace Waverless.Storage.Postgres.EntityFramework;
 internal static class EfLogId
 {
     public const int SaveFailed = 10000;
+    public const int QueryFailed = 10100;
     public const int ConnectionFailed = 20004;
     public const int CommandFailed = 20102;
     public const int TransactionFailed = 20205;

@@ -10,7 +10,7 @@ namespace Waverless.Storage.Postgres.Sql;
 
 /// <summary>
 /// Kills the host of the sample OrdersInSql while it processes orders. Each order inserts a row and
-/// sends a message, which inserts a row into another table.
+/// sends a message, which inserts a row into another table. A third of the orders use the outbox.
 /// </summary>
 public sealed class CrashTests : IDisposable
 {
@@ -162,7 +162,7 @@ public sealed class CrashTests : IDisposable
     {
         using var request = new HttpRequestMessage(
             HttpMethod.Post,
-            new Uri(host.Address, "/shop/order")
+            new Uri(host.Address, id % 3 == 0 ? "/orders" : "/shop/order")
         )
         {
             Content = JsonContent.Create(

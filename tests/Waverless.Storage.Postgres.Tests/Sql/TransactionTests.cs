@@ -74,6 +74,7 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.TrapMet)]
     public async Task A_conflict_of_keys_rolls_the_rows_back_and_runs_the_function_again()
     {
         await StartAsync(

@@ -63,4 +63,7 @@ internal readonly record struct FunctionOutcome(
 
     /// <summary>Whether nothing was committed, because another run had completed the event.</summary>
     public bool IsDuplicate { get; init; }
+
+    /// <summary>Whether the function has rolled back and returned an error response.</summary>
+    public bool IsRolledBack { get; init; }
 }

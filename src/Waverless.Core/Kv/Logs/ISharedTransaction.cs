@@ -49,6 +49,9 @@ internal interface ISharedTransaction
     /// <see cref="Failure"/> if the commit fails.
     /// </summary>
     ValueTask CommitAsync();
+
+    /// <summary>Like <see cref="CommitAsync"/>, for the store of a test host, which has no log.</summary>
+    void CommitWithoutLog() => throw new NotSupportedException();
 }
 
 /// <summary>The reason why the database has rolled back a transaction.</summary>
@@ -61,4 +64,7 @@ internal sealed record TransactionFailure(InvocationStatus Status, string Reason
 {
     /// <summary>Whether <c>RAISE</c> has reported the conflict, which can be permanent.</summary>
     public bool IsStatementError { get; init; }
+
+    /// <summary>Whether the function's own code has asked for the rollback.</summary>
+    public bool IsRequested { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
@@ -92,6 +93,9 @@ internal sealed record Message(
     /// Baggage of the sender at the time of the send. Null for that of the commit's writer.
     /// </summary>
     public Baggage? SenderBaggage { get; init; }
+
+    /// <summary>Context of a message from the outbox. Null for that of the commit's writer.</summary>
+    public StrongBox<WorkContext>? Sender { get; init; }
 
     public Baggage BaggageWith(Baggage writer) => Options.Baggage.Over(SenderBaggage ?? writer);
 

@@ -3,6 +3,7 @@ using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Jobs;
 
@@ -136,6 +137,11 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
                 return false;
             }
 
+            if (number == 0)
+            {
+                throw OutboxEntry.Waiting($"The job '{id}'");
+            }
+
             var isRunning = job.State == JobState.Running;
             var changed = isRunning
                 ? job with
@@ -165,7 +171,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
 
     /// <summary>
     /// Reads the status of a job. If a recently created job is not found, waits briefly, because the job
-    /// may still be in transit from another partition.
+    /// may still be in transit from another partition. The number is 0 for a job in the outbox.
     /// </summary>
     private async ValueTask<(Job? Job, ulong Number, PartitionId Home)> ReadAsync(
         JobId id,
@@ -200,6 +206,25 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
                 {
                     unavailable = failure;
                 }
+            }
+
+            if (polls == 0 && commits.Outbox is { } outbox)
+            {
+                var read = new Commit();
+                read.RequireAbsent(JobRecords.StoreKeyOf(id.Key), KeyArea.System);
+                if (await outbox.DeliverAsync(id.Key, likely, read, ct) is not { } entry)
+                {
+                    continue;
+                }
+
+                var waiting = new Job
+                {
+                    Id = id.ToString(),
+                    Function = entry.Message.Target,
+                    State = JobState.Waiting,
+                    CreatedAt = DateTimeOffset.FromUnixTimeMilliseconds(id.CreatedMs),
+                };
+                return (waiting, 0, likely);
             }
 
             if (isLast)

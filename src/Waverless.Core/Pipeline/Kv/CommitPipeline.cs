@@ -51,6 +51,9 @@ internal sealed class CommitPipeline(
 
     public required BacklogQuotas Quotas { get; init; }
 
+    /// <summary>Null unless services can join the database transactions of host code.</summary>
+    public IWorkOutbox? Outbox { get; set; }
+
     /// <summary>Time for which idempotency keys are kept.</summary>
     public TimeSpan Retention => retention;
 
@@ -366,6 +369,22 @@ internal sealed class CommitPipeline(
             : null;
     }
 
+    /// <summary>Returns the rejection that a commit of a bound message would get now, or null.</summary>
+    public CommitResult? Check(OutboxEntry entry)
+    {
+        var ((app, message), snapshot, trial, delayed) = (entry, Catalog, new Commit(), 0);
+        var origin = new CommitOrigin(null, default, message.Sender!.Value)
+        {
+            Messages = [message],
+        };
+        var home = message.PartitionIn(snapshot, app);
+
+        // A commit without a condition would wake the message's lane.
+        trial.RequireAbsent("trial"u8, KeyArea.System);
+        return AddMessages(snapshot, app, home, trial, origin, Jobs.NowMs, ref delayed)
+            ?? Contexts.Formats.Check(trial, Jobs.Behaviors.PropagateContext);
+    }
+
     private CommitResult? AddMessages(
         CatalogSnapshot snapshot,
         string app,
@@ -396,7 +415,7 @@ internal sealed class CommitPipeline(
             var overloaded =
                 backlog.GetRejection(message.Resolve(app).App, origin.IsRoot)
                 ?? message.CheckHeaders(origin.Context.Baggage)
-                ?? Quotas.Check(app, message, origin.Context)
+                ?? Quotas.Check(app, message, message.Sender?.Value ?? origin.Context)
                 ?? new DelayedLimit(engine, deferred).Check(
                     snapshot,
                     app,

@@ -166,6 +166,15 @@ internal struct InvocationResources(
     public ValueTask ConnectAsync(FunctionContext context) =>
         TransactionsOf(GetScope(context)).ConnectAsync(Deadline.Token);
 
+    /// <inheritdoc cref="ITransactionScope.NeedsSave"/>
+    public bool NeedsSave => Transactions is { NeedsSave: true };
+
+    /// <inheritdoc cref="ITransactionScope.SaveAsync"/>
+    public ValueTask SaveAsync() => NeedsSave ? Transactions!.SaveAsync(InterruptToken) : default;
+
+    /// <inheritdoc cref="ITransactionScope.ObserveAmbient"/>
+    public void ObserveAmbient() => Transactions?.ObserveAmbient();
+
     /// <inheritdoc cref="ITransactionScope.KeepConnectionIfUsed"/>
     public bool KeepConnectionIfUsed() => Transactions?.KeepConnectionIfUsed() == true;
 

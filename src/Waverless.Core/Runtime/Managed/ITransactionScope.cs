@@ -11,6 +11,15 @@ internal interface ITransactionScope
     /// <summary>The transaction. Null if the function has not requested it.</summary>
     ISharedTransaction? Transaction { get; }
 
+    /// <summary>Whether <see cref="SaveAsync"/> can have work to do.</summary>
+    bool NeedsSave { get; }
+
+    /// <summary>Writes unsaved changes, or fails the transaction if the code has rolled back.</summary>
+    ValueTask SaveAsync(CancellationToken ct);
+
+    /// <summary>Makes a rollback of the caller's ambient transaction count as that of the run.</summary>
+    void ObserveAmbient();
+
     /// <summary>Sets the invocation that the service scope belongs to.</summary>
     void Open(FunctionContext context);
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Compatibility;
@@ -155,6 +156,11 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
                     && (context.Middleware is null || ((INodeHost)host).ConnectsLate);
             }
 
+            if (environment.HasTransactions)
+            {
+                pending = SaveAfterAsync(pending, context);
+            }
+
             var attached = watched;
             while (true)
             {
@@ -246,6 +252,23 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         {
             await host.TakeAsync(claims, context.Resources.InterruptToken);
         }
+    }
+
+    // Interceptors of the save are code of the function: they have its deadline and can use its context.
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private static async ValueTask<InvocationResult> SaveAfterAsync(
+        ValueTask<InvocationResult> running,
+        FunctionContext context
+    )
+    {
+        var result = await running;
+        if (result.IsCompleted && !context.Gate.IsClosed && context.Resources.NeedsSave)
+        {
+            context.Call.Batch?.EndEvents();
+            await context.Resources.SaveAsync();
+        }
+
+        return result;
     }
 
     private void AddFilter(

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Data.Common;
 using Waverless.Invocations;
 
 namespace Waverless.Kv;
@@ -185,4 +186,12 @@ public interface IKvStore
     /// <remarks>Its changes remain if the calling function fails, and repeat if it runs again.</remarks>
     IKvStore OutsideTransaction() =>
         throw new NotSupportedException($"{GetType().Name} does not implement OutsideTransaction.");
+
+    /// <summary>Returns a copy that sends messages only if a transaction commits.</summary>
+    /// <param name="transaction">An open Npgsql transaction in the database of <c>UsePostgres</c>.</param>
+    /// <exception cref="InvalidOperationException">
+    /// The host lacks <c>UsePostgres</c> or the defaults of 1.2, or the transaction has ended.
+    /// </exception>
+    IKvStore InTransaction(DbTransaction transaction) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement InTransaction.");
 }

@@ -1,4 +1,3 @@
-using Waverless.Apps;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -22,26 +21,12 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
         var host =
             (node as INodeHost)?.Workflows
             ?? throw new NotSupportedException("This host does not support workflows.");
-        return AddStart(batch, function, json, options, host.Catalog, host.Records, call);
-    }
-
-    /// <summary>Adds the start of a workflow for a sender, which is null for host code.</summary>
-    public static string AddStart(
-        KvBatch batch,
-        string function,
-        ReadOnlyMemory<byte> json,
-        WorkflowOptions? options,
-        CatalogSnapshot catalog,
-        JobRecords records,
-        Invocation? sender
-    )
-    {
-        var id = options?.Id ?? records.NewKey();
+        var id = options?.Id ?? host.Records.NewKey();
         var restarts = options?.RestartIfEnded == true;
         var delay = options?.Delay ?? default;
         var start =
             delay > TimeSpan.Zero
-                ? WorkflowMessage.StartOf(records.Now) with
+                ? WorkflowMessage.StartOf(host.Records.Now) with
                 {
                     Name = WorkflowMessage.Announced,
                 }
@@ -50,9 +35,9 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
         var message = WorkflowMessage.Bind(
             WorkflowMessage.Create(function, id, start, json, delay),
             options,
-            catalog,
-            records,
-            sender
+            host.Catalog,
+            host.Records,
+            call
         );
         if (delay > TimeSpan.Zero)
         {

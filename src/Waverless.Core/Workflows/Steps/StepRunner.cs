@@ -96,7 +96,7 @@ internal sealed class StepRunner(
                 await scope.ConnectAsync(attempt.Token);
             }
 
-            outcome = OutcomeOf(step, await RunCodeAsync(step, attempt, usesSql));
+            outcome = OutcomeOf(step, await RunCodeAsync(step, scope, attempt, usesSql));
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
             {
                 definition.AddSqlStep(step.Item.Name);
@@ -156,7 +156,12 @@ internal sealed class StepRunner(
         return end;
     }
 
-    private async Task<byte[]> RunCodeAsync(OpenStep step, StepAttempt attempt, bool usesSql)
+    private async Task<byte[]> RunCodeAsync(
+        OpenStep step,
+        StepScope scope,
+        StepAttempt attempt,
+        bool usesSql
+    )
     {
         var available = turn.Call.Function.Limits.Timeout / 2;
         if (step.Timeout > available)
@@ -171,7 +176,7 @@ internal sealed class StepRunner(
         {
             attempt.Permit?.Begin();
             return TurnScheduler.RunOutside(() =>
-                attempt.Middleware?.RunAsync() ?? step.Code!(attempt.Token)
+                scope.SaveAfterAsync(attempt.Middleware?.RunAsync() ?? step.Code!(attempt.Token))
             );
         }
 

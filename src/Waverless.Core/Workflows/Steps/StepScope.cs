@@ -119,6 +119,23 @@ internal sealed class StepScope(
     public ValueTask ConnectAsync(CancellationToken ct) =>
         Services.GetRequiredService<ITransactionScope>().ConnectAsync(ct);
 
+    /// <summary>Saves the changes of the step's database contexts when its code has returned.</summary>
+    public Task<byte[]> SaveAfterAsync(Task<byte[]> code)
+    {
+        return context.Resources.Environment.HasTransactions ? SaveAsync() : code;
+
+        async Task<byte[]> SaveAsync()
+        {
+            var result = await code;
+            if (!_isClosed && _database is { NeedsSave: true })
+            {
+                await _database.SaveAsync(ct);
+            }
+
+            return result;
+        }
+    }
+
     /// <summary>Waits for the running operations of services, and refuses further ones.</summary>
     public ValueTask CloseAsync()
     {

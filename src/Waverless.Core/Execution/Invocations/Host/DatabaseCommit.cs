@@ -75,6 +75,17 @@ internal sealed class DatabaseCommit(
                 return await final.FinishAsync(result);
             }
 
+            if (
+                shared.Failure is { IsRequested: true }
+                && result.HttpStatus >= 400
+                && !run.Call.IsEventTriggered
+            )
+            {
+                // The function's response already reports that nothing has happened.
+                run.ReleaseLocks();
+                return new FunctionOutcome(result, false) { IsRolledBack = true };
+            }
+
             var hasChanges = await shared.CompleteAsync(
                 mayDefer: run.Call.CanRunAgain && (IsBoundToPartition || final.HasToCommit())
             );

@@ -339,7 +339,8 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         }
 
         var isCommitted =
-            outcome is { Result.IsCompleted: true, IsDuplicate: false } && !run.Call.IsDryRun;
+            outcome is { Result.IsCompleted: true, IsDuplicate: false, IsRolledBack: false }
+            && !run.Call.IsDryRun;
         await middleware.ReportAsync(new(outcome.Result.Status, isCommitted));
         return
             middleware.Replacement is { } response

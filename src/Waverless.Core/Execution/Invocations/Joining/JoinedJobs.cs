@@ -1,6 +1,8 @@
+using System.Data.Common;
 using Waverless.Concurrency;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Runtime;
 
 namespace Waverless.Invocations;
@@ -12,6 +14,8 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
 {
     public IJobs OutsideTransaction() => (IJobs)With(null);
 
+    public IJobs InTransaction(DbTransaction transaction) => (IJobs)Within(transaction);
+
     public async ValueTask<string> EnqueueAsync(
         string function,
         ReadOnlyMemory<byte> payload = default,
@@ -22,6 +26,15 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
         CallerContext.Leave();
         if (!Joins(out var run))
         {
+            if (options?.OrderingKey is not null && Commits.Outbox is { HasSends: true })
+            {
+                await FollowOutboxAsync(
+                    "",
+                    [Message.Create(function, payload, options.ToMessage())],
+                    ct
+                );
+            }
+
             return await InScope(jobs).EnqueueAsync(function, payload, options, ct);
         }
 
@@ -85,7 +98,7 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
     {
         if (
             JobId.TryParse(id, out var parsed)
-            && await HasPendingAsync(message => message.Job?.Key == parsed.Key)
+            && await HasPendingAsync(parsed.Key, message => message.Job?.Key == parsed.Key)
         )
         {
             throw new InvalidOperationException(

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
@@ -20,7 +21,8 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
     private const string Advice =
         "To do this separately, call OutsideTransaction() on the service.";
 
-    private IWorkOutbox? _outbox;
+    private HostTransactions? _ofScope;
+    private IHostTransaction? _chosen;
     private bool _isExplicit;
 
     /// <summary>The context of the calling function or step. Null if there is none or it ended.</summary>
@@ -50,18 +52,51 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
             ? running
             : null;
 
-    private IWorkOutbox? Outbox =>
-        _isExplicit ? _outbox
-        : IsEnabled && Scope?.GetService<IWorkOutbox>() is { IsOpen: true } open ? open
-        : null;
+    private IHostTransaction? HostTransaction =>
+        _isExplicit || commits.Outbox is null ? _chosen
+        : HostTransactions.OfSave is { Identity: not null } saving ? saving
+        : _ofScope?.FindOpen();
 
-    /// <summary>Returns a copy that uses an outbox, or with null no transaction.</summary>
-    public JoinedService With(IWorkOutbox? outbox)
+    // The service can outlive its scope, which then resolves nothing.
+    public override WorkSender In(IServiceProvider? scope)
     {
-        var copy = (JoinedService)MemberwiseClone();
-        (copy._outbox, copy._isExplicit) = (outbox, true);
+        var copy = (JoinedService)base.In(scope);
+        copy._ofScope = commits.Outbox is null ? null : scope?.GetService<HostTransactions>();
         return copy;
     }
+
+    /// <summary>Returns a copy that uses a transaction of host code, or with null no transaction.</summary>
+    protected JoinedService With(IHostTransaction? transaction)
+    {
+        var copy = (JoinedService)MemberwiseClone();
+        (copy._chosen, copy._isExplicit) = (transaction, true);
+        return copy;
+    }
+
+    protected JoinedService Within(DbTransaction transaction)
+    {
+        ArgumentNullException.ThrowIfNull(transaction);
+        return With(
+            commits.Outbox?.Join(transaction)
+                ?? throw new InvalidOperationException(
+                    "InTransaction needs a host that calls UsePostgres, and that sets 'Waverless:Defaults' "
+                        + "to '1.2' or 'Waverless:Compatibility:JoinServices' to true."
+                )
+        );
+    }
+
+    /// <summary>Keeps ordered messages from overtaking those that this host has in the outbox.</summary>
+    protected Task FollowOutboxAsync(
+        string app,
+        IEnumerable<Message> messages,
+        CancellationToken ct
+    ) =>
+        messages
+            .Where(one => one.Options.OrderingKey is not null)
+            .Select(one => one.Bind(commits.Catalog, app, null) with { Target = one.Resolve(app) })
+            .Any(one => commits.Outbox!.IsSending(OutboxEntry.OrderOf(one)!))
+            ? commits.Outbox!.FlushAsync(retries: false, ct)
+            : Task.CompletedTask;
 
     protected static InvocationRun RunOf(FunctionContext context) =>
         ((InvocationHost)context.Host).Run;
@@ -129,7 +164,17 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
             );
         }
 
-        return Outbox is not null;
+        if (HostTransaction is not null)
+        {
+            return true;
+        }
+
+        if (!_isExplicit)
+        {
+            commits.Outbox?.RefuseAmbient();
+        }
+
+        return false;
     }
 
     /// <summary>Throws in a transaction, for a change that could not be rolled back.</summary>
@@ -142,10 +187,13 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
     }
 
     /// <summary>Returns whether the transaction has an uncommitted message that matches.</summary>
-    protected ValueTask<bool> HasPendingAsync(Func<Message, bool> matches) =>
+    protected async ValueTask<bool> HasPendingAsync(string subject, Func<Message, bool> matches) =>
         Reader is { } run
-            ? InspectAsync(run, writes => writes?.Messages.Any(matches) == true)
-            : new(Outbox?.Pending.Any(matches) == true);
+            ? await InspectAsync(run, writes => writes?.Messages.Any(matches) == true)
+            : commits.Outbox is { } outbox
+                && (HostTransactions.OfSave is not null || outbox.IsSending(subject))
+                && HostTransaction is { } open
+                && (await open.ReadAsync(outbox, subject)).Exists(one => matches(one.Message));
 
     /// <summary>Adds the messages of a batch to the transaction that <see cref="Joins"/> found.</summary>
     protected async ValueTask SendAsync(
@@ -169,26 +217,26 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
             return;
         }
 
-        var (outbox, context) = (Outbox!, commits.Contexts.OfHost(Scope));
+        var context = commits.Contexts.OfHost(Scope);
         await commits.OpenAsync(ready, app, ct);
-        messages = messages.ConvertAll(message =>
-            message.Bind(commits.Catalog, app, inherited: null)
-        );
-        foreach (var message in messages)
-        {
-            if (
-                (
-                    MessageRejection.Of(commits.Catalog, app, null, message)?.ToResult()
-                    ?? message.CheckHeaders(context.Baggage)
-                ) is
-                { } refused
-            )
+        var entries = messages.ConvertAll(message => new OutboxEntry(
+            app,
+            message.Bind(commits.Catalog, app, inherited: null) with
             {
-                throw new KvWriteException(refused);
+                Sender = new(context),
             }
+        ));
+        if (entries.Select(commits.Check).FirstOrDefault(one => one is not null) is { } refused)
+        {
+            throw new KvWriteException(refused);
         }
 
-        await outbox.AddAsync(messages, context, ct);
+        var open =
+            HostTransaction
+            ?? throw new InvalidOperationException(
+                "The transaction ended before the work was enqueued. Await the call before the commit."
+            );
+        await open.AddAsync(commits.Outbox!, entries, ct);
     }
 
     private static bool IsTurn(FunctionContext context) =>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Data.Common;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
@@ -32,6 +33,8 @@ internal sealed class JoinedStore(
     private FunctionContext? Own => Reader is { } run && run.Address.App == App ? run : null;
 
     public IKvStore OutsideTransaction() => (IKvStore)With(null);
+
+    public IKvStore InTransaction(DbTransaction transaction) => (IKvStore)Within(transaction);
 
     public ValueTask<AppLayouts> GetLayoutsAsync(CancellationToken ct) =>
         JoinedEntities?.GetLayoutsAsync() ?? store().GetLayoutsAsync(ct);
@@ -75,7 +78,9 @@ internal sealed class JoinedStore(
             : store().OpenBlobWriteAsync(key, ct);
 
     public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct = default) =>
-        Joins(out var run) ? JoinAsync(run, batch, ct) : InScope(store()).CommitAsync(batch, ct);
+        Joins(out var run) ? JoinAsync(run, batch, ct)
+        : Commits.Outbox is { HasSends: true } ? CommitAfterOutboxAsync(batch, ct)
+        : InScope(store()).CommitAsync(batch, ct);
 
     public ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default)
     {
@@ -154,6 +159,17 @@ internal sealed class JoinedStore(
         partition is null && Layouts.IsKeyed
             ? run.ScanAsync(range)
             : new FunctionEntityStore(run).Open(Layouts.Stored, partition ?? 0).ScanAsync(range);
+
+    private async ValueTask<CommitResult> CommitAfterOutboxAsync(
+        KvBatch batch,
+        CancellationToken ct
+    )
+    {
+        CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(batch);
+        await FollowOutboxAsync(App, batch.Messages, ct);
+        return await InScope(store()).CommitAsync(batch, ct);
+    }
 
     private async ValueTask<CommitResult> JoinAsync(
         FunctionContext? run,

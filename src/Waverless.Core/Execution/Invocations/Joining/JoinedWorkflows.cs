@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Text;
 using Waverless.Concurrency;
 using Waverless.Jobs;
@@ -17,6 +18,8 @@ internal sealed class JoinedWorkflows(
 {
     public IWorkflows OutsideTransaction() => (IWorkflows)With(null);
 
+    public IWorkflows InTransaction(DbTransaction transaction) => (IWorkflows)Within(transaction);
+
     public async ValueTask<string> StartAsync(
         string function,
         ReadOnlyMemory<byte> input = default,
@@ -31,16 +34,19 @@ internal sealed class JoinedWorkflows(
         }
 
         var (address, batch) = (NodeWorkflows.AddressOf(function), new KvBatch());
-        await (run is null ? Commits.OpenAsync(Ready, address.App, ct) : default);
+        if (run is null)
+        {
+            batch.Add(await workflows.CreateStartAsync(function, input, options ?? new(), ct));
+            await SendAsync(null, address.App, batch, ct);
+            return batch.Messages[0].Options.OrderingKey!;
+        }
+
         WorkflowMessage.EnsureDeployed(Commits.Catalog, address);
-        var id = WorkflowSender.AddStart(
+        var id = new WorkflowSender(run.Host, run.Call).AddStart(
             batch,
             function,
             input.ToArray(),
-            options,
-            Commits.Catalog,
-            Commits.Jobs,
-            run?.Call
+            options
         );
         await SendAsync(run, address.App, batch, ct);
         return id;
@@ -172,10 +178,12 @@ internal sealed class JoinedWorkflows(
     private ValueTask<bool> HasPendingAsync(string function, string id, bool orInputs)
     {
         var (address, app) = (NodeWorkflows.AddressOf(function), Reader?.Address.App ?? "");
-        return HasPendingAsync(message =>
-            message.Options.OrderingKey == id
-            && message.Resolve(app) == address
-            && (orInputs || WorkflowInput.IsStartIn(message.Request.Span))
+        return HasPendingAsync(
+            OutboxEntry.OrderOf(address, id),
+            message =>
+                message.Options.OrderingKey == id
+                && message.Resolve(app) == address
+                && (orInputs || WorkflowInput.IsStartIn(message.Request.Span))
         );
     }
 

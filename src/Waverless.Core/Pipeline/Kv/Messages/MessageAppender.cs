@@ -89,16 +89,12 @@ internal readonly ref struct MessageAppender(
                     ? options.PartitionKey
                     : null
             );
-        var priority = (byte?)options.NamedPriority ?? origin.Context.Priority;
-        var sender = message.HasFinalKey
-            ? origin.Context with
-            {
-                FairnessKey = null,
-            }
-            : origin.Context;
+        var inherited = message.Sender?.Value ?? origin.Context;
+        var priority = (byte?)options.NamedPriority ?? inherited.Priority;
+        var sender = message.HasFinalKey ? inherited with { FairnessKey = null } : inherited;
         var passesPriority =
             jobs.Behaviors.InheritPriority
-            || priority == origin.Context.Priority
+            || priority == inherited.Priority
             || options.FairnessKey is not null
             || sender.HasNamedKey
             || deployed.Manifest.IsKeyed;

@@ -1,0 +1,21 @@
+using Microsoft.EntityFrameworkCore;
+using OrdersInSql.Domain;
+
+namespace OrdersInSql.Data;
+
+/// <summary>The tables of the shop.</summary>
+public sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options)
+{
+    public DbSet<Order> Orders => Set<Order>();
+
+    public DbSet<Item> Items => Set<Item>();
+
+    public DbSet<Mail> Mails => Set<Mail>();
+
+    protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+        modelBuilder.Entity<Item>(item =>
+        {
+            item.ToTable(table => table.HasCheckConstraint("enough_stock", "\"Stock\" >= 0"));
+            item.HasData(new Item("tea", 1_000_000), new Item("coffee", 1));
+        });
+}

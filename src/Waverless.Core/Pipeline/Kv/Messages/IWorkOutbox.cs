@@ -1,0 +1,80 @@
+using System.Data.Common;
+using Waverless.Apps;
+using Waverless.Jobs;
+
+namespace Waverless.Kv.Messages;
+
+/// <summary>
+/// Stores messages in the database transactions of host code, and moves them to their partitions after
+/// the commit. A subject is the key of a job, or the result of <see cref="OutboxEntry.OrderOf(Message)"/>.
+/// </summary>
+internal interface IWorkOutbox
+{
+    /// <summary>Whether messages of this host have not had their first delivery attempt.</summary>
+    bool HasSends { get; }
+
+    /// <summary>Like <see cref="HasSends"/>, for one subject.</summary>
+    bool IsSending(string subject);
+
+    /// <exception cref="ArgumentException">The transaction belongs to another provider.</exception>
+    IHostTransaction Join(DbTransaction transaction);
+
+    /// <summary>Throws if the caller has an ambient transaction.</summary>
+    void RefuseAmbient();
+
+    /// <summary>Stores messages in the transaction of an open connection.</summary>
+    Task AddAsync(
+        DbConnection connection,
+        IReadOnlyList<OutboxEntry> entries,
+        CancellationToken ct
+    );
+
+    /// <summary>Returns the messages that the transaction of an open connection has stored.</summary>
+    Task<List<OutboxEntry>> ReadAsync(DbConnection connection, string subject);
+
+    /// <summary>Waits until all committed messages have had a delivery attempt.</summary>
+    /// <param name="retries">Whether failed deliveries are attempted again at once.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    Task FlushAsync(bool retries, CancellationToken ct);
+
+    /// <summary>Delivers the committed messages of a subject. Returns one that must wait, or null.</summary>
+    /// <param name="subject">The job or workflow that a read has not found.</param>
+    /// <param name="home">Its partition.</param>
+    /// <param name="conditions">Conditions on the keys that the caller will read again.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    Task<OutboxEntry?> DeliverAsync(
+        string subject,
+        PartitionId home,
+        Commit conditions,
+        CancellationToken ct
+    );
+}
+
+/// <summary>A database transaction of host code.</summary>
+internal interface IHostTransaction
+{
+    /// <summary>Equal for all users of one transaction. Null if no transaction is open.</summary>
+    object? Identity { get; }
+
+    Task AddAsync(IWorkOutbox outbox, IReadOnlyList<OutboxEntry> entries, CancellationToken ct);
+
+    /// <summary>Returns uncommitted messages, including all those of a subject.</summary>
+    Task<List<OutboxEntry>> ReadAsync(IWorkOutbox outbox, string subject);
+}
+
+/// <summary>A message of host code, with a resolved target and a <see cref="Message.Sender"/>.</summary>
+/// <param name="App">App to which the message's idempotency key belongs.</param>
+/// <param name="Message">The message.</param>
+internal sealed record OutboxEntry(string App, Message Message)
+{
+    /// <summary>Returns a text that is equal for messages that must stay in order, or null.</summary>
+    public static string? OrderOf(Message message) =>
+        message.Options.OrderingKey is not { } key ? null
+        : WorkflowInput.IsIn(message.Request.Span) ? OrderOf(message.Target, key)
+        : OrderOf(message.Target, key) + message.PartitionKey;
+
+    public static string OrderOf(FunctionAddress function, string key) => $"{function}\n{key}\n";
+
+    public static StorageException Waiting(string work) =>
+        new(StorageError.Unavailable, $"{work} is still in the outbox. Try again later.");
+}

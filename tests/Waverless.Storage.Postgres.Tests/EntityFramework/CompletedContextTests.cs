@@ -1,0 +1,323 @@
+using System.Transactions;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+using Waverless.Functions;
+using Waverless.Hosting;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Runtime;
+using Waverless.Storage.Postgres.Guides;
+using Waverless.Testing;
+using Waverless.Workflows;
+
+namespace Waverless.Storage.Postgres.EntityFramework;
+
+/// <summary>The rows and the messages of a run agree, however its code uses the context.</summary>
+[ExpectsLog(
+    Faults.Functions,
+    LogId.StepRetried,
+    EfLogId.SaveFailed,
+    EfLogId.QueryFailed,
+    EfLogId.ConnectionFailed,
+    EfLogId.CommandFailed
+)]
+public sealed class CompletedContextTests : IDisposable
+{
+    private readonly Shop _shop = new();
+
+    public void Dispose() => _shop.Dispose();
+
+    [Theory]
+    [InlineData("unsaved", null)]
+    [InlineData("before", null)]
+    [InlineData("after", null)]
+    [InlineData("not accepted", null)]
+    [InlineData("caught", null)]
+    [InlineData("savepoint", null)]
+    [InlineData("caught with mail", "A save failed")]
+    [InlineData("rollback", "disposed without a commit")]
+    [InlineData("dispose", "disposed without a commit")]
+    [InlineData("scope", "TransactionScope was not completed")]
+    [InlineData("save in scope", "cannot use a TransactionScope")]
+    [InlineData("query in scope", "cannot use a TransactionScope")]
+    public async Task A_function_or_step_commits_its_row_and_its_mail_or_neither(
+        string how,
+        string? error
+    )
+    {
+        await using var host = await _shop.StartAsync(w => AddOrders(w, how));
+        var (jobs, workflows) = (
+            host.Services.GetRequiredService<IJobs>(),
+            host.Services.GetRequiredService<IWorkflows>()
+        );
+
+        var id = await jobs.EnqueueAsync("shop/order");
+        await workflows.StartAsync("shop/flow", 2);
+        await host.RunUntilIdleAsync();
+
+        Assert.Contains(error ?? "none", (await jobs.FindAsync(id))!.Error ?? "none");
+        Assert.Equal(error is null ? "1 2|1 2" : "|", await _shop.ReadAsync());
+    }
+
+    [Theory]
+    [InlineData("unsaved", "|1")]
+    [InlineData("rollback", "|1")]
+    [ExpectsLog(LogId.TrapMet)]
+    public async Task Without_the_defaults_the_mail_lacks_its_row(string how, string expected)
+    {
+        await using var host = await _shop.StartAsync(w =>
+            AddOrders(w.Configure(o => o.Defaults = null), how)
+        );
+
+        await host.Store("shop").EnqueueTextAsync("order", "");
+        await host.RunUntilIdleAsync();
+
+        Assert.Equal(expected, await _shop.ReadAsync());
+    }
+
+    [Theory]
+    [InlineData(true, 409)]
+    [InlineData(false, 200)]
+    public async Task A_rollback_keeps_an_error_response_or_that_of_a_reader(
+        bool writes,
+        int status
+    )
+    {
+        bool? isCommitted = null;
+        await using var host = await _shop.StartAsync(w =>
+            w.UseFunctionMiddleware(
+                    (context, next) =>
+                    {
+                        context.OnCompleted(outcome =>
+                            Task.FromResult(isCommitted = outcome.IsCommitted)
+                        );
+                        return next(context);
+                    }
+                )
+                .AddFunction(
+                    "shop/try",
+                    async (ShopDb db) =>
+                    {
+                        await using var transaction = await db.Database.BeginTransactionAsync();
+                        await (
+                            writes
+                                ? db.Add(new Order(1, "after")).Context.SaveChangesAsync()
+                                : db.Orders.CountAsync()
+                        );
+                        return FunctionResponse.Empty(status);
+                    },
+                    f => f.Sends("mail")
+                )
+        );
+
+        Assert.Equal(status, (await host.Invoke("shop/try")).HttpStatus);
+
+        await host.RunUntilIdleAsync();
+        Assert.Equal(("|", !writes), (await _shop.ReadAsync(), isCommitted));
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.BatchFailed)]
+    public async Task A_batch_saves_the_changes_of_middleware_but_not_those_of_a_failed_event()
+    {
+        await using var host = await _shop.StartAsync(w =>
+            w.UseFunctionMiddleware(
+                    async (context, next) =>
+                    {
+                        var result = await next(context);
+                        var orders = context.Services.GetRequiredService<ShopDb>().Orders;
+                        orders.AddRange([
+                            .. orders.Local.Select(one => new Order(one.Id + 10, "audit")),
+                        ]);
+                        return result;
+                    }
+                )
+                .AddFunction(
+                    "shop/many",
+                    (ShopDb db, FunctionContext context) =>
+                        context.ForEachAsync(one =>
+                        {
+                            Assert.NotEqual(
+                                2,
+                                db.Add(new Order(one.Payload.Span[0], "before")).Entity.Id
+                            );
+                            return default;
+                        }),
+                    f => f.OnMessage().Batch(3, TimeSpan.FromMilliseconds(50)).Sends("mail")
+                )
+        );
+
+        await host.Store("shop")
+            .CommitAsync(
+                new KvBatch().Enqueue("many", [1]).Enqueue("many", [2]).Enqueue("many", [3])
+            );
+        await host.AdvanceAsync(TimeSpan.FromSeconds(5));
+
+        Assert.Equal("1 3 11 13|1 3", await _shop.ReadAsync());
+    }
+
+    [FullRunTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_step_commits_rows_keys_and_jobs_once_despite_a_conflict(bool isTestHost)
+    {
+        var runs = 0;
+        await SqlDatabase.RunAsync(_shop.Database, SqlDatabase.Tables);
+        await using var host = await PostgresHost.StartAsync(w =>
+        {
+            _shop.Configure(w);
+            w.AddWorkflow(
+                "shop/flow",
+                (WorkflowContext flow, int _) =>
+                    flow.Step(
+                        "all",
+                        async () =>
+                        {
+                            var store = flow.Services.GetRequiredService<IKvStore>();
+                            await store.SetTextAsync(
+                                "seen",
+                                await store.GetTextAsync("seen") + "step"
+                            );
+                            flow.Services.GetRequiredService<ShopDb>()
+                                .Add(new Order(++runs, "after"));
+                            if (runs == 1)
+                            {
+                                await store.OutsideTransaction().SetTextAsync("seen", "host ");
+                            }
+                        }
+                    ),
+                f => f.Reads("seen").Writes("seen").Sends("mail")
+            );
+            _ = isTestHost ? w.Services.AddWaverlessTesting() : null;
+        });
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+
+        await workflows.WaitAsync("shop/flow", await workflows.StartAsync("shop/flow", 0));
+
+        await Eventually.HoldsAsync(() => !_shop.Mails.IsEmpty);
+        Assert.Equal("2|2", await _shop.ReadAsync());
+        Assert.Equal("host step", await host.Store("shop").GetTextAsync("seen"));
+    }
+
+    [FullRunFact]
+    public async Task Conflicts_and_faults_in_the_test_host_duplicate_no_rows()
+    {
+        var runs = 0;
+        await using var host = await _shop.StartAsync(w =>
+            w.AddFunction(
+                "shop/count",
+                async (NpgsqlTransaction sql, IKvStore store) =>
+                {
+                    await store.SetTextAsync("count", await store.GetTextAsync("count") + "x");
+                    await SqlDatabase.RunAsync(
+                        sql,
+                        $"INSERT INTO orders VALUES ({Interlocked.Increment(ref runs)}, '')"
+                    );
+                },
+                f => f.OnMessage().Reads("count").Writes("count")
+            )
+        );
+        host.Faults.CrashAfterCommit("shop/count", 5);
+        host.Faults.Randomize(seed: 1);
+
+        for (var i = 0; i < 80; i++)
+        {
+            await host.Store("shop").EnqueueTextAsync("count", "");
+        }
+
+        await host.AdvanceAsync(TimeSpan.FromMinutes(10));
+        Assert.True(runs > 80);
+        Assert.Equal(80, await SqlDatabase.CountAsync(_shop.Database, "orders"));
+        Assert.Equal(80, (await host.Store("shop").GetTextAsync("count"))!.Length);
+    }
+
+    [Fact]
+    public async Task Without_UsePostgres_a_function_cannot_get_the_context()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.UseDefaults("1.2")
+                .AddFunction("shop/count", (ShopDb db) => db.Orders.CountAsync())
+                .Services.AddWaverlessDbContext<ShopDb>(o => o.UseNpgsql(_shop.Database))
+        );
+
+        var refusal = await Assert.ThrowsAsync<InvocationRefusedException>(() =>
+            host.Invoke("shop/count")
+        );
+
+        Assert.Contains("Call UsePostgres, also in a test", refusal.Message);
+    }
+
+    [FullRunFact]
+    public async Task EnsureCreated_creates_the_tables_once_after_a_host_has_started()
+    {
+        var (_, database) = await SharedServer.NewDatabaseAsync();
+        await using var host = await PostgresHost.StartAsync(
+            database,
+            w => w.Services.AddWaverlessDbContext<ShopDb>(o => o.UseNpgsql(database))
+        );
+        var db = host.Services.GetRequiredService<ShopDb>();
+
+        Assert.True(await db.Database.EnsureCreatedAsync());
+        Assert.False(await db.Database.EnsureCreatedAsync());
+        Assert.Equal(0, await db.Orders.CountAsync());
+    }
+
+    private static void AddOrders(IWaverlessBuilder waverless, string how) =>
+        waverless
+            .AddFunction(
+                "shop/order",
+                (FunctionContext c) => OrderAsync(c.Services, 1, how),
+                f => f.OnMessage().Sends("mail")
+            )
+            .AddWorkflow(
+                "shop/flow",
+                (WorkflowContext flow, int id) =>
+                    flow.Step("order", () => OrderAsync(flow.Services, id, how)),
+                f => f.Sends("mail")
+            );
+
+    private static async Task OrderAsync(IServiceProvider services, int id, string how)
+    {
+        var db = services.GetRequiredService<ShopDb>();
+        using var scope = how.EndsWith("scope", StringComparison.Ordinal)
+            ? new TransactionScope(TransactionScopeAsyncFlowOption.Enabled)
+            : null;
+        db.Add(new Order(id, how));
+        if (how is not ("before" or "after"))
+        {
+            await services.GetRequiredService<IJobs>().EnqueueTextAsync("shop/mail", $"{id}");
+        }
+
+        switch (how)
+        {
+            case "query in scope":
+                await db.Orders.AnyAsync();
+                break;
+            case "not accepted" or "save in scope":
+                await db.SaveChangesAsync(acceptAllChangesOnSuccess: false);
+                break;
+            case "caught" or "caught with mail":
+                await db.SaveChangesAsync();
+                db.ChangeTracker.Clear();
+                db.Add(new Order(id, how == "caught" ? "tea" : "before"));
+                await Assert.ThrowsAsync<DbUpdateException>(() => db.SaveChangesAsync());
+                break;
+            case "savepoint":
+                await db.SaveChangesAsync();
+                await db.Database.CurrentTransaction!.CreateSavepointAsync("part");
+                await db.Orders.Where(order => order.Id == id).ExecuteDeleteAsync();
+                await db.Database.CurrentTransaction.RollbackToSavepointAsync("part");
+                break;
+            case "rollback" or "dispose":
+                await using (var transaction = await db.Database.BeginTransactionAsync())
+                {
+                    await db.SaveChangesAsync();
+                    await (how == "rollback" ? transaction.RollbackAsync() : Task.CompletedTask);
+                }
+
+                break;
+        }
+    }
+}
