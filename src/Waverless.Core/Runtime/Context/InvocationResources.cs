@@ -98,6 +98,7 @@ internal struct InvocationResources(
             throw CallGate.Ended(call.Address);
         }
 
+        Running ??= context;
         if (_scope is { } present)
         {
             return present;
@@ -128,7 +129,17 @@ internal struct InvocationResources(
     /// <summary>Gives the calling asynchronous method the context of the invocation.</summary>
     public readonly void EnterContext(FunctionContext context)
     {
-        Running = context;
+        // The value costs an allocation. Without joining, only the services of a scope need it.
+        if (
+            environment.Behaviors.JoinServices
+            || call.HasMiddleware
+            || call.Function.IsWorkflow
+            || Running is not null
+        )
+        {
+            Running = context;
+        }
+
         AmbientContext.Enter(call.Inherited);
 
         // A workflow has its own context, which the turn loads.
