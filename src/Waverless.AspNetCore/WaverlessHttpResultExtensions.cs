@@ -46,10 +46,17 @@ public static class WaverlessHttpResultExtensions
             )
             {
                 var type = services.GetRequiredService<HostJson>().ContractOf(declared);
-                result = result with
+                try
                 {
-                    Body = JsonSerializer.SerializeToUtf8Bytes(await call, type),
-                };
+                    result = result with
+                    {
+                        Body = JsonSerializer.SerializeToUtf8Bytes(await call, type),
+                    };
+                }
+                catch (Exception e) when (e is InvocationRefusedException or NotSupportedException)
+                {
+                    // The function has committed, and JSON can write its result but not read it.
+                }
             }
 
             await new FunctionResult(result).ExecuteAsync(httpContext);

@@ -21,6 +21,13 @@ internal sealed class ContextChanges : IUnsavedChanges
     )
     {
         (_context, _transactions) = (context, transactions);
+        context.ChangeTracker.StateChanged += (_, change) =>
+        {
+            if (change.NewState is EntityState.Unchanged or EntityState.Detached)
+            {
+                _attempted?.Remove(change.Entry.Entity);
+            }
+        };
         context.SavingChanges += (_, _) => _writesBefore = database.WriteCount;
         context.SavedChanges += (_, saved) =>
             (_attempted, _areWritten) = (

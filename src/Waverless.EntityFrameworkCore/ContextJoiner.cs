@@ -61,7 +61,12 @@ internal sealed class ContextJoiner<TContext>
         if (database is not { IsInFunction: true })
         {
             var own = ActivatorUtilities.CreateInstance<TContext>(scope);
-            scope.GetService<HostTransactions>()?.Add(() => OutboxOf(own));
+            scope
+                .GetService<HostTransactions>()
+                ?.Add(
+                    () => OutboxOf(own),
+                    () => OutboxOf(own) is not null && own.ChangeTracker.HasChanges()
+                );
             return own;
         }
 

@@ -1,6 +1,8 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Waverless.EntityFrameworkCore;
+using Waverless.Hosting;
+using Waverless.Invocations;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -145,6 +147,8 @@ public static class WaverlessDbContextExtensions
             earlier?.Lifetime ?? optionsLifetime
         );
         services.TryAddSingleton<ContextJoiner<TContext>>();
+        services.TryAddScoped<HostTransactions>();
+        ContextServices.BindOutbox(services);
         services.RemoveAll<TContext>();
         return services.AddScoped(provider =>
             provider.GetRequiredService<ContextJoiner<TContext>>().Create(provider)

@@ -22,7 +22,6 @@ using Waverless.Hosting.Logs;
 using Waverless.Hosting.Threads;
 using Waverless.Hosting.Views;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Maintenance;
 using Waverless.Nodes;

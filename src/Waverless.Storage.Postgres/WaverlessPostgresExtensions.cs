@@ -6,7 +6,6 @@ using Waverless.Cluster;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Logs;
-using Waverless.Invocations;
 using Waverless.Kv.Messages;
 using Waverless.Runtime.Managed;
 using Waverless.Storage.Postgres;
@@ -113,8 +112,7 @@ public static class WaverlessPostgresExtensions
         services.TryAddSingleton<OutboxRelay>();
         services.AddHostedService(provider => provider.GetRequiredService<OutboxRelay>());
         services.TryAddSingleton<IWorkOutbox, PostgresOutbox>();
-        services.TryAddScoped<HostTransactions>();
-        ContextServices.BindSenders(services);
+        ContextServices.BindOutbox(services);
         services.TryAddScoped<ITransactionScope>(provider => new FunctionDatabase(
             provider.GetRequiredService<ApplicationDatabase>()
         ));

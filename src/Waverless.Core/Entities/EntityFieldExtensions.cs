@@ -33,4 +33,16 @@ public static class EntityFieldExtensions
                 nameof(prefix)
             );
     }
+
+    /// <summary>Selects the entities that also meet a condition that uses no index.</summary>
+    /// <param name="query">The query.</param>
+    /// <param name="predicate">
+    /// The condition. Can be called several times for an entity, and in parallel for several partitions.
+    /// </param>
+    public static EntityQuery<T> Where<T>(this EntityQuery<T> query, Func<T, bool> predicate)
+        where T : class, IEntity<T>
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        return query.WithPredicate(predicate);
+    }
 }

@@ -1,6 +1,5 @@
 using System.Buffers.Text;
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
 using Waverless.Concurrency;
 using Waverless.Entities.Queries;
 using Waverless.Entities.Storing;
@@ -42,12 +41,7 @@ public sealed class EntityQuery<T>
         return new EntityQuery<T>(_source, _query with { Filters = _query.Filters.Add(filter) });
     }
 
-    /// <summary>Selects the entities that also meet a condition that uses no index.</summary>
-    /// <param name="predicate">
-    /// The condition. Can be called several times for an entity, and in parallel for several partitions.
-    /// </param>
-    [OverloadResolutionPriority(-1)]
-    public EntityQuery<T> Where(Func<T, bool> predicate)
+    internal EntityQuery<T> WithPredicate(Func<T, bool> predicate)
     {
         ArgumentNullException.ThrowIfNull(predicate);
         return new(_source, _query with { Predicates = _query.Predicates.Add(predicate) });

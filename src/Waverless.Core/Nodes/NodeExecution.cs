@@ -73,6 +73,7 @@ internal sealed class NodeExecution
         Invoker = new FunctionInvoker(Finder, admission, node.Readiness, router)
         {
             Losses = parts.Settings.Behaviors.Losses,
+            UsesHostJson = node.Parts.Settings.Behaviors.UseHostJson,
             Contexts = parts.Contexts,
             Activity = parts.Activity,
         };

@@ -65,7 +65,13 @@ public static class FunctionContextKeyExtensions
         var text = TextOf(context, placeholder);
         if (text is not null && !T.TryParse(text, CultureInfo.InvariantCulture, out part))
         {
-            part = (T)ParseId(context, placeholder, text, typeof(T));
+            part = (T)ParseId(
+                context,
+                placeholder,
+                text,
+                typeof(T),
+                context.Behaviors.StrictEntities
+            );
         }
 
         return text is not null && part is not null;
@@ -106,9 +112,10 @@ public static class FunctionContextKeyExtensions
         FunctionContext context,
         string placeholder,
         string text,
-        Type type
+        Type type,
+        bool wraps = true
     ) =>
-        TypedId.Of(type)?.FromValue(text)
+        (wraps ? TypedId.Of(type)?.FromValue(text) : null)
         ?? throw new InvocationRefusedException(
             InvocationStatus.BadPayload,
             $"'{context.Address}' was started by the key '{context.Key}', whose "

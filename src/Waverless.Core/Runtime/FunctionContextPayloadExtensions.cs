@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Invocations;
@@ -91,7 +92,13 @@ public static class FunctionContextPayloadExtensions
     )
     {
         await context.ReadBytesAsync();
-        return PayloadJson.Read(context, WebPayload.Resolve(context, type));
+
+        // A contract with its own names describes the JSON of another system, such as a webhook.
+        var isForeign =
+            type.Options.PropertyNamingPolicy is { } names
+            && names != JsonNamingPolicy.CamelCase
+            && type.Options != context.Inputs?.Json?.Invoke();
+        return PayloadJson.Read(context, isForeign ? type : WebPayload.Resolve(context, type));
     }
 
     /// <summary>Deserializes a required payload from JSON.</summary>

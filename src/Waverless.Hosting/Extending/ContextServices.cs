@@ -84,6 +84,18 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
         }
     }
 
+    /// <summary>Binds the senders once the host has both an outbox and contexts that can feed it.</summary>
+    public static void BindOutbox(IServiceCollection services)
+    {
+        if (
+            services.Any(one => one.ServiceType == typeof(IWorkOutbox))
+            && services.Any(one => one.ServiceType == typeof(HostTransactions))
+        )
+        {
+            BindSenders(services);
+        }
+    }
+
     /// <summary>Returns the services, with the senders as singletons unless they depend on a scope.</summary>
     public static IEnumerable<ServiceDescriptor> EffectiveOf(
         IServiceCollection services,

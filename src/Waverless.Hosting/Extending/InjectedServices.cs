@@ -66,7 +66,8 @@ internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistrati
     // Apps that are deployed later do not change the result for a host with an app in code.
     private string FindApp(string service)
     {
-        if (InvocationResources.Running is { } running)
+        // Without the defaults, this service may have displaced one that the host adds with TryAdd.
+        if (InvocationResources.Running is { Behaviors.JoinServices: true } running)
         {
             return running.Address.App;
         }
@@ -75,7 +76,8 @@ internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistrati
         return apps is [var only]
             ? only
             : throw new InvalidOperationException(
-                $"{service} was used outside a function, and the host has {apps.Length} apps. Name the app: "
+                $"{service} has no key, and the host has {apps.Length} apps. Use it in a function with "
+                    + "'Waverless:Defaults' 1.2, or name the app: "
                     + $"[FromKeyedServices(\"{apps.FirstOrDefault("shop")}\")] {service}."
             );
     }

@@ -164,9 +164,20 @@ internal sealed class GrantCalls(OperationContext context)
             arguments[position] = get(function, Caller);
         }
 
-        var value = await grant.Unwrap(
-            grant.Invoker.Invoke(grant.Registration.Function, arguments.AsSpan())
-        );
+        object? value;
+        try
+        {
+            value = await grant.Unwrap(
+                grant.Invoker.Invoke(grant.Registration.Function, arguments.AsSpan())
+            );
+        }
+        catch (GrantException) when (grant.IsScoped && !function.Gate.IsClosed)
+        {
+            // The script can catch this error and commit, so a rollback must end the run here.
+            await function.Resources.SaveAsync();
+            throw;
+        }
+
         if (grant.IsScoped && !function.Gate.IsClosed)
         {
             await function.Resources.SaveAsync();
@@ -256,7 +267,10 @@ internal sealed class GrantCalls(OperationContext context)
 
         // A script that caught the error would commit the writes that the grant has made so far.
         var mayHaveWritten =
-            grant.TakesContext || (grant.IsScoped && function.Resources.Transaction is not null);
+            grant.TakesContext
+            || (grant.IsScoped && function.Resources.Transaction is not null)
+            || (function.Behaviors.CompleteContexts && function.Resources.NeedsSave)
+            || function.Resources.IsJoined;
         var message =
             $"The grant '{grant.Name}' failed. See invocation {Call.Id} in the host's log.";
         return status is not null || mayHaveWritten

@@ -66,6 +66,14 @@ internal sealed class ApplicationDatabase(IServiceProvider services) : IAsyncDis
             .GetRequiredService<NodeLoggers>()
             .CreateLogger("Waverless.Storage.Postgres");
         var behaviors = services.GetRequiredService<Behaviors>();
+        if (behaviors is { CompleteContexts: false, JoinServices: false })
+        {
+            // Tests of earlier versions can rely on their functions not reaching the configured database.
+            throw new InvalidOperationException(
+                "SQL in a test host needs UseDefaults(\"1.2\"). It then runs in the database of UsePostgres."
+            );
+        }
+
         var health = services.GetRequiredService<BackgroundHealth>();
         try
         {

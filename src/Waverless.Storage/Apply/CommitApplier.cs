@@ -354,7 +354,12 @@ internal sealed class CommitApplier
 
         if (EventRecordCodec.WantsOldValue(o.Value))
         {
-            var old = _old.Read(KeyArea.Data, o.Key, EventRecord.ValueBytesMax);
+            var bytesMax =
+                EventRecordCodec.WantsWholeValue(o.Value)
+                && _old.TryGet(KeyArea.Data, o.Key, out var found)
+                    ? found.ValueBytes
+                    : 0;
+            var old = _old.Read(KeyArea.Data, o.Key, Math.Max(bytesMax, EventRecord.ValueBytesMax));
             var complete = o;
             complete.Value = EventRecordCodec.WithOldValue(o.Value, old);
             StoreEvent(state, complete, revision, ordinal);

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
 using Waverless.Hosting;
 using Waverless.Invocations;
@@ -75,10 +76,18 @@ public sealed class HostOptionsTests
             .WaitAsync("journal/flow", id);
 
         Assert.Equal(Stored, ended!.Result!.Value.Text);
-        foreach (var function in (string[])["journal/plain", "journal/wrapped"])
+        foreach (var function in (string[])["journal/plain", "journal/wrapped", "journal/response"])
         {
             Assert.Equal(Stored, await invoker.CallAsync<string>("code/relay", function));
             Assert.Equal(Value, await invoker.CallAsync<Posting>(function, Value));
+            var request = new InvocationRequest(
+                FunctionAddress.Parse(function),
+                Payload.FromText(Stored)
+            );
+            Assert.Equal(Value, (await invoker.InvokeAsync(request)).ReadJson<Posting>());
+            var jobs = node.Services.GetRequiredService<IJobs>();
+            var job = await jobs.WaitAsync(await jobs.EnqueueTextAsync(function, Stored));
+            Assert.Equal(Value, job!.Result!.Value.ReadJson<Posting>());
         }
     }
 
@@ -97,6 +106,7 @@ public sealed class HostOptionsTests
             .WaitAsync($"{accepted.Headers.Location}".Split('/')[^1]);
 
         Assert.Equal(Http, job!.Result!.Value.Text);
+        Assert.Equal(Value, job.Result.Value.ReadJson<Posting>());
     }
 
     [Fact, ExpectsLog(LogId.TrapMet)]

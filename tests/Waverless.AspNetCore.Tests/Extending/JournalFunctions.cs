@@ -17,7 +17,7 @@ internal static class JournalFunctions
     [HttpTrigger(HttpVerb.Post), RpcTrigger]
     public static Ok<Posting> Wrapped(Posting posting) => TypedResults.Ok(posting);
 
-    [HttpTrigger(HttpVerb.Post)]
+    [HttpTrigger(HttpVerb.Post), RpcTrigger]
     public static FunctionResponse Response(Posting? posting) => FunctionResponse.Json(posting!);
 
     [HttpTrigger(HttpVerb.Post)]

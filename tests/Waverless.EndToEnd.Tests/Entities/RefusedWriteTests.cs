@@ -19,6 +19,7 @@ public sealed class RefusedWriteTests
     [InlineData("/shop/context", null)]
     [InlineData("/shop/service", null)]
     [InlineData("/shop/decorated", null)]
+    [InlineData("/shop/caller", null)]
     [InlineData("/host", null)]
     [InlineData("/host", "handler")]
     [InlineData("/host", "page")]
@@ -51,7 +52,11 @@ public sealed class RefusedWriteTests
                         },
                         f => f.Writes<Member>()
                     )
-                    .AddFunction("shop/service", SaveAsync, f => f.Writes<Member>())
+                    .AddFunction("shop/service", SaveAsync, f => f.Get().Rpc().Writes<Member>())
+                    .AddFunction(
+                        "shop/caller",
+                        (FunctionContext context) => context.CallAsync<string>("shop/service", "")
+                    )
                     .AddFunction(
                         "shop/decorated",
                         (IKvStore store) => SaveAsync(decorated ??= Decorator.Of(store)),

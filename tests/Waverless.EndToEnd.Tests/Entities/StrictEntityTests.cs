@@ -143,6 +143,21 @@ public sealed class StrictEntityTests
     }
 
     [Fact]
+    public async Task ValueAtEvent_passes_a_large_deleted_entity()
+    {
+        await using var host = await StartAsync(waverless =>
+            waverless.AddFunction(
+                "shop/gone",
+                (Pupil? pupil) => Receive(pupil?.FirstName.Length),
+                f => f.OnDelete("pupil_{}").ValueAtEvent()
+            )
+        );
+        await host.Store("shop").SaveAsync(new Pupil(1, new string('x', 20_000)));
+        await host.Store("shop").DeleteAsync(Pupil.KeyOf(1));
+        Assert.Equal(20_000, Assert.Single(await TakeAsync(1)));
+    }
+
+    [Fact]
     public async Task All_work_receives_the_text_of_a_long_key()
     {
         var timer = new NamedTimer(

@@ -85,6 +85,15 @@ public sealed class ScopeOutboxTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Work_before_a_save_needs_a_transaction()
+    {
+        await StartAsync();
+        Db.Add(new Order(1, "plain"));
+        await RefusedAsync("BeginTransaction", () => MailAsync("early"));
+        await ExpectAsync("|");
+    }
+
+    [Fact]
     public async Task A_rollback_to_a_savepoint_discards_the_work_after_it()
     {
         await StartAsync();

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Entities;
-using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Kv;
 

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Entities;
-using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;

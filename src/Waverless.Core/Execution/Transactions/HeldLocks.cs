@@ -61,7 +61,9 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         }
 
         var holder = locks.Request(name, mode);
-        holder.Owner = run.Call;
+
+        // Parallel steps share their invocation, which would appear to wait for itself.
+        holder.Owner = run.IsStep ? null : run.Call;
         return holder.Granted.IsCompletedSuccessfully
             ? RecordAsync(holder)
             : WaitAsync(holder, run, ct);

@@ -19,6 +19,9 @@ internal interface ITypedApp
 
     /// <summary>Returns the contract with which host code reads a result.</summary>
     JsonTypeInfo<T> ContractOf<T>(in InvocationResult result, JsonTypeInfo<T> declared);
+
+    /// <summary>Lets <c>ReadJson</c> read a result that has the host's JSON form.</summary>
+    InvocationResult WithContracts(in InvocationResult result);
 }
 
 /// <summary>The invoker of a node.</summary>

@@ -19,7 +19,11 @@ public static class InvocationResultJsonExtensions
     /// <exception cref="JsonException">The body is not valid JSON for the type.</exception>
     public static T? ReadJson<T>(this InvocationResult result, JsonTypeInfo<T> type) =>
         result.IsCompleted
-            ? WebJson.Read(result.Body.Span, result.ContentType, type)
+            ? WebJson.Read(
+                result.Body.Span,
+                result.ContentType,
+                (JsonTypeInfo<T>?)result.Head?.Contracts?.Invoke(type) ?? type
+            )
             : throw new InvocationRefusedException(
                 result.Status,
                 $"The result has no value, because the function ended with {result.Status}: {result.Error}"

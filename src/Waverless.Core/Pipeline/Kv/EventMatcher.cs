@@ -133,7 +133,10 @@ internal readonly ref struct EventMatcher(
             Cascade = origin.Cascade with { Depth = depth },
             Context = origin.ContextOf(operation.Key),
             CreatedMs = nowMs,
-            Payload = CarriesValue(target, operation) ? operation.Value.ToArray() : default,
+            Payload =
+                CarriesValue(target, operation) ? operation.Value.ToArray()
+                : target.ValueAtEvent && TakesWhole(target) ? EventRecordCodec.WholeValue
+                : default,
             Flags =
                 CarriesValue(target, operation) ? EventFlags.HasValue
                 : target.ValueAtEvent && !operation.Tag.IsPut() ? EventFlags.WantsOldValue
@@ -184,18 +187,12 @@ internal readonly ref struct EventMatcher(
     private bool CarriesValue(TriggerTarget target, in CommitOperation operation) =>
         target.ValueAtEvent
         && operation.Tag.IsPut()
-        && (
-            operation.Value.Length <= EventRecord.ValueBytesMax
-            || (
-                pipeline.Jobs.Behaviors.StrictEntities
-                && pipeline.Catalog.TryFind(
-                    target.Function.App,
-                    target.Function.Function,
-                    out var function
-                )
-                && function.Manifest.TakesEntity
-            )
-        );
+        && (operation.Value.Length <= EventRecord.ValueBytesMax || TakesWhole(target));
+
+    private bool TakesWhole(TriggerTarget target) =>
+        pipeline.Jobs.Behaviors.StrictEntities
+        && pipeline.Catalog.TryFind(target.Function.App, target.Function.Function, out var function)
+        && function.Manifest.TakesEntity;
 
     /// <summary>
     /// Returns the key in the form <c>@app/key</c>, which functions of other apps use to read it.

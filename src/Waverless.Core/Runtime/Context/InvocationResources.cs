@@ -47,6 +47,9 @@ internal struct InvocationResources(
     /// </summary>
     public bool ObservesCancellation { get; set; }
 
+    /// <summary>Whether an injected service may have made a change through the context.</summary>
+    public bool IsJoined { get; set; }
+
     /// <summary>Whether the deadline token was created and has been cancelled.</summary>
     public bool DeadlineFired => _deadline is { } present && present.Token.IsCancellationRequested;
 

@@ -189,9 +189,25 @@ public sealed class FunctionResponse
             return InvocationResult.Completed(_body, _contentType) with { Head = head };
         }
 
-        var type = WebPayload.Resolve(context, types(_value.GetType()));
-        var body = LateBody.WriteJson(context, _value, type);
-        var result = InvocationResult.Completed(body, WebJson.MediaType) with { Head = head };
+        // Host code can pass the response on to its client, as it does with an IResult.
+        var isOfHost =
+            context.Behaviors.UseHostJson
+            && (context.Trigger == TriggerKind.Host || WebPayload.IsRequest(context));
+        var declared = types(_value.GetType());
+        var type = isOfHost
+            ? context.Resources.Environment.Json.ContractOf(declared)
+            : WebPayload.Resolve(context, declared);
+        var body =
+            isOfHost && context.Trigger == TriggerKind.Host
+                ? JsonSerializer.SerializeToUtf8Bytes(_value, type)
+                : LateBody.WriteJson(context, _value, type);
+        var result = InvocationResult.Completed(
+            body,
+            isOfHost ? WebJson.MediaType + "; charset=utf-8" : WebJson.MediaType
+        ) with
+        {
+            Head = head,
+        };
         return context.Protect(result, _value, type);
     }
 

@@ -67,6 +67,17 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             ? (JsonTypeInfo<T>)environment.Json.ContractOf(declared)
             : declared;
 
+    public InvocationResult WithContracts(in InvocationResult result) =>
+        environment.Behaviors.UseHostJson && result.ContentType == "application/json; charset=utf-8"
+            ? result with
+            {
+                Head = (result.Head ?? new(200, [])) with
+                {
+                    Contracts = environment.Json.ContractOf,
+                },
+            }
+            : result;
+
     /// <inheritdoc/>
     public ValueTask WarmAsync(int instances, CancellationToken ct) => ValueTask.CompletedTask;
 
@@ -145,6 +156,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
                 host.InstanceReady();
             }
 
+#pragma warning disable CA2012 // Each value of the variable is consumed once.
             var pending = context.Middleware is null
                 ? function!.Handler(context)
                 : context.Middleware.RunAsync(context, function);
@@ -187,8 +199,9 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
                     break;
                 }
 
-                pending = InvocationOutcome.CompleteAsync(context, result);
+                pending = SaveAfterAsync(InvocationOutcome.CompleteAsync(context, result), context);
             }
+#pragma warning restore CA2012
         }
         catch (Exception e)
         {

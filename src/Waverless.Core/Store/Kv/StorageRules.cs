@@ -62,7 +62,10 @@ public static class StorageRules
         NeedsOldValue(operation)
             ? EventRecordCodec.WithOldValue(
                 operation.Value,
-                oldValue?.Length <= EventRecord.ValueBytesMax ? oldValue : null
+                oldValue?.Length <= EventRecord.ValueBytesMax
+                || EventRecordCodec.WantsWholeValue(operation.Value)
+                    ? oldValue
+                    : null
             )
             : operation.Value.ToArray();
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Waverless.Invocations;
 
@@ -16,6 +17,9 @@ internal sealed record ResponseHead(
     /// </summary>
     public BlobBody? Blob =>
         RequestValues.Find(Headers, BlobBody.Header) is { } blob ? BlobBody.Decode(blob) : null;
+
+    /// <summary>Returns the contract that reads the body. Null if the body has the stored form.</summary>
+    public Func<JsonTypeInfo, JsonTypeInfo>? Contracts { get; init; }
 
     /// <summary>Headers that clients receive.</summary>
     public ImmutableArray<KeyValuePair<string, string>> ClientHeaders =>

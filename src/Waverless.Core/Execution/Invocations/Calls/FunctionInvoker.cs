@@ -29,6 +29,8 @@ internal sealed class FunctionInvoker(
 
     public required ContextRule Contexts { get; init; }
 
+    public bool UsesHostJson { get; init; }
+
     public CatalogSnapshot Catalog => finder.Catalog;
 
     public DataUse Use => ready.Use;
@@ -49,10 +51,27 @@ internal sealed class FunctionInvoker(
         }
 
         request = Contexts.Apply(request, Scope);
-        return AmbientContext.Current?.Sender?.Isolation is { } isolation
+        return UsesHostJson && request.HttpMethod is null
+            ? TypeAsync(request, ct)
+            : EnterAsync(request, ct);
+    }
+
+    private async ValueTask<InvocationResult> TypeAsync(
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
+        var result = await EnterAsync(request, ct);
+        return ITypedApp.Of(Catalog, request.Function)?.WithContracts(result) ?? result;
+    }
+
+    private ValueTask<InvocationResult> EnterAsync(
+        InvocationRequest request,
+        CancellationToken ct
+    ) =>
+        AmbientContext.Current?.Sender?.Isolation is { } isolation
             ? IsolateAsync(isolation, request, ct)
             : BeginAsync(request, ct);
-    }
 
     // An asynchronous method restores the execution context of its caller.
     private async ValueTask<InvocationResult> IsolateAsync(

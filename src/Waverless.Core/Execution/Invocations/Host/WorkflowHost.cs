@@ -124,7 +124,8 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
             NamedKeys = batch.NamedKeys,
             Context = run.Context with { Baggage = run.Outgoing().Baggage },
         };
-        var joined = step is StepTransaction { HasWrites: true } writer ? writer : null;
+        var joined =
+            step is StepTransaction own && (own.HasWrites || transaction is not null) ? own : null;
         if (joined is not null)
         {
             // The batch can contain writes that follow the step.

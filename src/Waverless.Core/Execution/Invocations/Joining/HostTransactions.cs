@@ -8,6 +8,7 @@ internal sealed class HostTransactions
     private static readonly AsyncLocal<IHostTransaction?> Intercepted = new();
 
     private readonly List<Func<IHostTransaction?>> _sources = [];
+    private readonly List<Func<bool>> _unsaved = [];
 
     /// <summary>The transaction of the save whose interceptor is the calling code.</summary>
     public static IHostTransaction? OfSave
@@ -16,11 +17,28 @@ internal sealed class HostTransactions
         set => Intercepted.Value = value;
     }
 
-    public void Add(Func<IHostTransaction?> source)
+    public void Add(Func<IHostTransaction?> source, Func<bool> hasUnsaved)
     {
         lock (_sources)
         {
             _sources.Add(source);
+            _unsaved.Add(hasUnsaved);
+        }
+    }
+
+    /// <summary>Throws if work that commits at once would precede rows whose save can still fail.</summary>
+    public void RefuseUnsaved()
+    {
+        lock (_sources)
+        {
+            if (_unsaved.Exists(hasUnsaved => hasUnsaved()))
+            {
+                throw new InvalidOperationException(
+                    "A DbContext of this scope has unsaved changes and no transaction, so the work would "
+                        + "exist even if the save fails. Call BeginTransaction first, or call "
+                        + "OutsideTransaction() on the service."
+                );
+            }
         }
     }
 

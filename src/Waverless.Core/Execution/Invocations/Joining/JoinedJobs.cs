@@ -75,14 +75,14 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
     {
         CallerContext.Leave();
         await DemandCommittedAsync(id);
-        return await jobs.FindAsync(id, ct);
+        return Typed(await jobs.FindAsync(id, ct));
     }
 
     public async ValueTask<Job?> WaitAsync(string id, CancellationToken ct = default)
     {
         CallerContext.Leave();
         await DemandCommittedAsync(id);
-        return await jobs.WaitAsync(id, ct);
+        return Typed(await jobs.WaitAsync(id, ct));
     }
 
     public ValueTask<JobPage> ListAsync(JobQuery? query = null, CancellationToken ct = default) =>
@@ -93,6 +93,14 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
         RefuseIfJoined("cancel a job");
         return jobs.CancelAsync(id, ct);
     }
+
+    private Job? Typed(Job? job) =>
+        job?.Result is { } result && ITypedApp.Of(Commits.Catalog, job.Function) is { } app
+            ? job with
+            {
+                Result = app.WithContracts(result),
+            }
+            : job;
 
     private async ValueTask DemandCommittedAsync(string id)
     {

@@ -142,6 +142,7 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
                     $"A task of '{caller.Address}' made a change after the transaction had ended. "
                         + $"Await the task. {Advice}"
                 );
+            run.Resources.IsJoined = true;
             return true;
         }
 
@@ -172,6 +173,7 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
         if (!_isExplicit)
         {
             commits.Outbox?.RefuseAmbient();
+            _ofScope?.RefuseUnsaved();
         }
 
         return false;

@@ -27,7 +27,8 @@ internal sealed class JoinedStore(
 
     public AppLayouts Layouts => store().Layouts;
 
-    public IEntitySource? JoinedEntities => Own is { } run ? new FunctionEntityStore(run) : null;
+    public IEntitySource? JoinedEntities =>
+        Own is not null && Joins(out var run) ? new FunctionEntityStore(run!) : null;
 
     /// <summary>The joined run, if it belongs to the store's app. Other apps are read as they are.</summary>
     private FunctionContext? Own => Reader is { } run && run.Address.App == App ? run : null;

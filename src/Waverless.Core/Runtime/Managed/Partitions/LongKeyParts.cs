@@ -24,13 +24,29 @@ internal static class LongKeyParts
         FunctionHandler handler
     )
     {
+        // The key can also be that of a large blob, which is no entity.
         var value = context.Events is [{ Value: { } carried }]
             ? carried
-            : (await context.GetAsync(key))?.Value ?? default;
+            : await ReadAsync(context, key);
         var (parts, call) = (Find(key.ToString(), value.Span), context.Call);
         context.Placeholders = context.Placeholders.With(parts);
         call.Context = call.Context.WithLongKey(parts.GetValueOrDefault(call.PartitionKey ?? ""));
         return await handler(context);
+    }
+
+    private static async ValueTask<ReadOnlyMemory<byte>> ReadAsync(
+        FunctionContext context,
+        KvKey key
+    )
+    {
+        try
+        {
+            return (await context.GetAsync(key))?.Value ?? default;
+        }
+        catch (InvocationRefusedException e) when (e.Status == InvocationStatus.TooLarge)
+        {
+            return default;
+        }
     }
 
     private static Dictionary<string, string> Find(string key, ReadOnlySpan<byte> value)

@@ -58,6 +58,12 @@ internal static class EventRecordCodec
         && encoded[0] >= VersionWithErrors
         && (encoded[FlagsOffset] & (byte)EventFlags.WantsOldValue) != 0;
 
+    /// <summary>The payload with which a record requests an old value of any length.</summary>
+    public static ReadOnlyMemory<byte> WholeValue { get; } = new byte[1];
+
+    public static bool WantsWholeValue(ReadOnlySpan<byte> encoded) =>
+        Decode(encoded) is { Payload.IsEmpty: false };
+
     /// <summary>
     /// Copies an encoded event and sets its payload to <paramref name="value"/>, the key's previous
     /// value. Pass null if the key had no value or the value was too long.
