@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Waverless.Storage.Postgres.Sql;
 
 namespace Waverless.EntityFrameworkCore;
@@ -8,11 +9,19 @@ internal sealed class ContextChanges : IUnsavedChanges
 {
     private readonly DbContext _context;
     private readonly ContextTransactions _transactions;
+    private readonly FunctionDatabase _database;
+
+    // The entities that have changed since the last save. A disposed context cannot list them.
+    private readonly HashSet<object> _changed = new(ReferenceEqualityComparer.Instance);
 
     // The entities that are still pending after the last save, and whether that save has written them.
     private HashSet<object>? _attempted;
     private bool _areWritten;
     private int _writesBefore;
+
+    // Saves that have begun without succeeding or failing. EF Core reports neither cancellations nor the
+    // exceptions of interceptors.
+    private int _unfinished;
 
     public ContextChanges(
         DbContext context,
@@ -20,44 +29,84 @@ internal sealed class ContextChanges : IUnsavedChanges
         FunctionDatabase database
     )
     {
-        (_context, _transactions) = (context, transactions);
-        context.ChangeTracker.StateChanged += (_, change) =>
+        (_context, _transactions, _database) = (context, transactions, database);
+        context.ChangeTracker.Tracked += (_, change) => Track(change.Entry);
+        context.ChangeTracker.StateChanged += (_, change) => Track(change.Entry);
+        context.SavingChanges += (_, _) =>
         {
-            if (change.NewState is EntityState.Unchanged or EntityState.Detached)
-            {
-                _attempted?.Remove(change.Entry.Entity);
-            }
+            BeginChange();
+            _unfinished++;
         };
-        context.SavingChanges += (_, _) => _writesBefore = database.WriteCount;
         context.SavedChanges += (_, saved) =>
-            (_attempted, _areWritten) = (
-                saved.AcceptAllChangesOnSuccess ? null : FindPending(),
-                true
-            );
+            EndSave(saved.AcceptAllChangesOnSuccess ? null : FindPending(), areWritten: true);
         context.SaveChangesFailed += (_, _) =>
         {
-            (_attempted, _areWritten) = (FindPending(), false);
+            EndSave(FindPending(), areWritten: false);
             if (database.WriteCount > _writesBefore)
             {
                 database.OnRollback(
-                    "A save failed after its interceptors had written keys or messages."
+                    "A save failed after keys or messages had been written for its changes."
                 );
             }
         };
     }
 
-    public bool HasChanges() =>
-        !_transactions.IsDisposed
-        && _context.ChangeTracker.HasChanges()
-        && _attempted?.IsSupersetOf(FindPending()) != true;
+    public bool HasChanges()
+    {
+        if (_unfinished > 0)
+        {
+            _database.OnRollback("A save was cancelled, or rejected by an interceptor.");
+        }
+
+        return _transactions.IsDisposed
+            ? _changed.Count > 0
+            : _context.ChangeTracker.HasChanges()
+                && _attempted?.IsSupersetOf(FindPending()) != true;
+    }
 
     public Task SaveAsync(CancellationToken ct) =>
-        _areWritten && _attempted?.Overlaps(FindPending()) == true
+        _unfinished > 0 ? Task.CompletedTask
+        : _transactions.IsDisposed
+            ? throw new InvalidOperationException(
+                $"'{_context.GetType().Name}' was disposed with unsaved changes. Call SaveChanges first."
+            )
+        : _areWritten && _attempted?.Overlaps(FindPending()) == true
             ? throw new InvalidOperationException(
                 $"'{_context.GetType().Name}' has unsaved changes, and others that it has saved but not "
                     + "accepted. Call ChangeTracker.AcceptAllChanges() after SaveChanges(false)."
             )
-            : _context.SaveChangesAsync(ct);
+        : _context.SaveChangesAsync(ct);
+
+    private void Track(EntityEntry entry)
+    {
+        if (entry.State is EntityState.Unchanged or EntityState.Detached)
+        {
+            _attempted?.Remove(entry.Entity);
+            _changed.Remove(entry.Entity);
+            return;
+        }
+
+        BeginChange();
+        _changed.Add(entry.Entity);
+    }
+
+    private void BeginChange()
+    {
+        if (_changed.Count == 0 && _unfinished == 0)
+        {
+            _writesBefore = _database.WriteCount;
+        }
+    }
+
+    private void EndSave(HashSet<object>? pending, bool areWritten)
+    {
+        (_attempted, _areWritten, _unfinished) = (
+            pending,
+            areWritten,
+            Math.Max(0, _unfinished - 1)
+        );
+        _changed.Clear();
+    }
 
     private HashSet<object> FindPending() =>
         new(

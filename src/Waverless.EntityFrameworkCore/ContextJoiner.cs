@@ -36,11 +36,25 @@ internal sealed class ContextJoiner<TContext>
     public TContext Create(IServiceProvider scope)
     {
         var database = FunctionDatabase.Of(scope);
+        var run = JoinedService.Current
+            is {
+                Behaviors.CompleteContexts: true,
+                Host: InvocationHost { Run.IsAtomic: true }
+            } atomic
+            ? atomic
+            : null;
+
+        // Nested scopes join like their other services. The scope of a filter outlives the run.
         if (
-            database is null
-            && JoinedService.Current
-                is { Behaviors.CompleteContexts: true, Host: InvocationHost { Run.IsAtomic: true } }
+            database is { IsInFunction: false }
+            && run is not null
+            && run.Call.Request?.Filter is null
         )
+        {
+            database = FunctionDatabase.Of(run.Services);
+        }
+
+        if (database is null && run is not null)
         {
             throw Refusal(
                 "the host does not call UsePostgres, so each rerun would repeat the changes. Call "
@@ -72,7 +86,9 @@ internal sealed class ContextJoiner<TContext>
 
         var connection = database.CanBeginLate
             ? database.GetConnection()
-            : scope.GetRequiredService<NpgsqlTransaction>().Connection!;
+            : (FunctionDatabase.Of(scope) == database ? scope : run!.Services)
+                .GetRequiredService<NpgsqlTransaction>()
+                .Connection!;
         var context = ActivatorUtilities.CreateInstance<TContext>(scope);
         try
         {

@@ -24,6 +24,9 @@ internal sealed class ContextOutbox(IRelationalConnection connection) : IHostTra
     private AutoTransactionBehavior? _replaced;
     private bool _isStored;
 
+    // The changed entities of the last save that had work, until that save succeeds.
+    private HashSet<object>? _announced;
+
     public object? Identity => Transaction ?? (_depth > 0 ? this : null);
 
     private object? Transaction =>
@@ -88,6 +91,18 @@ internal sealed class ContextOutbox(IRelationalConnection connection) : IHostTra
     public void EndInterceptors()
     {
         _depth--;
+        if (_buffered.Count > 0)
+        {
+            _announced = new(FindChanged(), ReferenceEqualityComparer.Instance);
+        }
+        else if (_depth == 0 && _announced?.Overlaps(FindChanged()) == true)
+        {
+            throw new InvalidOperationException(
+                "The work that interceptors had enqueued for these changes was discarded when their save "
+                    + "failed. Clear domain events only after a successful save, or begin with a new context."
+            );
+        }
+
         if (_buffered.Count > 0 && Transaction is null)
         {
             _replaced ??= connection.Context.Database.AutoTransactionBehavior;
@@ -108,8 +123,15 @@ internal sealed class ContextOutbox(IRelationalConnection connection) : IHostTra
             await StoreAsync(CancellationToken.None).ConfigureAwait(false);
         }
 
+        _announced = null;
         Clear();
     }
+
+    private IEnumerable<object> FindChanged() =>
+        connection
+            .Context.ChangeTracker.Entries()
+            .Where(entry => entry.State != EntityState.Unchanged)
+            .Select(entry => entry.Entity);
 
     private Task StoreAsync(CancellationToken ct)
     {

@@ -15,6 +15,8 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionData
     : IDbContextTransaction,
         IInfrastructure<DbTransaction>
 {
+    // The number of keys and messages that the run had written at each savepoint.
+    private readonly Dictionary<string, int> _writes = [];
     private readonly NpgsqlConnection _connection = outer.Connection!;
 
     public Guid TransactionId { get; } = Guid.NewGuid();
@@ -59,17 +61,17 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionData
         await outer.ReleaseAsync(Name, CancellationToken.None);
     }
 
-    public void CreateSavepoint(string name) => outer.Save(name);
+    public void CreateSavepoint(string name) => outer.Save(Mark(name));
 
     public Task CreateSavepointAsync(string name, CancellationToken cancellationToken = default) =>
-        outer.SaveAsync(name, cancellationToken);
+        outer.SaveAsync(Mark(name), cancellationToken);
 
-    public void RollbackToSavepoint(string name) => outer.Rollback(name);
+    public void RollbackToSavepoint(string name) => outer.Rollback(Undo(name));
 
     public Task RollbackToSavepointAsync(
         string name,
         CancellationToken cancellationToken = default
-    ) => outer.RollbackAsync(name, cancellationToken);
+    ) => outer.RollbackAsync(Undo(name), cancellationToken);
 
     public void ReleaseSavepoint(string name) => outer.Release(name);
 
@@ -85,6 +87,22 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionData
     }
 
     public ValueTask DisposeAsync() => NeedsRollback ? new(RollbackAsync()) : default;
+
+    private string Mark(string name)
+    {
+        _writes[name] = database.WriteCount;
+        return name;
+    }
+
+    private string Undo(string name)
+    {
+        if (_writes.TryGetValue(name, out var before) && database.WriteCount > before)
+        {
+            database.OnRollback($"Keys or messages were written after the savepoint '{name}'.");
+        }
+
+        return name;
+    }
 
     private void BeginRollback()
     {

@@ -174,7 +174,7 @@ internal sealed class GrantCalls(OperationContext context)
         catch (GrantException) when (grant.IsScoped && !function.Gate.IsClosed)
         {
             // The script can catch this error and commit, so a rollback must end the run here.
-            await function.Resources.SaveAsync();
+            await function.Resources.SaveAsync(isError: true);
             throw;
         }
 

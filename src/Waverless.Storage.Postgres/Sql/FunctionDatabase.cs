@@ -117,7 +117,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
         }
     }
 
-    public async ValueTask SaveAsync(CancellationToken ct)
+    public async ValueTask SaveAsync(bool isError, CancellationToken ct)
     {
         if (!Context.Behaviors.CompleteContexts)
         {
@@ -125,7 +125,17 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
             return;
         }
 
-        for (var round = 0; _rollback is null && FindUnsaved() is [_, ..] unsaved; round++)
+        // Code that rejects its input abandons its changes, and with them the work that depends on them.
+        if (isError && FindUnsaved() is not [] && WriteCount > 0)
+        {
+            OnRollback("It ended with an error status and unsaved changes.");
+        }
+
+        for (
+            var round = 0;
+            !isError && _rollback is null && FindUnsaved() is [_, ..] unsaved;
+            round++
+        )
         {
             if (round == SaveRoundsMax)
             {
@@ -159,6 +169,10 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
                         IsRequested = true,
                     }
                 );
+                if (!isError)
+                {
+                    throw new InvalidOperationException($"The whole run was rolled back. {reason}");
+                }
             }
         }
     }

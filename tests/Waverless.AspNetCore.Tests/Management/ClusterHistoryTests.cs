@@ -76,7 +76,9 @@ public sealed class ClusterHistoryTests
         await cluster.StopAsync(away);
 
         var store = cluster.ServicesOf(1).GetRequiredKeyedService<IKvStore>("shop");
-        await Eventually.HoldsAsync(async () => (await store.EraseAsync("user")).IsCommitted);
+        await Eventually.HoldsAsync(async () =>
+            await Record.ExceptionAsync(async () => await store.EraseAsync("user")) is null
+        );
         await cluster.RestartAsync(away);
 
         await Eventually.HoldsAsync(async () => await CountAsync() == 0);

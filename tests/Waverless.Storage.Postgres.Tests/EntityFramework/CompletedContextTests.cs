@@ -19,6 +19,7 @@ namespace Waverless.Storage.Postgres.EntityFramework;
     Faults.Functions,
     LogId.StepRetried,
     EfLogId.SaveFailed,
+    EfLogId.TransactionFailed,
     EfLogId.QueryFailed,
     EfLogId.ConnectionFailed,
     EfLogId.CommandFailed
@@ -36,6 +37,11 @@ public sealed class CompletedContextTests : IDisposable
     [InlineData("not accepted", null)]
     [InlineData("caught", null)]
     [InlineData("savepoint", null)]
+    [InlineData("nested", null)]
+    [InlineData("nested failure", "declined")]
+    [InlineData("closed", "disposed with unsaved changes")]
+    [InlineData("cancelled", "A save was cancelled")]
+    [InlineData("undone mail", "after the savepoint")]
     [InlineData("caught with mail", "A save failed")]
     [InlineData("rollback", "disposed without a commit")]
     [InlineData("dispose", "disposed without a commit")]
@@ -68,7 +74,10 @@ public sealed class CompletedContextTests : IDisposable
     public async Task Without_the_defaults_the_mail_lacks_its_row(string how, string expected)
     {
         await using var host = await _shop.StartAsync(w =>
-            AddOrders(w.Configure(o => o.Defaults = null), how)
+            AddOrders(
+                w.Configure(o => (o.Defaults, o.Compatibility.JoinServices) = (null, true)),
+                how
+            )
         );
 
         await host.Store("shop").EnqueueTextAsync("order", "");
@@ -116,6 +125,19 @@ public sealed class CompletedContextTests : IDisposable
 
         await host.RunUntilIdleAsync();
         Assert.Equal(("|", !writes), (await _shop.ReadAsync(), isCommitted));
+    }
+
+    [Fact]
+    public async Task An_error_response_abandons_unsaved_changes()
+    {
+        await using var host = await _shop.StartAsync(w =>
+            w.AddFunction(
+                "shop/reject",
+                (ShopDb db) => FunctionResponse.Empty(db.Add(new Order(400, "tea")).Entity.Id)
+            )
+        );
+        Assert.Equal(400, (await host.Invoke("shop/reject")).HttpStatus);
+        Assert.Equal("|", await _shop.ReadAsync());
     }
 
     [Fact]
@@ -292,6 +314,36 @@ public sealed class CompletedContextTests : IDisposable
 
         switch (how)
         {
+            case "nested" or "nested failure":
+                db.ChangeTracker.Clear();
+                await using (var nested = services.CreateAsyncScope())
+                {
+                    await nested
+                        .ServiceProvider.GetRequiredService<ShopDb>()
+                        .Add(new Order(id, how))
+                        .Context.SaveChangesAsync();
+                }
+
+                Assert.True(how == "nested", "declined");
+                break;
+            case "closed":
+                await db.DisposeAsync();
+                break;
+            case "cancelled":
+                await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+                    db.SaveChangesAsync(new CancellationToken(true))
+                );
+                break;
+            case "undone mail":
+                await using (var own = await db.Database.BeginTransactionAsync())
+                {
+                    await own.CreateSavepointAsync("part");
+                    await db.Add(new Order(id + 10, "after")).Context.SaveChangesAsync();
+                    await own.RollbackToSavepointAsync("part");
+                    await own.CommitAsync();
+                }
+
+                break;
             case "query in scope":
                 await db.Orders.AnyAsync();
                 break;

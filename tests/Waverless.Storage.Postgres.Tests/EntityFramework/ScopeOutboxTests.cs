@@ -85,6 +85,16 @@ public sealed class ScopeOutboxTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_repeated_save_must_enqueue_its_work_again()
+    {
+        await StartAsync();
+        var entry = Db.Add(new Order(-1, "before"));
+        await Assert.ThrowsAnyAsync<ArgumentException>(() => Db.SaveChangesAsync());
+        entry.Property(order => order.Item).CurrentValue = "silent";
+        await RefusedAsync("was discarded", () => Db.SaveChangesAsync());
+    }
+
+    [Fact]
     public async Task Work_before_a_save_needs_a_transaction()
     {
         await StartAsync();
@@ -134,6 +144,7 @@ public sealed class ScopeOutboxTests : IAsyncDisposable
             );
         }
 
+        Db.ChangeTracker.Clear();
         await MailAsync("later");
         await (transaction ?? await Db.Database.BeginTransactionAsync()).CommitAsync();
         await ExpectAsync("1 2|1 2 later");

@@ -41,6 +41,7 @@ public sealed class OutageTests
     private int _requests;
 
     [FullRunFact]
+    [ExpectsLog(LogId.TrapMet)]
     public async Task During_an_outage_reads_and_writes_return_503_on_the_owner_and_on_another_node()
     {
         Assert.SkipWhen(
@@ -79,6 +80,7 @@ public sealed class OutageTests
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.TrapMet)]
     public async Task Reads_and_writes_return_503_after_the_lease_has_expired_during_an_outage()
     {
         Assert.SkipWhen(

@@ -184,7 +184,8 @@ internal struct InvocationResources(
     public bool NeedsSave => Transactions is { NeedsSave: true };
 
     /// <inheritdoc cref="ITransactionScope.SaveAsync"/>
-    public ValueTask SaveAsync() => NeedsSave ? Transactions!.SaveAsync(InterruptToken) : default;
+    public ValueTask SaveAsync(bool isError = false) =>
+        NeedsSave ? Transactions!.SaveAsync(isError, InterruptToken) : default;
 
     /// <inheritdoc cref="ITransactionScope.ObserveAmbient"/>
     public void ObserveAmbient() => Transactions?.ObserveAmbient();

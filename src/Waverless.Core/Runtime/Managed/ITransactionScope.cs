@@ -15,7 +15,7 @@ internal interface ITransactionScope
     bool NeedsSave { get; }
 
     /// <summary>Writes unsaved changes, or fails the transaction if the code has rolled back.</summary>
-    ValueTask SaveAsync(CancellationToken ct);
+    ValueTask SaveAsync(bool isError, CancellationToken ct);
 
     /// <summary>Makes a rollback of the caller's ambient transaction count as that of the run.</summary>
     void ObserveAmbient();

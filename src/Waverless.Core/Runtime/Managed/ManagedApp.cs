@@ -278,7 +278,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         if (result.IsCompleted && !context.Gate.IsClosed && context.Resources.NeedsSave)
         {
             context.Call.Batch?.EndEvents();
-            await context.Resources.SaveAsync();
+            await context.Resources.SaveAsync(isError: result.HttpStatus >= 400);
         }
 
         return result;

@@ -392,6 +392,19 @@ public sealed class KvBatch
     /// <summary>Enqueues a message that the platform created.</summary>
     internal void Add(Message message) => _messages.Add(message);
 
+    /// <summary>Returns a copy whose messages need no declarations, like the calls of a workflow.</summary>
+    internal KvBatch FromWorkflow()
+    {
+        var copy = new KvBatch();
+        copy.AppendAll(this);
+        for (var index = 0; index < _messages.Count; index++)
+        {
+            copy._messages[index] = copy._messages[index] with { IsFromWorkflow = true };
+        }
+
+        return copy;
+    }
+
     /// <summary>
     /// Removes all operations, messages and timers, so that the batch can be reused.
     /// </summary>

@@ -129,7 +129,7 @@ internal sealed class StepScope(
             var result = await code;
             if (!_isClosed && _database is { NeedsSave: true })
             {
-                await _database.SaveAsync(ct);
+                await _database.SaveAsync(isError: false, ct);
             }
 
             return result;

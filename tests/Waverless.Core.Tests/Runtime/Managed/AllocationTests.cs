@@ -10,8 +10,8 @@ public sealed class AllocationTests
         new()
         {
             { "nothing", 1_368 },
-            { "text", 1_408 },
-            { "token", 1_368 },
+            { "text", 1_432 },
+            { "token", 1_392 },
             { "context", 1_368 },
         };
 

@@ -16,7 +16,7 @@ internal sealed class IdempotentJobs(InvocationRun run)
     {
         job = job.Bind(run.Catalog, run.Call.Address.App, run.Call.PartitionKey);
         var batch = new KvBatch();
-        batch.Add(job);
+        batch.Add(job with { IsFromWorkflow = run.IsStep });
         OutgoingMessages.Validate(
             run.Catalog,
             run.Function,

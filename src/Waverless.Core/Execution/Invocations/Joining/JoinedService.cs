@@ -2,6 +2,7 @@ using System.Data.Common;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
@@ -174,6 +175,17 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
         {
             commits.Outbox?.RefuseAmbient();
             _ofScope?.RefuseUnsaved();
+            if (
+                commits.Outbox is not null
+                && AmbientContext.Current?.Sender is { InvocationId: 0 } request
+                && request.Scope()?.GetService<HostTransactions>()?.FindOpen() is not null
+            )
+            {
+                throw new InvalidOperationException(
+                    "The request has an open transaction, but this service belongs to a singleton or another "
+                        + $"scope. Call InTransaction(transaction). {Advice}"
+                );
+            }
         }
 
         return false;
