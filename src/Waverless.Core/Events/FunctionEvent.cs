@@ -55,6 +55,7 @@ public sealed class FunctionEvent
     /// <remarks>
     /// The value is available only if the function declares <c>value: at_event</c> and the value is
     /// at most 16 KiB long. Otherwise the property is null, and the function must read the key.
+    /// With the defaults of 1.2, the value can have any length.
     /// </remarks>
     public ReadOnlyMemory<byte>? Value =>
         (_record.Flags & EventFlags.HasValue) != 0

@@ -158,6 +158,21 @@ public sealed class StrictEntityTests
     }
 
     [Fact]
+    public async Task ValueAtEvent_passes_a_large_plain_value()
+    {
+        await using var host = await StartAsync(waverless =>
+            waverless.AddFunction(
+                "shop/plain",
+                (FunctionContext context) => Receive(context.Events[0].Value?.Length),
+                f => f.OnSet("plain").OnDelete("plain").ValueAtEvent()
+            )
+        );
+        await host.Store("shop").SetTextAsync("plain", new string('x', 900_000));
+        await host.Store("shop").DeleteAsync("plain");
+        Assert.All(await TakeAsync(2), length => Assert.Equal(900_000, length));
+    }
+
+    [Fact]
     public async Task All_work_receives_the_text_of_a_long_key()
     {
         var timer = new NamedTimer(

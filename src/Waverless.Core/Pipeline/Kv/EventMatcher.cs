@@ -190,9 +190,12 @@ internal readonly ref struct EventMatcher(
         && (operation.Value.Length <= EventRecord.ValueBytesMax || TakesWhole(target));
 
     private bool TakesWhole(TriggerTarget target) =>
-        pipeline.Jobs.Behaviors.StrictEntities
-        && pipeline.Catalog.TryFind(target.Function.App, target.Function.Function, out var function)
-        && function.Manifest.TakesEntity;
+        pipeline.Catalog.TryFind(target.Function.App, target.Function.Function, out var function)
+        && (
+            function.Manifest.TakesEntity
+                ? pipeline.Jobs.Behaviors.StrictEntities
+                : pipeline.Jobs.Behaviors.CompleteReads
+        );
 
     /// <summary>
     /// Returns the key in the form <c>@app/key</c>, which functions of other apps use to read it.

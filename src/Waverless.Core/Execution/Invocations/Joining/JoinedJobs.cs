@@ -85,8 +85,15 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
         return Typed(await jobs.WaitAsync(id, ct));
     }
 
-    public ValueTask<JobPage> ListAsync(JobQuery? query = null, CancellationToken ct = default) =>
-        jobs.ListAsync(query, ct);
+    public async ValueTask<JobPage> ListAsync(
+        JobQuery? query = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        var page = await jobs.ListAsync(query, ct);
+        return page with { Jobs = [.. page.Jobs.Select(job => Typed(job)!)] };
+    }
 
     public ValueTask<bool> CancelAsync(string id, CancellationToken ct = default)
     {
