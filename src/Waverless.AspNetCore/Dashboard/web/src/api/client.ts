@@ -81,7 +81,9 @@ export async function send(path: string, call: Call = {}): Promise<Response> {
     return answer;
   }
   const problem = await readProblem(answer);
-  if (answer.status === 401) {
+  // A cancelled request has no problem details, and a late response says nothing about another key.
+  call.signal?.throwIfAborted();
+  if (answer.status === 401 && key === sessionStorage.getItem(keyName)) {
     batch(() => {
       locked.value = problem;
       if (problem.code === 'api_key_wrong') {
