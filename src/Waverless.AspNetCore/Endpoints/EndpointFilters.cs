@@ -66,6 +66,25 @@ internal sealed class EndpointFilters(
             : function;
     }
 
+    /// <summary>Refuses a filter that would never run.</summary>
+    public static ManagedFunction Check(ManagedFunction function, FunctionManifest manifest)
+    {
+        var declared = EndpointMetadata.DeclarationOf(function);
+        var own = EndpointMetadata.Of(declared).Select(item => item.GetType());
+        var skipped = EndpointMetadata
+            .OfInterfaces(declared)
+            .OfType<IEndpointFilter>()
+            .Select(item => item.GetType())
+            .Except(own);
+        var error =
+            skipped.FirstOrDefault() is { } filter
+                ? $"The filter {filter.Name} has no effect on an interface. Move it to the implementation."
+            : manifest is { IsWorkflow: true, Http: [] } && function.Filter is not null
+                ? "The filters of a workflow guard its HTTP trigger, and it has none. Use middleware."
+            : null;
+        return error is null ? function : throw new SignatureException(error);
+    }
+
     /// <summary>Records the filters of an endpoint, and moves them into its function's runs.</summary>
     /// <param name="endpoint">The endpoint, after all its conventions.</param>
     /// <param name="route">Null for the endpoints of uploaded apps, whose filters stay.</param>

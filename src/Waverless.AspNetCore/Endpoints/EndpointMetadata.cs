@@ -49,8 +49,25 @@ internal static class EndpointMetadata
     public static IEnumerable<object> Of(EndpointDeclaration declared) =>
         AttributesOf(declared).Concat(declared.Metadata.Select(Translate));
 
+    public static EndpointDeclaration DeclarationOf(ManagedFunction function) =>
+        function.Endpoint switch
+        {
+            { Method: not null } complete => complete,
+            { Code: { } code } own when code.Method == function.Method => own.For(code),
+            var own => own with
+            {
+                Method = function.Method,
+                Class = function.Method?.DeclaringType,
+            },
+        };
+
     public static bool IsRequirement(object item) =>
         item is IAuthorizeData or IAuthorizationRequirementData;
+
+    public static IEnumerable<object> OfInterfaces(EndpointDeclaration declared) =>
+        InheritedMethods
+            .InterfacesOf(declared)
+            .SelectMany(member => member.GetCustomAttributes(inherit: false));
 
     private static IEnumerable<object> AttributesOf(EndpointDeclaration declared)
     {
@@ -58,9 +75,7 @@ internal static class EndpointMetadata
         var own = members
             .SelectMany(member => member?.GetCustomAttributes(inherit: false) ?? [])
             .ToList();
-        var all = InheritedMethods
-            .InterfacesOf(declared)
-            .SelectMany(member => member.GetCustomAttributes(inherit: false))
+        var all = OfInterfaces(declared)
             .Where(IsRequirement)
             .Concat(
                 members.SelectMany(member =>

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Waverless.Apps;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.Invocations;
 using Waverless.Runtime;
@@ -79,7 +80,8 @@ internal sealed class WebFramework : IWebFramework
             .GetService<IOptions<Microsoft.AspNetCore.Http.Json.JsonOptions>>()
             ?.Value.SerializerOptions;
 
-    public ManagedFunction AddFilters(ManagedFunction function) => EndpointFilters.AddTo(function);
+    public ManagedFunction AddFilters(ManagedFunction function, FunctionManifest manifest) =>
+        EndpointFilters.Check(EndpointFilters.AddTo(function), manifest);
 
     public bool CustomizesProblems(IServiceProvider services) =>
         services.GetService<IOptions<ProblemDetailsOptions>>()?.Value.CustomizeProblemDetails

@@ -44,7 +44,7 @@ internal sealed class FunctionTarget
             .Functions.Find(one => one.Address == function.Address)
             ?.For(behaviors);
         var bound = code?.Bind(services.GetService<IServiceProviderIsService>());
-        var declared = bound is null ? new() : DeclarationOf(bound);
+        var declared = bound is null ? new() : EndpointMetadata.DeclarationOf(bound);
         List<object> own = [.. EndpointMetadata.Of(declared)];
         Trigger =
             function
@@ -199,18 +199,6 @@ internal sealed class FunctionTarget
         item is AuthorizationPolicy || EndpointMetadata.IsRequirement(item);
 
     /// <summary>Adds the method and class, which a function without an HTTP trigger lacks.</summary>
-    private static EndpointDeclaration DeclarationOf(ManagedFunction function) =>
-        function.Endpoint switch
-        {
-            { Method: not null } complete => complete,
-            { Code: { } code } own when code.Method == function.Method => own.For(code),
-            var own => own with
-            {
-                Method = function.Method,
-                Class = function.Method?.DeclaringType,
-            },
-        };
-
     // Earlier generators name only their own handler. A native host loses inherited attributes.
     private static bool MayLackAttributes(MethodInfo? method) =>
         method is null

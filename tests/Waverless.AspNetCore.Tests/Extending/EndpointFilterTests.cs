@@ -264,6 +264,37 @@ public sealed class EndpointFilterTests
         }
     }
 
+    [Theory]
+    [InlineData(false, "no effect on an interface")]
+    [InlineData(true, "guard its HTTP trigger")]
+    public async Task A_filter_that_would_never_run_stops_the_start(bool isWorkflow, string error)
+    {
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() =>
+            StartAsync(w =>
+                _ = isWorkflow
+                    ? w.AddWorkflow(
+                        "app/f",
+                        [Modes]
+                        (WorkflowContext flow, string _) => Task.FromResult(1)
+                    )
+                    : w.AddFunction("app/f", new Guarded().Read)
+            )
+        );
+
+        Assert.Contains(error, failure.Message, StringComparison.Ordinal);
+    }
+
+    private interface IGuarded
+    {
+        [Modes]
+        int Read();
+    }
+
+    private sealed class Guarded : IGuarded
+    {
+        public int Read() => 1;
+    }
+
     private static Task<WebNode> StartAsync(Action<IWaverlessBuilder> add) =>
         WebNode.StartAsync(w => add(w.UseDefaults("1.2")));
 

@@ -66,6 +66,22 @@ public sealed class FilterPairTests
     }
 
     [Fact]
+    public async Task A_caller_id_arrives_whole_or_is_refused()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.UseDefaults("1.2").AddFunction("a/f", (FunctionContext c) => c.CallerId)
+        );
+        async Task<InvocationResult> CallAsync(int length) =>
+            await node
+                .Services.GetRequiredService<IFunctionInvoker>()
+                .InvokeAsync(new InvocationRequest("a/f") { User = UserOf(new('x', length)) });
+
+        Assert.Equal(1024, (await CallAsync(1024)).Text.Length);
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => CallAsync(1025));
+        Assert.Contains("1025 characters", failure.Message);
+    }
+
+    [Fact]
     public async Task Users_do_not_share_idempotency_keys()
     {
         await using var node = await WebNode.StartAsync(w =>

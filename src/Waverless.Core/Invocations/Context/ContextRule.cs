@@ -165,7 +165,14 @@ internal sealed class ContextRule(Behaviors behaviors)
                 (one.FindFirst("sub") ?? one.FindFirst(ClaimTypes.NameIdentifier))?.Value
                 ?? one.Name
             )
-            .FirstOrDefault(id => id is { Length: > 0 and <= CallerCharsMax });
+            .FirstOrDefault(id => id is { Length: > 0 })
+            is var found
+        && found?.Length > CallerCharsMax
+            ? throw new InvalidOperationException(
+                $"The id of the user has {found.Length} characters; expected at most {CallerCharsMax}. "
+                    + "Give the user a shorter claim 'sub'."
+            )
+            : found;
 
     private Baggage RunHooks(Baggage baggage, IServiceProvider? scope)
     {

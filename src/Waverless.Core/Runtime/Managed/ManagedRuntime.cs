@@ -89,7 +89,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
             try
             {
                 bound[i] = registration.Bind(_knownServices);
-                bound[i] = _filters?.AddFilters(bound[i]) ?? bound[i];
+                bound[i] = _filters?.AddFilters(bound[i], functions[i]) ?? bound[i];
                 if (functions[i].PartitionBy is { } key)
                 {
                     bound[i].BindKey?.Invoke(key, _environment.Json.Options?.PropertyNamingPolicy);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Waverless.Apps;
 using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
@@ -20,7 +21,7 @@ internal interface IWebFramework
     bool CustomizesProblems(IServiceProvider services);
 
     /// <summary>Returns the function with the endpoint filters that it declares.</summary>
-    ManagedFunction AddFilters(ManagedFunction function);
+    ManagedFunction AddFilters(ManagedFunction function, FunctionManifest manifest);
 
     /// <summary>Runs an <c>IResult</c> with the services of the invocation.</summary>
     ValueTask<InvocationResult> RunAsync(FunctionContext context, object result);
