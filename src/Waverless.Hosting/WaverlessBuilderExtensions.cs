@@ -286,6 +286,8 @@ public static class WaverlessBuilderExtensions
     public static IWaverlessBuilder UseDefaults(this IWaverlessBuilder builder, string version)
     {
         ArgumentException.ThrowIfNullOrEmpty(version);
+        ArgumentNullException.ThrowIfNull(builder);
+        InjectedServices.AddUnkeyed(builder.Services);
         return builder.Configure(options => options.Defaults = version);
     }
 

@@ -22,7 +22,8 @@ public sealed class WaverlessOptions
 
     /// <summary>
     /// Version whose defaults apply. Set <c>1.2</c> in new applications. It selects safer behaviors that
-    /// programs for earlier versions could notice (see docs/guides/upgrade.md).
+    /// programs for earlier versions could notice (see docs/guides/upgrade.md). In code, call
+    /// <c>UseDefaults</c>, which also registers <c>IKvStore</c> and <c>ITimers</c> without a key.
     /// </summary>
     /// <value>Default: null, the behavior of earlier versions.</value>
     public string? Defaults { get; set; }

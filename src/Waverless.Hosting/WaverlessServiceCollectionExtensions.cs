@@ -72,6 +72,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddWaverless();
         services.Configure<WaverlessOptions>(options => options.Read(configuration));
         services.AddSingleton(new SettingsSection(configuration));
+        InjectedServices.AddUnkeyed(services, configuration);
         Sources(services).Add(configuration.GetSection("Apps"));
         return services;
     }

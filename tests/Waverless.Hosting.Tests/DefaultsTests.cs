@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Compatibility;
@@ -24,6 +25,22 @@ public sealed class DefaultsTests
         Assert.Equal(BehaviorsOf(inCode), BehaviorsOf(configured));
         Assert.True(BehaviorsOf(inCode).StrictBinding);
         Assert.Equal(new(), BehaviorsOf(released) with { Traps = TrapWarnings.None });
+    }
+
+    [Theory]
+    [InlineData("", 0)]
+    [InlineData("1.2", 2)]
+    public void Only_the_defaults_register_services_that_a_host_could_add_later(
+        string defaults,
+        int count
+    )
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(
+            new() { Args = [$"Waverless:Defaults={defaults}"] }
+        );
+        var unkeyed = builder.Services.AddWaverless().Where(one => !one.IsKeyedService);
+
+        Assert.Equal(count, unkeyed.Count(one => one.ServiceType.Name is "IKvStore" or "ITimers"));
     }
 
     [Fact]

@@ -39,7 +39,7 @@ public static class EntityFieldExtensions
     /// <param name="predicate">
     /// The condition. Can be called several times for an entity, and in parallel for several partitions.
     /// </param>
-    public static EntityQuery<T> Where<T>(this EntityQuery<T> query, Func<T, bool> predicate)
+    public static EntityQuery<T> Where<T>(this EntityQuery<T> query, in Func<T, bool> predicate)
         where T : class, IEntity<T>
     {
         ArgumentNullException.ThrowIfNull(query);

@@ -58,7 +58,7 @@ public static class EntityStoreExtensions
     /// <inheritdoc cref="SaveAsync" path="/param|/typeparam"/>
     public static ValueTask<CommitResult> TrySaveAsync<T>(
         this IKvStore store,
-        T entity,
+        in T entity,
         TimeSpan? lifetime = null,
         CancellationToken ct = default
     )
@@ -97,7 +97,7 @@ public static class EntityStoreExtensions
     /// <inheritdoc cref="AddAsync" path="/param|/typeparam"/>
     public static ValueTask<CommitResult> TryAddAsync<T>(
         this IKvStore store,
-        T entity,
+        in T entity,
         TimeSpan? lifetime = null,
         CancellationToken ct = default
     )
@@ -141,7 +141,7 @@ public static class EntityStoreExtensions
     /// <inheritdoc cref="UpdateAsync" path="/param|/typeparam"/>
     public static ValueTask<CommitResult> TryUpdateAsync<T>(
         this IKvStore store,
-        EntityKey<T> key,
+        in EntityKey<T> key,
         Func<T, T> change,
         TimeSpan? lifetime = null,
         CancellationToken ct = default

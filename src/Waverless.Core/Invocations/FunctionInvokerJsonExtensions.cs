@@ -5,6 +5,7 @@ using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
+using Waverless.Kv;
 
 namespace Waverless.Invocations;
 
@@ -83,6 +84,19 @@ public static class FunctionInvokerJsonExtensions
             : response;
     }
 
+    internal static void ThrowIfWriteRefused(this in InvocationResult result)
+    {
+        if (result is { Status: InvocationStatus.Conflict, HttpStatus: 409 })
+        {
+            throw new KvWriteException(
+                CommitResult.ConditionFailed(0) with
+                {
+                    Reason = result.Error,
+                }
+            );
+        }
+    }
+
     private static TOut? Read<TOut>(
         IFunctionInvoker invoker,
         FunctionAddress address,
@@ -90,6 +104,7 @@ public static class FunctionInvokerJsonExtensions
         JsonTypeInfo<TOut> outputType
     )
     {
+        result.ThrowIfWriteRefused();
         if (!result.IsCompleted)
         {
             throw new InvocationRefusedException(

@@ -51,7 +51,7 @@ public static class FunctionContextEntityExtensions
     /// <inheritdoc cref="SaveAsync" path="/param|/typeparam"/>
     public static ValueTask<CommitResult> TrySaveAsync<T>(
         this FunctionContext context,
-        T entity,
+        in T entity,
         TimeSpan? lifetime = null
     )
         where T : class, IEntity<T> => Open(context).SaveAsync(entity, lifetime, isTry: true);
@@ -82,7 +82,7 @@ public static class FunctionContextEntityExtensions
     /// <inheritdoc cref="AddAsync" path="/param|/typeparam"/>
     public static ValueTask<CommitResult> TryAddAsync<T>(
         this FunctionContext context,
-        T entity,
+        in T entity,
         TimeSpan? lifetime = null
     )
         where T : class, IEntity<T> => Open(context).AddAsync(entity, lifetime, isTry: true);
@@ -116,7 +116,7 @@ public static class FunctionContextEntityExtensions
     /// <inheritdoc cref="UpdateAsync" path="/param|/typeparam"/>
     public static ValueTask<CommitResult> TryUpdateAsync<T>(
         this FunctionContext context,
-        EntityKey<T> key,
+        in EntityKey<T> key,
         Func<T, T> change,
         TimeSpan? lifetime = null
     )

@@ -1,5 +1,7 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -33,8 +35,37 @@ internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistrati
             KeyedService.AnyKey,
             (provider, app) => Of(provider).Timers(app as string ?? NotAnApp(app))
         );
+        foreach (var instance in services.Select(one => one.ImplementationInstance).ToList())
+        {
+            if (
+                ((instance as HostBuilderContext)?.Configuration ?? instance) is IConfiguration host
+            )
+            {
+                AddUnkeyed(services, host.GetSection("Waverless"));
+            }
+        }
+    }
+
+    public static void AddUnkeyed(IServiceCollection services, IConfiguration settings)
+    {
+        if (
+            settings["Defaults"] is { Length: > 0 }
+            || (bool.TryParse(settings["Compatibility:JoinServices"], out var joins) && joins)
+        )
+        {
+            AddUnkeyed(services);
+        }
+    }
+
+    /// <summary>Needs the host's consent, because it displaces services that TryAdd adds later.</summary>
+    public static void AddUnkeyed(IServiceCollection services)
+    {
         services.TryAddSingleton<IKvStore>(provider => Of(provider).Store(null));
         services.TryAddSingleton<ITimers>(provider => Of(provider).Timers(null));
+        if (services.Any(one => one.ServiceType == typeof(ContextServices)))
+        {
+            ContextServices.BindSenders(services);
+        }
     }
 
     private static InjectedServices Of(IServiceProvider provider) =>
@@ -66,8 +97,7 @@ internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistrati
     // Apps that are deployed later do not change the result for a host with an app in code.
     private string FindApp(string service)
     {
-        // Without the defaults, this service may have displaced one that the host adds with TryAdd.
-        if (InvocationResources.Running is { Behaviors.JoinServices: true } running)
+        if (InvocationResources.Running is { } running)
         {
             return running.Address.App;
         }
@@ -76,8 +106,8 @@ internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistrati
         return apps is [var only]
             ? only
             : throw new InvalidOperationException(
-                $"{service} has no key, and the host has {apps.Length} apps. Use it in a function with "
-                    + "'Waverless:Defaults' 1.2, or name the app: "
+                $"{service} has no key, and the host has {apps.Length} apps. Use it in a function, "
+                    + "or name the app: "
                     + $"[FromKeyedServices(\"{apps.FirstOrDefault("shop")}\")] {service}."
             );
     }

@@ -144,15 +144,20 @@ public sealed class CallValueTests
         const string Letters = "/_waverless/api/v1/dead-letters";
         await using var cluster = await HeadlessCluster.StartAsync(
             (waverless, _) =>
-                waverless.AddFunction(
-                    "a/login",
-                    async (FunctionContext context) =>
-                    {
-                        await context.ReadJsonAsync<Login>();
-                        return InvocationResult.Fail(InvocationStatus.BadPayload, "Unknown user.");
-                    },
-                    f => f.OnMessage()
-                )
+                waverless
+                    .UseDefaults("1.2")
+                    .AddFunction(
+                        "a/login",
+                        async (FunctionContext context) =>
+                        {
+                            await context.ReadJsonAsync<Login>();
+                            return InvocationResult.Fail(
+                                InvocationStatus.BadPayload,
+                                "Unknown user."
+                            );
+                        },
+                        f => f.OnMessage()
+                    )
         );
         await cluster.Get<IKvStore>(1).EnqueueJsonAsync("login", new Login("ann", "hunter22"));
         JsonElement list = default;

@@ -6,6 +6,7 @@ using Waverless.EndToEnd.Endpoints;
 using Waverless.EndToEnd.Guides;
 using Waverless.Entities;
 using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Timers;
@@ -20,6 +21,7 @@ public sealed class RefusedWriteTests
     [InlineData("/shop/service", null)]
     [InlineData("/shop/decorated", null)]
     [InlineData("/shop/caller", null)]
+    [InlineData("/invoker", null)]
     [InlineData("/host", null)]
     [InlineData("/host", "handler")]
     [InlineData("/host", "page")]
@@ -69,6 +71,10 @@ public sealed class RefusedWriteTests
                     errors == "page" ? app.UseDeveloperExceptionPage()
                     : errors is null ? app
                     : app.UseExceptionHandler();
+                app.MapGet(
+                    "/invoker",
+                    (IFunctionInvoker invoker) => invoker.CallAsync<object>("shop/service", "")
+                );
                 app.MapGet(
                     "/host",
                     async (IKvStore store) =>
@@ -121,7 +127,7 @@ public sealed class RefusedWriteTests
             () => store.SetJsonAsync(new string('k', 70_000), 1),
             () => store.DeleteAsync(new string('k', 70_000)),
             () => store.EnqueueTextAsync("missing", ""),
-            () => host.Services.GetRequiredService<ITimers>().SetAsync(timer),
+            () => host.Services.GetRequiredKeyedService<ITimers>("shop").SetAsync(timer),
         ];
 
         foreach (var write in writes)

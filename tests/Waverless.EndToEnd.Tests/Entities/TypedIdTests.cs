@@ -43,7 +43,7 @@ public sealed class TypedIdTests
                         f => f.OnSet("deal_{firm}_{id}").Writes("seen_{firm}")
                     )
         );
-        var store = host.Services.GetRequiredService<IKvStore>();
+        var store = host.Services.GetRequiredKeyedService<IKvStore>("deals");
 
         var added = await host.PostAsync(
             "/deals/add",

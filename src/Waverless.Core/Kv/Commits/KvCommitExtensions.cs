@@ -8,10 +8,14 @@ public static class KvCommitExtensions
 {
     /// <summary>Waits for a write, and throws unless the write took effect.</summary>
     /// <param name="write">The write, for example <c>store.CommitAsync(batch)</c>.</param>
+    /// <param name="ct">Ends the wait. The write can still take effect.</param>
     /// <exception cref="KvWriteException">The write was refused, or its result is unknown.</exception>
-    public static async ValueTask<CommitResult> EnsureCommittedAsync(
-        this ValueTask<CommitResult> write
-    )
+    public static ValueTask<CommitResult> EnsureCommittedAsync(
+        this in ValueTask<CommitResult> write,
+        CancellationToken ct = default
+    ) => CheckAsync(ct.CanBeCanceled ? new(write.AsTask().WaitAsync(ct)) : write);
+
+    private static async ValueTask<CommitResult> CheckAsync(ValueTask<CommitResult> write)
     {
         CallerContext.Leave();
         var result = await write;

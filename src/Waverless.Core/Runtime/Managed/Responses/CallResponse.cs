@@ -3,7 +3,6 @@ using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Invocations;
-using Waverless.Kv;
 
 namespace Waverless.Runtime.Managed;
 
@@ -110,16 +109,7 @@ internal static class CallResponse
         in InvocationResult result
     )
     {
-        if (result is { Status: InvocationStatus.Conflict, HttpStatus: 409 })
-        {
-            throw new KvWriteException(
-                CommitResult.ConditionFailed(0) with
-                {
-                    Reason = result.Error,
-                }
-            );
-        }
-
+        result.ThrowIfWriteRefused();
         if (!result.IsCompleted)
         {
             throw new InvocationRefusedException(
