@@ -9,6 +9,7 @@ public sealed class FunctionEvent
 {
     private readonly EventRecord _record;
     private readonly EventBatch? _batch;
+    private bool _hidesBlob;
 
     internal FunctionEvent(EventRecord record, EventId id, EventBatch? batch = null, int index = 0)
     {
@@ -55,10 +56,11 @@ public sealed class FunctionEvent
     /// <remarks>
     /// The value is available only if the function declares <c>value: at_event</c> and the value is
     /// at most 16 KiB long. Otherwise the property is null, and the function must read the key.
-    /// With the defaults of 1.2, the value can have any length.
+    /// With the defaults of 1.2, the value can have any length, and is null for a blob.
     /// </remarks>
     public ReadOnlyMemory<byte>? Value =>
         (_record.Flags & EventFlags.HasValue) != 0
+        && !(_hidesBlob && BlobDescriptor.Decode(_record.Payload.Span) is not null)
             ? _record.Payload
             : default(ReadOnlyMemory<byte>?);
 
@@ -100,4 +102,15 @@ public sealed class FunctionEvent
 
     /// <summary>Index of the event in its batch.</summary>
     internal int Index { get; }
+
+    /// <summary>Keeps the descriptors of blobs out of <see cref="Value"/>.</summary>
+    internal static IReadOnlyList<FunctionEvent> HideBlobs(IReadOnlyList<FunctionEvent> events)
+    {
+        for (var at = 0; at < events.Count && !events[^1]._hidesBlob; at++)
+        {
+            events[at]._hidesBlob = true;
+        }
+
+        return events;
+    }
 }

@@ -110,7 +110,8 @@ public sealed class FunctionContext : IInputErrors
     /// events only for functions with <c>batch</c>. Empty if the invocation was not started by an
     /// event.
     /// </summary>
-    public IReadOnlyList<FunctionEvent> Events => Call.Events;
+    public IReadOnlyList<FunctionEvent> Events =>
+        Behaviors.CompleteReads ? FunctionEvent.HideBlobs(Call.Events) : Call.Events;
 
     /// <summary>
     /// Number of the current attempt, starting at 1. Increases with each failed attempt.

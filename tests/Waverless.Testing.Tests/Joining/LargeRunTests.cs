@@ -108,12 +108,65 @@ public sealed class LargeRunTests
         );
 
         await CheckAsync(host.Store("a"));
+        Assert.Null(
+            (await host.Store("a").WatchAsync().FirstAsync(one => one.Key == "file")).Value
+        );
 
         async Task CheckAsync(IKvStore store)
         {
             Assert.Equal(text, await store.GetTextAsync("file"));
             Assert.Equal(length, (await store.GetManyAsync(["file"]))[0]?.Value.Length);
+            var listed = (await store.ScanAsync(KvRange.Prefix("file"))).Entries[0].Value;
+            Assert.Equal(length, listed.Length);
+            Assert.Throws<InvocationRefusedException>(listed.ToArray);
         }
+    }
+
+    [FullRunFact]
+    public async Task A_slow_call_becomes_an_export_although_the_clock_stands_still()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.UseDefaults("1.2")
+                .AddFunction(
+                    "a/f",
+                    async (IKvStore store) =>
+                    {
+                        await store.ScanAsync(KvRange.Prefix("fee_"));
+                        await store.OutsideTransaction().SetTextAsync($"fee_{++_runs}", "");
+
+                        // After 5 conflicts, a run gets the turn of its partition for a second.
+                        await Task.Delay(_runs > 5 ? 1_300 : 0);
+                        await store.SetTextAsync("file", "done");
+                    },
+                    f => f.Reads("fee_{id}").Writes("file")
+                )
+        );
+
+        await host.Invoke("a/f");
+
+        Assert.Equal("done", await host.Store("a").GetTextAsync("file"));
+    }
+
+    [Fact]
+    public async Task The_events_of_a_blob_have_no_value()
+    {
+        var lengths = new List<int?>();
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.UseDefaults("1.2")
+                .AddFunction(
+                    "a/f",
+                    (FunctionContext c) => lengths.Add(c.Events[0].Value?.Length),
+                    f => f.OnSet("file").OnDelete("file").ValueAtEvent()
+                )
+        );
+        using var content = new MemoryStream(new byte[9]);
+
+        await host.Store("a").SetTextAsync("file", "text");
+        await host.Store("a").SetBlobAsync("file", content);
+        await host.Store("a").DeleteAsync("file");
+        await host.RunUntilIdleAsync();
+
+        Assert.Equal([4, null, null], lengths);
     }
 
     [FullRunFact]

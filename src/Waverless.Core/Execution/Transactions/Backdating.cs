@@ -66,7 +66,10 @@ internal static class Backdating
         for (var at = 0; at < found.Count; at++)
         {
             var sends = found[at].Sends.Select(target => target.Function).ToList();
-            Take(other => other.FormerNames.Append(other.Name).Any(sends.Contains));
+
+            // A workflow calls functions without declaring them.
+            var callsAny = found[at].IsWorkflow;
+            Take(other => callsAny || other.FormerNames.Append(other.Name).Any(sends.Contains));
             foreach (var (pattern, isWritten) in UsesOf(found[at]))
             {
                 Follow(pattern, isWritten);

@@ -12,8 +12,20 @@ internal sealed class Turn(ExclusiveTurns turns, ExclusiveTurns.Waiter waiter) :
 
     public bool IsHeld => Volatile.Read(ref _ended) == 0;
 
+    /// <summary>Whether the run has outlasted the turn. Also works if the node's clock is stopped.</summary>
+    public bool HasExpired { get; private set; }
+
     public void EndAfter(TimeSpan duration, TimeProvider clock) =>
-        _timer = clock.CreateTimer(_ => Dispose(), null, duration, Timeout.InfiniteTimeSpan);
+        _timer = clock.CreateTimer(
+            _ =>
+            {
+                HasExpired = true;
+                Dispose();
+            },
+            null,
+            duration,
+            Timeout.InfiniteTimeSpan
+        );
 
     public void Dispose()
     {

@@ -45,9 +45,45 @@ internal sealed class BlobContent(IBufferWriter<byte> into) : IBufferWriter<byte
         return entries;
     }
 
+    /// <summary>Loads the first blob of a page. The page ends before the second blob.</summary>
+    public static async ValueTask<KvPage> ResolveAsync(
+        ValueTask<KvPage> reading,
+        Func<KvKey, CancellationToken, ValueTask<KvBlobReader?>> open,
+        CancellationToken ct
+    )
+    {
+        var (page, blobs) = (await reading, 0);
+        var taken = page
+            .Entries.TakeWhile(entry =>
+                BlobDescriptor.Decode(entry.Value.Span) is null || ++blobs < 2
+            )
+            .Cast<KvEntry?>()
+            .ToList();
+        var entries = await ResolveAsync(new ValueTask<IReadOnlyList<KvEntry?>>(taken), open, ct);
+        return new(
+            [.. entries.OfType<KvEntry>()],
+            blobs < 2 ? page.Next : page.Entries[taken.Count].Key
+        );
+    }
+
+    /// <summary>Waits for a read into this writer, and loads the blob that it has found.</summary>
+    public async ValueTask<KvRead> CompleteAsync<TStore>(
+        KvKey key,
+        ValueTask<KvRead> reading,
+        TStore store,
+        Func<TStore, KvKey, CancellationToken, ValueTask<KvBlobReader?>> open,
+        CancellationToken ct
+    )
+    {
+        var read = await reading;
+        return IsBlob
+            ? await CopyAsync(key, open(store, key, ct), read.DeadlineMs, BytesMax, ct)
+            : read;
+    }
+
     /// <summary>Writes a blob to the caller's buffer.</summary>
     /// <exception cref="InvocationRefusedException">The blob is too large.</exception>
-    public async ValueTask<KvRead> CopyAsync(
+    private async ValueTask<KvRead> CopyAsync(
         KvKey key,
         ValueTask<KvBlobReader?> opening,
         long deadlineMs,

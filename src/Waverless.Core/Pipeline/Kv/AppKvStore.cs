@@ -88,7 +88,14 @@ internal sealed class AppKvStore(
         using var outside = CallerContext.Suspend();
         if (ReadsBlobs && into is not BlobContent)
         {
-            return GetContentAsync(key, new BlobContent(into), ct);
+            var content = new BlobContent(into);
+            return content.CompleteAsync(
+                key,
+                GetAsync(key, content, ct),
+                this,
+                static (store, key, ct) => store.OpenBlobReadAsync(key, ct),
+                ct
+            );
         }
 
         return IsOpen
@@ -113,7 +120,11 @@ internal sealed class AppKvStore(
         var entries = await SnapshotReads.ReadAsync(commits.Engine, places, ct);
         commits.Metrics.RecordScan(app, began, new KvPage([.. entries.OfType<KvEntry>()], null));
         return ReadsBlobs
-            ? await BlobContent.ResolveAsync(new(entries), OpenBlobReadAsync, ct)
+            ? await BlobContent.ResolveAsync(
+                ValueTask.FromResult<IReadOnlyList<KvEntry?>>(entries),
+                OpenBlobReadAsync,
+                ct
+            )
             : entries;
     }
 
@@ -126,13 +137,15 @@ internal sealed class AppKvStore(
         CallerContext.Leave();
         await OpenAsync(ct);
         var layouts = Layouts;
-        return await StorePartition.ScanAsync(
-            commits,
-            app,
-            layouts,
-            layouts.SelectedBy(partition),
-            range,
-            ct
+        return await MarkBlobs(
+            StorePartition.ScanAsync(
+                commits,
+                app,
+                layouts,
+                layouts.SelectedBy(partition),
+                range,
+                ct
+            )
         );
     }
 
@@ -142,7 +155,9 @@ internal sealed class AppKvStore(
         return ScanAsync(
             scan,
             range =>
-                StorePartition.ScanAsync(commits, app, Layouts, scan.NamedPartition, range, ct),
+                MarkBlobs(
+                    StorePartition.ScanAsync(commits, app, Layouts, scan.NamedPartition, range, ct)
+                ),
             ct
         );
     }
@@ -313,7 +328,10 @@ internal sealed class AppKvStore(
                 );
             }
 
-            yield return change;
+            var isBlob =
+                ReadsBlobs
+                && BlobDescriptor.Decode(change.Value.GetValueOrDefault().Span) is not null;
+            yield return isBlob ? change with { Value = null } : change;
             CallerContext.Leave();
         }
     }
@@ -437,23 +455,8 @@ internal sealed class AppKvStore(
         return result;
     }
 
-    private async ValueTask<KvRead> GetContentAsync(
-        KvKey key,
-        BlobContent into,
-        CancellationToken ct
-    )
-    {
-        var read = await GetAsync(key, into, ct);
-        return into.IsBlob
-            ? await into.CopyAsync(
-                key,
-                OpenBlobReadAsync(key, ct),
-                read.DeadlineMs,
-                BlobContent.BytesMax,
-                ct
-            )
-            : read;
-    }
+    public ValueTask<KvPage> MarkBlobs(ValueTask<KvPage> page) =>
+        ReadsBlobs ? UnloadedBlob.MarkAsync(page) : page;
 
     private async ValueTask<KvRead> GetWhenReadyAsync(
         KvKey key,

@@ -74,8 +74,14 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
     private InvocationBlobs Blobs => _blobs ??= node.OpenBlobs(run);
 
     public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct) =>
-        ReadsBlobs
-            ? GetContentAsync(key, new BlobContent(into), ct)
+        ReadsBlobs && new BlobContent(into) is var content
+            ? content.CompleteAsync(
+                key,
+                new InvocationReads(run).GetAsync(key, content, ct),
+                this,
+                static (host, key, ct) => host.OpenBlobReadAsync(key, ct),
+                ct
+            )
             : new InvocationReads(run).GetAsync(key, into, ct);
 
     public ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
@@ -92,8 +98,13 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         CancellationToken ct
     ) => new InvocationReads(run).GetManyAsync(keys, onRead, ct);
 
-    public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct) =>
-        new InvocationReads(run).ScanAsync(range, ct);
+    public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
+    {
+        var page = new InvocationReads(run).ScanAsync(range, ct);
+        return !ReadsBlobs ? page
+            : run.Function.App.Traits.Kind == InstanceKind.Managed ? UnloadedBlob.MarkAsync(page)
+            : BlobContent.ResolveAsync(page, OpenBlobReadAsync, ct);
+    }
 
     public ValueTask<KvPage> ScanAsync(
         PartitionId partition,
@@ -431,24 +442,6 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
     {
         _blobs?.Close();
         run.Dispose();
-    }
-
-    private async ValueTask<KvRead> GetContentAsync(
-        KvKey key,
-        BlobContent into,
-        CancellationToken ct
-    )
-    {
-        var read = await new InvocationReads(run).GetAsync(key, into, ct);
-        return into.IsBlob
-            ? await into.CopyAsync(
-                key,
-                OpenBlobReadAsync(key, ct),
-                read.DeadlineMs,
-                BlobContent.BytesMax,
-                ct
-            )
-            : read;
     }
 
     private async ValueTask<InvocationResult> CallConfirmedAsync(

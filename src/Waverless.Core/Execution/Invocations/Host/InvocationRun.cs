@@ -93,7 +93,9 @@ internal sealed class InvocationRun : IDisposable
     public TimeSpan RunTime =>
         Time.GetElapsedTime(Call.StartTimestamp) - IdleTime - (Turns?.Waited ?? TimeSpan.Zero);
 
-    public bool IsLong => Behaviors.LongTransactions && RunTime >= TransactionLimits.LongRun;
+    public bool IsLong =>
+        Behaviors.LongTransactions
+        && (RunTime >= TransactionLimits.LongRun || Attempt.Rerun?.Turn is { HasExpired: true });
 
     public CatalogSnapshot Catalog => Call.Replay?.Draft ?? Commits.Catalog;
 

@@ -159,7 +159,12 @@ internal sealed class JoinedStore(
     private ValueTask<KvPage> ScanAsync(FunctionContext run, KvRange range, int? partition) =>
         partition is null && Layouts.IsKeyed
             ? run.ScanAsync(range)
-            : new FunctionEntityStore(run).Open(Layouts.Stored, partition ?? 0).ScanAsync(range);
+            : store()
+                .MarkBlobs(
+                    new FunctionEntityStore(run)
+                        .Open(Layouts.Stored, partition ?? 0)
+                        .ScanAsync(range)
+                );
 
     private async ValueTask<CommitResult> CommitAfterOutboxAsync(
         KvBatch batch,
