@@ -122,7 +122,11 @@ internal static class NodeFactory
                     },
                     Quota = QuotaOf(options),
                     // Reserves a quarter of the threads for short functions.
-                    Events = new() { LongDrainsMax = Math.Max(1, options.GuestThreadsMax * 3 / 4) },
+                    Events = new()
+                    {
+                        LongDrainsMax = Math.Max(1, options.GuestThreadsMax * 3 / 4),
+                        FairKeysMax = options.FairKeysMax,
+                    },
                     DeadLetters = new()
                     {
                         Retention = options.DeadLetterRetention,

@@ -69,6 +69,13 @@ public sealed class WaverlessOptions
     public long? BacklogPerKeyMax { get; set; }
 
     /// <summary>
+    /// Maximum number of waiting fairness keys among which one function is fair on a node. Each key keeps
+    /// events in memory. Further events wait on disk in commit order.
+    /// </summary>
+    /// <value>Default: 16,384. 1 to 1,000,000.</value>
+    public int FairKeysMax { get; set; } = 16_384;
+
+    /// <summary>
     /// Maximum total size in bytes of the request and response bodies that the node holds in memory. At
     /// this limit, calls with a body of more than 64 KiB are rejected with <c>Overloaded</c>. A single
     /// body may exceed the limit.

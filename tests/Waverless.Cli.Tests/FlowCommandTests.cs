@@ -31,6 +31,7 @@ public sealed class FlowCommandTests(ToolNode node) : IClassFixture<ToolNode>
         await PrintsAsync("flow set-limit mail --rate 50/1m", "Changed");
         await PrintsAsync("flow limits", @"mail\s+50/1m\s+8\s.*changed");
         await PrintsAsync("flow reset-limit mail", "Reset");
+        await PrintsAsync("flow resume-limit mail", "Resumed");
         await PrintsAsync("flow limits", "declared");
     }
 

@@ -48,6 +48,7 @@ internal sealed class FlowRoutes(NodeAccess node)
             ["name"],
             (query, ct) => node.Flow.SetLimitAsync(NameOf(query), null, ct)
         );
+        Route("resume-limit", ["name"], (query, ct) => node.Flow.EndHoldsAsync(NameOf(query), ct));
     }
 
     private static async Task HandleAsync(

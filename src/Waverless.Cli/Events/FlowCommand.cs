@@ -72,6 +72,17 @@ internal static class FlowCommand
                 },
                 run => [("name", run.Get(Limit))]
             ),
+            Posting(
+                new(
+                    "resume-limit",
+                    "Ends the requested delays of a named limit, and lets its open circuits probe",
+                    "waverless flow resume-limit mail-api"
+                )
+                {
+                    Limit,
+                },
+                run => [("name", run.Get(Limit))]
+            ),
         };
 
     private static ToolCommand CreateQueues()

@@ -276,13 +276,23 @@ internal static class CallCodec
     public static RetryAfter? Encode(Throttle? throttle) =>
         throttle is null
             ? null
-            : new() { DelayMs = throttle.DelayMs, IsRequested = throttle.IsRequested };
+            : new()
+            {
+                DelayMs = throttle.DelayMs,
+                IsRequested = throttle.IsRequested,
+                IsForKey = throttle.IsForKey,
+            };
 
     public static InvocationStatus StatusOf(uint status, RetryAfter? retry) =>
         retry is null ? (InvocationStatus)status : InvocationStatus.Throttled;
 
     public static Throttle? ThrottleOf(RetryAfter? wire) =>
-        wire is null ? null : Throttle.FromMs(wire.DelayMs, wire.IsRequested);
+        wire is null
+            ? null
+            : Throttle.FromMs(wire.DelayMs, wire.IsRequested) with
+            {
+                IsForKey = wire.IsForKey,
+            };
 
     private static IEnumerable<HttpHeader> Encode(
         ImmutableArray<KeyValuePair<string, string>> values

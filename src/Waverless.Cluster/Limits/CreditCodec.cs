@@ -61,6 +61,7 @@ internal static class CreditCodec
             Hold = report.Hold,
             Pause = report.Pause,
             IsProbing = report.IsProbing,
+            Resumed = report.Resumed,
         };
 
     private static CreditReport Decode(LedgerReport report) =>
@@ -79,6 +80,7 @@ internal static class CreditCodec
             Hold = report.Hold,
             Pause = report.Pause,
             IsProbing = report.IsProbing,
+            Resumed = report.Resumed,
         };
 
     private static LedgerGrant Encode(CreditGrant grant) =>

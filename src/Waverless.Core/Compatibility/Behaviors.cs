@@ -94,6 +94,12 @@ internal sealed record Behaviors
     /// <summary>Whether <c>IHttpContextAccessor</c> is empty in functions on every node.</summary>
     public bool HideHttpContext { get; init; }
 
+    /// <summary>Whether a breaker stops excusing a few failing events, and a reset ends holds.</summary>
+    public bool EndLimitHolds { get; init; }
+
+    /// <summary>Whether a full backlog accepts debounced work that replaces waiting work.</summary>
+    public bool MergeAtQuota { get; init; }
+
     /// <summary>Whether the host's JSON options apply to all HTTP requests, and only to them.</summary>
     public bool UseHostJson { get; init; }
 

@@ -260,7 +260,7 @@ internal sealed class AppRemover(
     {
         foreach (var inbox in InboxesOf(app))
         {
-            inbox.Debouncers?.Wake();
+            inbox.Debouncers.Wake();
         }
 
         foreach (var lane in InboxesOf(app).SelectMany(inbox => inbox.Lanes))

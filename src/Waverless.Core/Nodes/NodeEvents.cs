@@ -74,6 +74,7 @@ internal sealed class NodeEvents
         Functions = new FunctionQueues(Parts);
         Gauges = new EventGauges(parts.Meters, parts.Labels);
         node.Rules.Changed += Functions.Reconsider;
+        node.Rules.HoldsEnded += Functions.EndHolds;
         node.Catalog.Changed += _ => Functions.Reconsider();
         Queues = new EventQueues(Parts, Functions, new DeadLetterKeeper(Parts));
         Quotas = new BacklogQuotas(

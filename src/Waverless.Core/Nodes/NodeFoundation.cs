@@ -67,6 +67,7 @@ internal sealed class NodeFoundation
                 Loggers = local.Loggers,
                 BootId = bootId,
                 IsClockFrozen = local.Activity is not null,
+                Behaviors = settings.Behaviors,
             }
         );
     }

@@ -54,7 +54,8 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
                         && EventRecord.Decode(stored.Record.Span) is { } record
                             ? PrepareAsync(
                                 function,
-                                new PendingEvent(store.IdOf(at), stored.Position, state, record)
+                                new PendingEvent(store.IdOf(at), stored.Position, state, record),
+                                isPaused: true
                             )
                             : Task.FromResult<Commit?>(null)
                     )
@@ -91,7 +92,11 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
     /// Returns the commit that forwards an event, or null if the event stays. The first condition of the
     /// commit is that the event exists. The records that the event needs are copied before.
     /// </summary>
-    public async Task<Commit?> PrepareAsync(string function, PendingEvent pending)
+    public async Task<Commit?> PrepareAsync(
+        string function,
+        PendingEvent pending,
+        bool isPaused = false
+    )
     {
         var debounced = HeldEvent.IsDebounced(pending.Record)
             ? new DebounceStore(store.Engine, store.IdOf(at), function)
@@ -105,7 +110,18 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
             function,
             replacement ?? pending.Record
         );
-        if (partition == at)
+
+        // The partition key is part of a message's debounce key. If later messages can lack the partition
+        // key, they are not merged, so the message is due at once to run before them.
+        var mergesAgain =
+            isPaused
+            && debounced is not null
+            && record.Kind == EventKind.Message
+            && pending.State != EventState.Due;
+        var losesKey = mergesAgain && app.Partitions.IsKeyed && !to.IsKeyed;
+        var changesKey =
+            losesKey || (mergesAgain && record.PartitionKey != pending.Record.PartitionKey);
+        if (partition == at && !changesKey)
         {
             return null;
         }
@@ -115,8 +131,19 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
         if (HeldEvent.IsHeld(state, position))
         {
             dueMs = HeldEvent.ArrivalMs;
+            record = losesKey
+                ? HeldEvent.Arriving(
+                    record,
+                    new(default, default),
+                    new HeldEvent(position, record).Priority
+                )
+                : record;
         }
-        else if (debounced is not null && state == EventState.Ready && record.Kind.IsKeyChange())
+        else if (
+            debounced is not null
+            && state == EventState.Ready
+            && (mergesAgain || record.Kind.IsKeyChange())
+        )
         {
             // All changes of another app's key take this path, and must be merged where they wait.
             record = HeldEvent.Arriving(record, new(default, default), priority);
@@ -129,7 +156,7 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
         commit.AddEvent(
             EventCondition.Always,
             default,
-            store.IdOf(partition),
+            partition == at ? null : store.IdOf(partition),
             name,
             state,
             dueMs,
@@ -144,6 +171,11 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
         {
             await debounced.CloseAsync(commit, pending);
             await debounced.RemoveReplacementAsync(commit, position);
+        }
+
+        if (partition == at)
+        {
+            return commit;
         }
 
         if (pending.Job is { Caller: null } job)

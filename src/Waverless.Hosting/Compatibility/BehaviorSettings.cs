@@ -82,6 +82,16 @@ internal static class BehaviorSettings
                 options.Compatibility.UseHostJson,
                 isLatest
             ),
+            MergeAtQuota = Choose(
+                nameof(Behaviors.MergeAtQuota),
+                options.Compatibility.MergeAtQuota,
+                isLatest
+            ),
+            EndLimitHolds = Choose(
+                nameof(Behaviors.EndLimitHolds),
+                options.Compatibility.EndLimitHolds,
+                isLatest
+            ),
             HideHttpContext = Choose(
                 nameof(Behaviors.HideHttpContext),
                 options.Compatibility.HideHttpContext,

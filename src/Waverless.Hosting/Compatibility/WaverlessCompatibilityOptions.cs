@@ -77,6 +77,14 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? HideHttpContext { get; set; }
 
+    /// <summary>Whether a breaker stops excusing a few failing events, and a reset ends holds.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? EndLimitHolds { get; set; }
+
+    /// <summary>Whether a full backlog accepts debounced work that replaces waiting work.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? MergeAtQuota { get; set; }
+
     /// <summary>Whether the host's JSON options apply to all HTTP requests, and only to them.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? UseHostJson { get; set; }

@@ -95,8 +95,10 @@ public sealed class BacklogQuotaTests
             Assert.Equal(2_000, _runs);
         });
 
-    [Fact]
-    public void The_backlog_of_a_pause_refuses_no_work_after_the_resume()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_backlog_of_a_pause_refuses_no_work_after_the_resume(bool restarts)
     {
         _sim.App("slow")
             .Function("work", f => f.OnMessage().Concurrency(1), _ => _sim.Loop.DelayAsync(1));
@@ -106,6 +108,12 @@ public sealed class BacklogQuotaTests
             await SetAsync(node.Node, work, Paused);
             await node.Store("slow").CommitAsync(Messages("work", null, 30));
             await SetAsync(node.Node, work, default);
+            if (restarts)
+            {
+                node.Crash();
+                node = await _sim.BootAsync();
+            }
+
             await _sim.Loop.DelayAsync(2.5);
 
             Assert.True(node.Node.Backlog.HasRoomForTimers("slow"));

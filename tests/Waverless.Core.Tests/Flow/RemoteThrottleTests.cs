@@ -1,5 +1,7 @@
+using Waverless.Flow.Limits;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 
 namespace Waverless.Flow;
@@ -39,6 +41,37 @@ public sealed class RemoteThrottleTests
 
             Assert.Equal(InvocationStatus.Throttled, refused.Status);
             Assert.InRange(refused.RetryAfter!.Value, Minute / 2, Minute * 2);
+        });
+    }
+
+    [Fact]
+    public void A_resume_ends_a_stored_hold_and_no_later_one()
+    {
+        var sim = new Sim();
+        sim.Settings = new()
+        {
+            Limits = sim.Settings.Limits.Add("api", new() { ConcurrencyPerKey = 1 }),
+        };
+        sim.Run(async () =>
+        {
+            var node = await sim.BootAsync();
+            for (var round = 0; round < 2; round++)
+            {
+                (await node.Node.Limiter.CallAsync("a")).Permit!.RetryLater(Minute);
+                await RestartAsync();
+                Assert.Equal(0, await node.Node.Limiter.BurstAsync(1, "a"));
+                await RestartAsync();
+                await node.Node.RuleStore.ResumeLimitAsync("api", default);
+                await RestartAsync();
+                Assert.Equal(1, await node.Node.Limiter.BurstAsync(1, "a"));
+            }
+
+            async Task RestartAsync()
+            {
+                await sim.DelayAsync(100);
+                node.Crash();
+                node = await sim.BootAsync();
+            }
         });
     }
 

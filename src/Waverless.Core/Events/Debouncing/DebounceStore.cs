@@ -40,9 +40,20 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
             default
         );
 
+    /// <summary>Returns whether an event waits with which a record would be merged.</summary>
+    public async ValueTask<bool> HasSlotAsync(EventRecord record) =>
+        await ReadPointerAsync(SlotOf(record)) is not null;
+
+    public void Remove(Commit commit, EventPosition position) =>
+        commit.Complete(
+            _function,
+            position.DueMs == 0 ? EventState.Ready : EventState.Delayed,
+            position
+        );
+
     /// <summary>Merges arrivals with the waiting event. Returns the number of absorbed events.</summary>
     /// <param name="commit">The commit.</param>
-    /// <param name="events">Arrivals of one key in commit order. The list is changed.</param>
+    /// <param name="events">Removed arrivals of one key in commit order. The list is changed.</param>
     /// <param name="nowMs">Current time in Unix milliseconds.</param>
     public async ValueTask<int> MergeAsync(Commit commit, List<HeldEvent> events, long nowMs)
     {
@@ -58,9 +69,9 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
         else if (await FindAsync(waiting) is { } quiet)
         {
             events.Insert(0, quiet);
+            Remove(commit, quiet.Position);
         }
 
-        events.ForEach(one => commit.Complete(_function, EventState.Delayed, one.Position));
         var merged = HeldEvent.Merge(events, nowMs);
         if (isQueued)
         {
@@ -88,6 +99,7 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
 
         // An earlier release moves events without their slots.
         var ownsSlot = await RequirePointerAsync(commit, slot) == quiet.Position;
+        commit.RequireEvent(_function, EventState.Delayed, quiet.Position);
         commit.Complete(_function, EventState.Delayed, quiet.Position);
         Queue(commit, ownsSlot ? slot : null, quiet);
     }
@@ -99,6 +111,33 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
         if (await ReadPointerAsync(slot) == pending.Position)
         {
             commit.DeleteIfRevision(slot, pending.Position.Revision, KeyArea.System);
+        }
+        else if (pending.Record.Kind.IsKeyChange() && pending.State == EventState.Ready)
+        {
+            pending.IsConsumed |= await FindAsync(pending.Position) is null;
+        }
+    }
+
+    /// <summary>Deletes an older change that would run after a key event without a debounce.</summary>
+    public async ValueTask SupersedeAsync(Commit commit, PendingEvent later)
+    {
+        var slot = SlotOf(later.Record);
+        if (
+            await FindAsync(await ReadPointerAsync(slot)) is not { Position: var at } waiting
+            || (at.DueMs == 0 && CommitOrder.Of(at) < later.Order)
+        )
+        {
+            return;
+        }
+
+        var last = await FindAsync(await ReadPointerAsync(ReplacementKeyOf(at))) ?? waiting;
+        var revision = later.Record.KeyRevision;
+        if (last.Record.KeyRevision < (revision == 0 ? later.Position.Revision : revision))
+        {
+            commit.RequireRevision(slot, at.Revision, KeyArea.System);
+            commit.Delete(slot, KeyArea.System);
+            Remove(commit, at);
+            await RemoveReplacementAsync(commit, at);
         }
     }
 

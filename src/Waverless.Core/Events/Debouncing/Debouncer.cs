@@ -12,13 +12,19 @@ namespace Waverless.Events;
 /// <remarks>
 /// Senders only append events, and one loop makes all other changes, so no commits conflict. The loop avoids
 /// reads that find nothing, because such reads scan the tombstones of the absorbed events.
+/// The loops of a renamed function's names take turns, and merge under the name that has a key's slot.
 /// </remarks>
-internal sealed class Debouncer(OwnedPartition partition, string function, EventParts parts)
-    : IDisposable
+internal sealed class Debouncer(
+    OwnedPartition partition,
+    string function,
+    EventParts parts,
+    Action wakeAll
+) : IDisposable
 {
     private const int ArrivalsPerCommit = 4_096;
     private const int ReleasesPerCommit = 256;
 
+    private static readonly EventPosition FirstArrival = new(HeldEvent.ArrivalMs, 0, 0, 0);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan OwnershipPollInterval = TimeSpan.FromSeconds(1);
 
@@ -44,17 +50,25 @@ internal sealed class Debouncer(OwnedPartition partition, string function, Event
     private bool _disposed;
 
     // Only the loop uses these fields.
-    private EventPosition _mergedThrough = new(HeldEvent.ArrivalMs, 0, 0, 0);
+    private EventPosition _mergedThrough = FirstArrival;
     private bool _isRecovered;
+    private bool _awaitsTurn;
 
     private bool IsStopped => partition.IsStopped;
+
+    /// <summary>The other current and former names of the function.</summary>
+    public IEnumerable<string> OtherNames =>
+        parts.Catalog.Current.TryFind(partition.Id.App, function, out var found)
+        && found.Manifest is { FormerNames.IsEmpty: false } renamed
+            ? renamed.FormerNames.Append(renamed.Name).Except([function])
+            : [];
 
     /// <summary>Called when a held event has been committed.</summary>
     public void Committed(EventPosition position)
     {
         lock (_lock)
         {
-            _lastRevision = position.Revision;
+            _lastRevision = Math.Max(_lastRevision, position.Revision);
             _firstCounted = _arrivals == 0 ? position.Revision : _firstCounted;
             _arrivals += position.DueMs == HeldEvent.ArrivalMs ? 1 : 0;
             NoteDue(position);
@@ -89,6 +103,7 @@ internal sealed class Debouncer(OwnedPartition partition, string function, Event
         lock (_lock)
         {
             _claims.Add(claim);
+            _lastRevision = Math.Max(_lastRevision, events.Max(one => one.Position.Revision));
         }
 
         Wake();
@@ -170,7 +185,7 @@ internal sealed class Debouncer(OwnedPartition partition, string function, Event
         List<EventPosition> ended;
         lock (_lock)
         {
-            (arrivals, _arrivals) = (_isRecovered ? _arrivals : long.MaxValue, 0);
+            (arrivals, _arrivals) = (_isRecovered && !_awaitsTurn ? _arrivals : long.MaxValue, 0);
             (ended, _ended) = (_ended, []);
             if (!_isRecovered || _nextDueMs <= nowMs)
             {
@@ -207,6 +222,10 @@ internal sealed class Debouncer(OwnedPartition partition, string function, Event
 
     private async Task MergeAsync(long arrivals)
     {
+        var others = OtherNames
+            .Select(name => new DebounceStore(parts.Engine, partition.Id, name))
+            .ToList();
+        _awaitsTurn = false;
         while (arrivals > 0)
         {
             var read = await _store.ReadAsync(
@@ -214,21 +233,46 @@ internal sealed class Debouncer(OwnedPartition partition, string function, Event
                 (int)Math.Min(arrivals, ArrivalsPerCommit)
             );
             var page = read.TakeWhile(one => one.Position.DueMs == HeldEvent.ArrivalMs).ToList();
+            foreach (var other in others)
+            {
+                if (
+                    await other.ReadAsync(FirstArrival, 1)
+                    is [{ Position: { DueMs: HeldEvent.ArrivalMs } first }]
+                )
+                {
+                    _awaitsTurn |=
+                        page.RemoveAll(one => CommitOrder.Of(first) < CommitOrder.Of(one.Position))
+                        > 0;
+                }
+            }
+
             if (page.Count == 0)
             {
                 return;
             }
 
             var (commit, absorbed) = (CommitFor(page[0].Position), 0);
+            page.ForEach(one => _store.Remove(commit, one.Position));
             foreach (var events in Decode(page).GroupBy(one => DebounceStore.KeyOf(one.Record)))
             {
-                absorbed += await _store.MergeAsync(commit, [.. events], parts.NowMs);
+                var store = _store;
+                foreach (var other in others)
+                {
+                    store = await other.HasSlotAsync(events.First().Record) ? other : store;
+                }
+
+                absorbed += await store.MergeAsync(commit, [.. events], parts.NowMs);
             }
 
             await CommitAsync(commit);
             parts.Metrics.Absorbed(new FunctionAddress(partition.Id.App, function), absorbed);
             _mergedThrough = page[^1].Position;
             arrivals -= page.Count;
+            if (others.Count > 0)
+            {
+                wakeAll();
+            }
+
             lock (_lock)
             {
                 // The next round covers the rest. Otherwise, a busy sender could prolong a recovery forever.
@@ -240,7 +284,16 @@ internal sealed class Debouncer(OwnedPartition partition, string function, Event
     private async Task SettleAsync(List<Claim> claims, List<EventPosition> ended)
     {
         var commit = new Commit();
-        var starting = claims.SelectMany(claim => claim.Events).ToList();
+        var all = claims
+            .SelectMany(claim => claim.Events)
+            .ToLookup(one => HeldEvent.IsDebounced(one.Record));
+        foreach (var later in all[false].Reverse().DistinctBy(one => one.OrderingKey))
+        {
+            await _store.SupersedeAsync(commit, later);
+        }
+
+        await CommitAsync(commit);
+        (commit, var starting) = (new Commit(), all[true]);
         foreach (var pending in starting)
         {
             await _store.CloseAsync(commit, pending);
@@ -278,7 +331,7 @@ internal sealed class Debouncer(OwnedPartition partition, string function, Event
             .ToList();
         if (due.Count > 0)
         {
-            var commit = CommitFor(due[0].Position);
+            var commit = new Commit();
             foreach (var quiet in Decode(due))
             {
                 await _store.ReleaseAsync(commit, quiet);

@@ -11,6 +11,18 @@ internal sealed class PartitionDebouncers(OwnedPartition partition, EventParts p
         Debouncer
     >(StringComparer.Ordinal);
 
+    /// <summary>Returns whether any name of a function has had debounced events.</summary>
+    public bool Has(string function) =>
+        !_all.IsEmpty
+        && (
+            _all.ContainsKey(function)
+            || (
+                parts.Catalog.Current.TryFind(partition.Id.App, function, out var found)
+                && found.Manifest.FormerNames is [_, ..] names
+                && names.Any(_all.ContainsKey)
+            )
+        );
+
     public Debouncer Of(string function)
     {
         if (!_all.ContainsKey(function))
@@ -20,7 +32,7 @@ internal sealed class PartitionDebouncers(OwnedPartition partition, EventParts p
                 all =>
                     all.ContainsKey(function)
                         ? all
-                        : all.Add(function, new(partition, function, parts))
+                        : all.Add(function, new(partition, function, parts, Wake))
             );
         }
 

@@ -35,7 +35,7 @@ internal sealed class FunctionQueues(EventParts parts)
         OwnedPartition partition,
         string function,
         CompletionBuffer completions,
-        Func<string, Debouncer> debouncerOf
+        PartitionDebouncers debouncers
     )
     {
         var address = new FunctionAddress(partition.Id.App, function);
@@ -50,7 +50,7 @@ internal sealed class FunctionQueues(EventParts parts)
             var lane = new FunctionLane(partition, queue, Due, Parked, parts)
             {
                 Completions = completions,
-                DebouncerOf = debouncerOf,
+                Debouncers = debouncers,
             };
             queue.AddLane(lane);
             return lane;
@@ -73,6 +73,20 @@ internal sealed class FunctionQueues(EventParts parts)
 
     /// <inheritdoc cref="FunctionQueue.Reconsider()"/>
     public void Reconsider() => QueuesOf(null).ForEach(queue => queue.Reconsider());
+
+    /// <summary>Ends the stored holds of a limit, and the retry delays of its functions.</summary>
+    public void EndHolds(string limit)
+    {
+        // A starting node reads resumes that precede its holds.
+        if (parts.Rules.IsLoaded)
+        {
+            parts.Limiter.Parts.Holds?.End(limit);
+            Due.Expedite(lane =>
+                parts.Catalog.Current.TryFind(lane.Address.App, lane.Function, out var function)
+                && function.Manifest.LimitedBy.Any(use => use.Name == limit)
+            );
+        }
+    }
 
     /// <summary>Describes the functions that have events. The time grows with the events in memory.</summary>
     public List<QueueState> Describe(string? app, int keysMax) =>

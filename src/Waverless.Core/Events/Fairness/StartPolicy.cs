@@ -86,6 +86,19 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
             : 0;
     }
 
+    /// <summary>Restores the backlog of a pause with an event from before a restart or a move.</summary>
+    public void Recover(PendingEvent pending, LaneShare share)
+    {
+        if (
+            _pausedBacklog < long.MaxValue
+            && share.Account is { Key: null } or { Count: 0 }
+            && pending.Record.CreatedMs <= parts.Rules.ResumedMsOf(address)
+        )
+        {
+            _pausedBacklog++;
+        }
+    }
+
     /// <summary>Returns whether a key can start an event, or holds back the key.</summary>
     public bool Admits(KeyAccount account)
     {

@@ -47,6 +47,22 @@ internal sealed class DueQueue : IDisposable
         }
     }
 
+    /// <summary>Makes the events of some lanes due now.</summary>
+    public void Expedite(Func<FunctionLane, bool> selects)
+    {
+        ILookup<bool, ((FunctionLane, PendingEvent), long DueMs)> all;
+        lock (_lock)
+        {
+            all = _waiting.UnorderedItems.ToLookup(item => selects(item.Element.Lane));
+            _waiting = new(all[false]);
+        }
+
+        foreach (var ((lane, pending), _) in all[true].OrderBy(item => item.DueMs))
+        {
+            lane.Queue.EnqueueDue(lane, pending);
+        }
+    }
+
     public void Dispose()
     {
         lock (_lock)

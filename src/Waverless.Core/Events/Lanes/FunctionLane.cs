@@ -41,8 +41,7 @@ internal sealed class FunctionLane : IDisposable
 
     public required CompletionBuffer Completions { get; init; }
 
-    /// <summary>Returns the debouncer of a function in the lane's partition.</summary>
-    public required Func<string, Debouncer> DebouncerOf { get; init; }
+    public required PartitionDebouncers Debouncers { get; init; }
 
     public FunctionAddress Address => Queue.Address;
 

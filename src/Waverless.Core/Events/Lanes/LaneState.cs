@@ -33,7 +33,7 @@ internal sealed class LaneState : IDisposable
         (Number, Partition, _schedule) = (number, partition, schedule);
         Index = new(number, schedule, bounds);
         Events = new(Index, schedule, bounds.LaneBytesMax);
-        Spill = new(partition, address, Index, Events, schedule, parts);
+        Spill = new(partition, address, Index, Events, schedule, policy, parts);
         Scan = new(Index, Events, Spill);
         _postponed = new(Events, bounds.LanePostponedMax, bounds.LaneBytesMax);
         Batch = new(address, parts, policy, Index, Events, _postponed, windowElapsed);

@@ -50,7 +50,7 @@ internal sealed class EventQueues(
     {
         if (_hasDebouncers && commit.CompletionCount > 0)
         {
-            Find(p)?.Debouncers?.OnCommitted(commit);
+            Find(p)?.Debouncers.OnCommitted(commit);
         }
 
         if (Erasure.Of(commit) is { } erasure)
@@ -157,7 +157,7 @@ internal sealed class EventQueues(
     public Debouncer DebouncerOf(PartitionId partition, string function)
     {
         _hasDebouncers = true;
-        return Inbox(partition).DebouncerOf(function);
+        return Inbox(partition).Debouncers.Of(function);
     }
 
     /// <summary>Returns the inbox of a partition. Null if it is not in memory.</summary>

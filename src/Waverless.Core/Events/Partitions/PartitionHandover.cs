@@ -143,7 +143,7 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues, St
         foreach (var lane in lanes)
         {
             await lane.RecoverAsync(ct);
-            queues.Find(lane.Partition.Id)?.Debouncers?.Wake();
+            queues.Find(lane.Partition.Id)?.Debouncers.Wake();
             if (parts.HasHostLimits)
             {
                 StepChecks.Recover(lane.Partition, lane.Address, steps, parts);

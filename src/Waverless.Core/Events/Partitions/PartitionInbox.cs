@@ -12,15 +12,14 @@ internal sealed class PartitionInbox : IDisposable
     private readonly ConcurrentDictionary<string, FunctionLane> _lanes = new(
         StringComparer.Ordinal
     );
-    private readonly EventParts _parts;
     private readonly FunctionQueues _functions;
     private volatile bool _isDisposed;
-    private PartitionDebouncers? _debouncers;
 
     public PartitionInbox(PartitionId id, FunctionQueues functions, EventParts parts)
     {
-        (Partition, _functions, _parts) = (new(id, parts), functions, parts);
+        (Partition, _functions) = (new(id, parts), functions);
         Completions = new CompletionBuffer(Partition, parts);
+        Debouncers = new(Partition, parts);
     }
 
     public OwnedPartition Partition { get; }
@@ -34,13 +33,7 @@ internal sealed class PartitionInbox : IDisposable
 
     public IEnumerable<FunctionLane> Lanes => _lanes.Values;
 
-    /// <summary>Null if the partition has had no debounced event.</summary>
-    public PartitionDebouncers? Debouncers => Volatile.Read(ref _debouncers);
-
-    public Debouncer DebouncerOf(string function) =>
-        LazyInitializer
-            .EnsureInitialized(ref _debouncers, () => new(Partition, _parts))
-            .Of(function);
+    public PartitionDebouncers Debouncers { get; }
 
     public FunctionLane? FindLane(string function) => _lanes.GetValueOrDefault(function);
 
@@ -68,7 +61,7 @@ internal sealed class PartitionInbox : IDisposable
     public void Dispose()
     {
         Completions.Dispose();
-        _debouncers?.Dispose();
+        Debouncers.Dispose();
         Partition.Ownership.Dispose();
         _isDisposed = true;
         foreach (var lane in _lanes.Values)
@@ -79,7 +72,7 @@ internal sealed class PartitionInbox : IDisposable
 
     private FunctionLane AddLane(string function)
     {
-        var created = _functions.AddLane(Partition, function, Completions, DebouncerOf);
+        var created = _functions.AddLane(Partition, function, Completions, Debouncers);
         var lane = _lanes.GetOrAdd(function, created);
         if (lane != created || _isDisposed)
         {

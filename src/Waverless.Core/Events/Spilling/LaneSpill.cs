@@ -19,6 +19,7 @@ internal sealed class LaneSpill(
     LaneIndex index,
     LaneQueue queue,
     FairSchedule schedule,
+    StartPolicy policy,
     EventParts parts
 )
 {
@@ -98,6 +99,11 @@ internal sealed class LaneSpill(
         }
 
         share ??= index.AddShare(band, pending.Record.FairnessKey);
+        if (pending.Position.Revision < partition.FirstLiveRevision)
+        {
+            policy.Recover(pending, share);
+        }
+
         partition.Recovered(pending);
         Scope(pending);
         if (

@@ -12,7 +12,11 @@ internal static class DebounceClaims
         PendingEvent first,
         List<PendingEvent>? batch
     ) =>
-        batch?.Exists(IsNeeded) ?? IsNeeded(first)
+        (batch?.Exists(IsNeeded) ?? IsNeeded(first))
+        || (
+            (batch?.Exists(IsPlainChange) ?? IsPlainChange(first))
+            && lane.Debouncers.Has(lane.Function)
+        )
             ? ClaimAllAsync(settlement, lane, batch ?? [first])
             : new(true);
 
@@ -20,13 +24,30 @@ internal static class DebounceClaims
     private static bool IsNeeded(PendingEvent pending) =>
         HeldEvent.IsDebounced(pending.Record) && pending.State == EventState.Ready;
 
+    // A version of the function with a debounce can have left an older change of the key.
+    private static bool IsPlainChange(PendingEvent pending) =>
+        pending.Record.Kind.IsKeyChange() && !HeldEvent.IsDebounced(pending.Record);
+
     private static async ValueTask<bool> ClaimAllAsync(
         EventSettlement settlement,
         FunctionLane lane,
         List<PendingEvent> events
     )
     {
-        if (await lane.DebouncerOf(lane.Function).ClaimAsync(events.FindAll(IsNeeded)))
+        var (own, plain) = (lane.Debouncers.Of(lane.Function), events.FindAll(IsPlainChange));
+        var isClaimed = await own.ClaimAsync([.. plain, .. events.Where(IsNeeded)]);
+        foreach (var name in plain.Count > 0 ? own.OtherNames : [])
+        {
+            isClaimed &= await lane.Debouncers.Of(name).ClaimAsync(plain);
+        }
+
+        if (events.Count > 1 && events.Exists(pending => pending.IsConsumed))
+        {
+            EventSettlement.RunSingly(lane, events);
+            return false;
+        }
+
+        if (isClaimed)
         {
             return true;
         }

@@ -51,9 +51,17 @@ public interface IFlowControl
     );
 
     /// <summary>Restores the declared values of a named limit.</summary>
+    /// <remarks>With the defaults of 1.2, this includes <see cref="ResumeLimitAsync"/>.</remarks>
     /// <param name="name">Name of the limit.</param>
     /// <param name="ct">Cancels the wait.</param>
     ValueTask ResetLimitAsync(string name, CancellationToken ct = default);
+
+    /// <summary>Ends the requested delays of a named limit, and lets its open circuits probe now.</summary>
+    /// <remarks>The events of its functions that wait for a retry become due.</remarks>
+    /// <param name="name">Name of the limit.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    ValueTask ResumeLimitAsync(string name, CancellationToken ct = default) =>
+        throw new NotSupportedException();
 
     /// <summary>Returns the stored pauses, weights and quotas, pauses first.</summary>
     /// <param name="ct">Cancels the operation.</param>

@@ -236,6 +236,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
             Circuit = _circuit,
             Pause = LimitParts.TicksOf(bucket.Breaker?.Pause ?? default),
             IsProbing = bucket.Probe is not null,
+            Resumed = bucket.Limit.Resumed,
         };
         _canProbe &= _report.Waited is not null;
         (_hasNews, _isOutdated, _circuit, _peak, _started) = (false, false, default, running, 0);
@@ -256,7 +257,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
         _freeAt = grant.FreeIn > 0 ? now + grant.FreeIn : 0;
         _exhaustedAt = (sentAt - grant.ExhaustedAgo) ?? 0;
         _isContended = grant.IsContended;
-        if (!_hasNews)
+        if (!_hasNews && report.Resumed == bucket.Limit.Resumed)
         {
             bucket.HeldUntil = Math.Max(bucket.HeldUntil, grant.Hold > 0 ? now + grant.Hold : 0);
             bucket.OpenedAt = bucket.IsOpen ? bucket.OpenedAt : now;

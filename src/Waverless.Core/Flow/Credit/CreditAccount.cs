@@ -16,6 +16,7 @@ internal sealed class CreditAccount
     private CreditClaim? _prober;
     private long _heldUntil;
     private long _pause;
+    private long _resumed;
     private bool _isOpen;
 
     public CreditAccount()
@@ -139,6 +140,7 @@ internal sealed class CreditAccount
             Write(entry.At, entry.Cost);
         }
 
+        Write(_resumed);
         return bytes.ToArray();
 
         void Write(params ReadOnlySpan<long> numbers)
@@ -180,6 +182,8 @@ internal sealed class CreditAccount
             account._starts.Add(Read(), Read());
         }
 
+        // Earlier releases ignore and omit this value.
+        account._resumed = reader.BaseStream.Position < record.Length ? Read() : 0;
         return account;
 
         long Read() => reader.Read7BitEncodedInt64();
@@ -218,6 +222,11 @@ internal sealed class CreditAccount
     private bool ApplyCircuit(CreditClaim claim, CreditReport report, long now)
     {
         var before = (_heldUntil, _isOpen);
+        if (report.Resumed > _resumed)
+        {
+            (_resumed, _heldUntil) = (report.Resumed, Math.Min(_heldUntil, now));
+        }
+
         if (_isOpen && report.Pause < _pause)
         {
             _heldUntil = Math.Min(_heldUntil, now + report.Pause);

@@ -96,6 +96,9 @@ internal sealed record CreditReport(BucketId Bucket)
     public long Pause { get; init; }
 
     public bool IsProbing { get; init; }
+
+    /// <summary>Version of the last resume of the limit. A new version ends the hold.</summary>
+    public long Resumed { get; init; }
 }
 
 /// <summary>The response to a report. Times are ticks, relative to the message.</summary>

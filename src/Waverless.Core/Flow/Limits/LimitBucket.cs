@@ -34,6 +34,12 @@ internal sealed class LimitBucket(LimitState limit, string? key)
     // A margin of 2.5 % of the period covers the jitter between a start and the request's arrival.
     private const int PeriodsPerMargin = 40;
 
+    private const long ExcusedMax = 12 * TimeSpan.TicksPerHour;
+    private const int FailingMax = 100;
+
+    // The events and steps that have failed since the last success, with the time of their first failure.
+    private Dictionary<object, long>? _failing;
+
     public LimitState Limit => limit;
 
     public string? Key => key;
@@ -191,10 +197,27 @@ internal sealed class LimitBucket(LimitState limit, string? key)
         return ofCalls < WaitingCost && 2 * ofCalls < Math.Max(RateMax, SlotsMax);
     }
 
+    /// <summary>Records a failure. Returns whether too little other work has failed for an outage.</summary>
+    public bool IsPoison(object work, long now)
+    {
+        var outage = Math.Clamp(Breaker!.Failures, 2, FailingMax);
+        if ((_failing ??= []).Count < outage)
+        {
+            _failing.TryAdd(work, now);
+        }
+
+        return _failing.Count < outage && now - _failing[work] >= ExcusedMax;
+    }
+
+    public void ClearFailures() => (Failures, _failing) = (0, null);
+
     public bool CanForget(long now)
     {
         Window.Trim(now);
-        var memory = IsOpen || Failures > 0 ? CircuitIdleMax : 0;
+        var memory =
+            _failing is not null ? ExcusedMax
+            : IsOpen || Failures > 0 ? CircuitIdleMax
+            : 0;
         return Running == 0
             && Spent == 0
             && !IsWanted

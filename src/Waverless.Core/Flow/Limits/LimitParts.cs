@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Kv;
 
@@ -27,6 +28,8 @@ internal sealed class LimitParts(TimeProvider time)
     public required ILoggerFactory Loggers { get; init; }
 
     public required ulong BootId { get; init; }
+
+    public Behaviors Behaviors { get; init; } = new();
 
     /// <summary>Whether a test controls the clock. Rates then need no margin for jitter.</summary>
     public bool IsClockFrozen { get; init; }

@@ -2,7 +2,7 @@ namespace Waverless.Flow;
 
 /// <summary>The right to start one run, with the slots that the run holds. Thread-safe.</summary>
 /// <remarks>Until <see cref="Begin"/>, the cost is reserved in each rate.</remarks>
-internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long startedAt)
+internal sealed class LimitPermit(Limiter limiter, Charge[] charges, string key, long startedAt)
 {
     /// <summary>Longest time for which abandoned code keeps its slots.</summary>
     private static readonly TimeSpan AbandonedMax = TimeSpan.FromMinutes(5);
@@ -27,18 +27,23 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
     public TimeSpan Outage { get; private set; }
 
     /// <summary>Returns the circuit's pause if the reported failure must not use an attempt.</summary>
+    /// <param name="work">Identifies the event or step.</param>
     /// <param name="attempt">Number of the attempt.</param>
     /// <param name="isLast">
     /// Whether no attempt is left. Such work is kept while all runs fail, even before the circuit opens.
     /// </param>
-    public TimeSpan? PauseAfter(int attempt, bool isLast) =>
-        _isAttempt == false
-        || (
-            isLast
-            && attempt > 1
-            && _failuresInRow >= Math.Clamp(_breaker?.Failures ?? 0, 2, attempt)
+    public TimeSpan? PauseAfter(object work, int attempt, bool isLast) =>
+        _breaker is not null
+        && !IsPoison(work)
+        && (
+            _isAttempt == false
+            || (
+                isLast
+                && attempt > 1
+                && _failuresInRow >= Math.Clamp(_breaker.Failures, 2, attempt)
+            )
         )
-            ? _breaker?.Pause
+            ? _breaker.Pause
             : null;
 
     /// <summary>Returns false if a limit is held back, or the lease has ended. Takes no lock.</summary>
@@ -100,7 +105,7 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
         {
             foreach (var (bucket, _) in charges)
             {
-                bucket.Failures = 0;
+                bucket.ClearFailures();
                 if (bucket.Probe == this && bucket.IsOpen)
                 {
                     (bucket.IsOpen, bucket.Probe) = (false, null);
@@ -122,14 +127,18 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
         }
     }
 
-    /// <summary>Holds back each limit of the run, or only the key if a limit has per-key values.</summary>
-    public void RetryLater(TimeSpan delay)
+    /// <summary>Holds back each limit of the run, or only the run's key in that limit.</summary>
+    public void RetryLater(TimeSpan delay, bool isForKey = false)
     {
         lock (limiter.Parts.Gate)
         {
-            foreach (var (bucket, _) in charges)
+            foreach (var (total, _) in charges.Where(charge => charge.Bucket.Key is null))
             {
-                if (bucket.Limit.HasKeys == (bucket.Key is not null))
+                var bucket =
+                    isForKey || total.Limit.HasKeys
+                        ? total.Limit.GetOrAdd(key, limiter.Parts.Now)
+                        : total;
+                if (bucket is not null)
                 {
                     if (bucket.HeldUntil <= limiter.Parts.Now)
                     {
@@ -209,6 +218,28 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, long starte
 
         limiter.Waiters.Signal(bucket);
         limiter.Review(bucket, now);
+    }
+
+    private bool IsPoison(object work)
+    {
+        var (isPoison, behaviors) = (true, limiter.Parts.Behaviors);
+        lock (limiter.Parts.Gate)
+        {
+            foreach (var (bucket, _) in charges)
+            {
+                isPoison &= bucket.Breaker is null || bucket.IsPoison(work, limiter.Parts.Now);
+            }
+        }
+
+        if (isPoison && !behaviors.EndLimitHolds)
+        {
+            behaviors.Traps.Report(
+                nameof(behaviors.EndLimitHolds),
+                $"The event or step {work} has failed for 12 hours, and a circuit breaker keeps it waiting."
+            );
+        }
+
+        return isPoison && behaviors.EndLimitHolds;
     }
 
     private bool CountFailure()

@@ -42,6 +42,9 @@ internal sealed class LimitState
     /// <summary>Moving average of the time for which a permit is held, in ticks.</summary>
     public long RunTime { get; set; }
 
+    /// <summary>Version of the last resume by an operator. 0 if there was none.</summary>
+    public long Resumed { get; set; }
+
     public long StartedCost { get; set; }
 
     public long Refusals { get; set; }
@@ -75,6 +78,23 @@ internal sealed class LimitState
 
         static int Lower(int? slots, LimitRate? rate) =>
             Math.Min(slots ?? int.MaxValue, rate?.Count ?? int.MaxValue);
+    }
+
+    /// <summary>Ends all holds. Returns false if the limit has applied this resume.</summary>
+    public bool TryResume(long version)
+    {
+        if (version <= Resumed)
+        {
+            return false;
+        }
+
+        Resumed = version;
+        foreach (var bucket in Buckets)
+        {
+            bucket.HeldUntil = 0;
+        }
+
+        return true;
     }
 
     public LimitBucket? Find(string? key) => key is null ? Total : _keys.GetValueOrDefault(key);

@@ -256,7 +256,7 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
             wait = default;
             Waiters.Remove(waiter, now);
             Waiters.Remove(keyWaiter, now);
-            return Take(charges, now);
+            return Take(charges, key ?? "", now);
         }
 
         wait = Describe(worst.Charge.Bucket, worst.Shortage, now);
@@ -311,9 +311,9 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
         return _charges.Count > 0;
     }
 
-    private LimitPermit Take(ReadOnlySpan<Charge> charges, long now)
+    private LimitPermit Take(ReadOnlySpan<Charge> charges, string key, long now)
     {
-        var permit = new LimitPermit(this, charges.ToArray(), now);
+        var permit = new LimitPermit(this, charges.ToArray(), key, now);
         foreach (var charge in charges)
         {
             permit.IsReserved |= charge.Bucket.RateMax > 0;
@@ -355,7 +355,7 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
                 return Park(limit, cost, waiter, now);
             }
 
-            if (limit.HasKeys)
+            if (limit.HasKeys || limit.Find(key)?.HeldUntil > now)
             {
                 if (limit.GetOrAdd(key, now) is not { } bucket)
                 {
@@ -434,7 +434,10 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
             });
         }
 
-        return _limits[name] = new LimitState(name, SettingsOf(name), parts);
+        return _limits[name] = new LimitState(name, SettingsOf(name), parts)
+        {
+            Resumed = rules.Resumes.GetValueOrDefault(name),
+        };
     }
 
     private void ApplyChanges()
@@ -444,7 +447,10 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
             foreach (var limit in _limits.Values)
             {
                 var settings = SettingsOf(limit.Name);
-                if (settings == limit.Settings)
+                if (
+                    !limit.TryResume(rules.Resumes.GetValueOrDefault(limit.Name))
+                    && settings == limit.Settings
+                )
                 {
                     continue;
                 }

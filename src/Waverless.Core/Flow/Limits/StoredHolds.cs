@@ -66,6 +66,22 @@ internal sealed class StoredHolds(LimitParts parts)
         }
     }
 
+    /// <summary>Ends the holds of a limit, also those that no bucket has restored. Takes the lock.</summary>
+    public void End(string limit)
+    {
+        using var locked = parts.Gate.EnterScope();
+        var prefix = CreditStore.KeyOf(new(limit, null)) + "/";
+        foreach (var (id, hold) in _holds.ToList())
+        {
+            if (hold.Until > parts.Now && $"{id}/".StartsWith(prefix, StringComparison.Ordinal))
+            {
+                (_holds[id], _isChanged) = (hold with { Until = parts.Now }, true);
+            }
+        }
+
+        StartSave();
+    }
+
     /// <summary>Records that a limit's short rates must count as used up after a crash.</summary>
     public void MarkInUse(LimitState limit)
     {

@@ -35,6 +35,9 @@ internal sealed class FlowRules(
     /// <summary>Raised after a pause has ended, with its app. Null stands for all apps.</summary>
     public event Action<string?>? Resumed;
 
+    /// <summary>Raised outside of locks with a name whose value in <see cref="Resumes"/> is new.</summary>
+    public event Action<string>? HoldsEnded;
+
     /// <summary>Whether the rules are known. No event starts before they are.</summary>
     public bool IsLoaded
     {
@@ -45,6 +48,10 @@ internal sealed class FlowRules(
     /// <summary>Values that replace the declared values of named limits.</summary>
     public ImmutableDictionary<string, LimitSettings> Limits { get; set; } =
         ImmutableDictionary<string, LimitSettings>.Empty;
+
+    /// <inheritdoc cref="RulePage.Resumes"/>
+    public ImmutableDictionary<string, long> Resumes { get; private set; } =
+        ImmutableDictionary<string, long>.Empty;
 
     public int PauseCount => _pauses;
 
@@ -62,6 +69,15 @@ internal sealed class FlowRules(
     /// <summary>Returns whether a fairness key is paused for a function.</summary>
     public bool IsPaused(FunctionAddress function, string key) =>
         CanBePaused(function) && Find(function, RuleScope.Encode(key)).IsPaused;
+
+    /// <summary>Returns when a function or its app was last resumed, in Unix milliseconds, or 0.</summary>
+    public long ResumedMsOf(FunctionAddress function) =>
+        Resumes.IsEmpty
+            ? 0
+            : Math.Max(
+                Resumes.GetValueOrDefault(RulePage.NameOf(function.App, function.Function)),
+                Resumes.GetValueOrDefault(RulePage.NameOf(function.App, null))
+            );
 
     /// <summary>Returns the positive weight of a fairness key. Default: 1.</summary>
     public double WeightOf(FunctionAddress function, string key)
@@ -117,6 +133,7 @@ internal sealed class FlowRules(
     public void Apply(RulePage page)
     {
         List<string?> resumed;
+        var known = Resumes;
         lock (_lock)
         {
             var before = _pages[page.Number] ?? new RulePage(page.Number);
@@ -126,6 +143,13 @@ internal sealed class FlowRules(
         // Also for a known page: the thread that has applied it may not have raised the event yet.
         NotifyChanged();
         resumed.ForEach(app => Resumed?.Invoke(app));
+        foreach (var (name, version) in page.Resumes)
+        {
+            if (version > known.GetValueOrDefault(name))
+            {
+                HoldsEnded?.Invoke(name);
+            }
+        }
     }
 
     public void NotifyChanged() => Changed?.Invoke();
@@ -147,6 +171,7 @@ internal sealed class FlowRules(
         _rules = rules.IsEmpty ? null : rules;
         _pauses += page.Paused.Count() - before.Paused.Count();
         Limits = Limits.RemoveRange(before.Limits.Keys).SetItems(page.Limits);
+        Resumes = Resumes.RemoveRange(before.Resumes.Keys).SetItems(page.Resumes);
         Volatile.Write(ref _pages[page.Number], page);
         var resumed = before
             .Paused.Except(page.Paused)

@@ -25,10 +25,17 @@ internal sealed class RulePage(int number)
 
     public Dictionary<string, LimitSettings> Limits { get; init; } = [];
 
+    /// <summary>The version that last resumed each limit, or each <see cref="NameOf"/>.</summary>
+    /// <remarks>Earlier releases ignore these values, and drop them when they change the page.</remarks>
+    public Dictionary<string, long> Resumes { get; init; } = [];
+
     public IEnumerable<RuleScope> Paused =>
         Rules.Where(one => one.Value.IsPaused).Select(one => one.Key);
 
     public static KvKey KeyOf(int number) => $"{Prefix}{number:D2}";
+
+    /// <summary>Names an app or function. The name starts like those of the app's limits.</summary>
+    public static string NameOf(string app, string? function) => $"{app}:/{function}";
 
     public static int NumberOf(string limit) => (int)(FrozenHash.Of(limit) % Count);
 
@@ -106,6 +113,14 @@ internal sealed class RulePage(int number)
             writer.Write(Version);
             writer.WriteList(Rules, one => Write(writer, one.Key, one.Value));
             writer.WriteList(Limits, one => Write(writer, one.Key, one.Value));
+            writer.WriteList(
+                Resumes,
+                one =>
+                {
+                    writer.Write(one.Key);
+                    writer.Write(one.Value);
+                }
+            );
         });
 
     private static RulePage Read(BinaryReader reader) =>
@@ -114,6 +129,12 @@ internal sealed class RulePage(int number)
             Version = reader.ReadInt64(),
             Rules = reader.ReadList(() => ReadRule(reader)).ToDictionary(),
             Limits = reader.ReadList(() => (reader.ReadString(), ReadLimit(reader))).ToDictionary(),
+            Resumes =
+                reader.BaseStream.Position < reader.BaseStream.Length
+                    ? reader
+                        .ReadList(() => (reader.ReadString(), reader.ReadInt64()))
+                        .ToDictionary()
+                    : [],
         };
 
     // An empty text and -1 stand for null.

@@ -101,6 +101,10 @@ internal sealed partial class RuleStore(
             ct
         );
 
+    /// <summary>Ends the requested delays and the pauses of the circuits of a limit.</summary>
+    public Task<uint[]> ResumeLimitAsync(string name, CancellationToken ct) =>
+        ChangeAsync(RulePage.NumberOf(name), page => page.Resumes[name] = page.Version, ct);
+
     /// <summary>Deletes the rules of an app whose data is deleted.</summary>
     public async Task RemoveAsync(string app, CancellationToken ct)
     {
@@ -112,22 +116,27 @@ internal sealed partial class RuleStore(
             );
         }
 
-        var limits = rules.Limits.Keys.Where(name =>
-            name.StartsWith(app + ":", StringComparison.Ordinal)
-        );
-        foreach (var name in limits.Order(StringComparer.Ordinal))
+        for (var number = 0; number < RulePage.Count; number++)
         {
-            await ChangeLimitAsync(name, _ => null, ct);
-        }
-
-        var scopes = rules.All.Select(one => one.Key).Where(scope => scope.App == app);
-        foreach (var group in scopes.GroupBy(RulePage.NumberOf).OrderBy(group => group.Key))
-        {
-            await ChangeAsync(
-                group.Key,
-                page => group.ToList().ForEach(scope => page.Rules.Remove(scope)),
-                ct
-            );
+            var known = rules.PageAt(number) ?? new(number);
+            var scopes = known.Rules.Keys.Where(scope => scope.App == app).ToList();
+            var names = known
+                .Limits.Keys.Union(known.Resumes.Keys)
+                .Where(name => name.StartsWith(app + ":", StringComparison.Ordinal))
+                .ToList();
+            if (scopes.Count + names.Count > 0)
+            {
+                await ChangeAsync(
+                    number,
+                    page =>
+                    {
+                        scopes.ForEach(scope => page.Rules.Remove(scope));
+                        names.ForEach(name => page.Limits.Remove(name));
+                        names.ForEach(name => page.Resumes.Remove(name));
+                    },
+                    ct
+                );
+            }
         }
     }
 
@@ -141,6 +150,15 @@ internal sealed partial class RuleStore(
     {
         var isNew = !page.Rules.Remove(scope, out var before);
         var after = change(before);
+        if (
+            before.IsPaused
+            && !after.IsPaused
+            && scope is { App: { } app, Key: null, IsTimer: false }
+        )
+        {
+            page.Resumes[RulePage.NameOf(app, scope.Name)] = page.Version;
+        }
+
         if (after == default)
         {
             return;
@@ -215,6 +233,7 @@ internal sealed partial class RuleStore(
                 Version = Math.Max(page.Version + 1, nowMs),
                 Rules = new(page.Rules),
                 Limits = new(page.Limits),
+                Resumes = new(page.Resumes),
             };
             change(page);
         }

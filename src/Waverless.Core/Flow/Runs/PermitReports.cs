@@ -16,7 +16,7 @@ internal static class PermitReports
     {
         if (result.Throttle is { IsRequested: true } later)
         {
-            permit.RetryLater(later.Delay);
+            permit.RetryLater(later.Delay, later.IsForKey);
         }
         else if (result is { IsCompleted: true, HttpStatus: < 400 })
         {

@@ -43,7 +43,13 @@ internal readonly record struct CommitOrigin(
     /// Whether the commit comes from host code. Only such commits are rejected when the backlog
     /// reaches its soft limit.
     /// </summary>
-    public bool IsRoot => Function is null;
+    public bool IsRoot => Function is null && !OnlyMerges;
+
+    /// <summary>Whether all events replace waiting ones, so that the backlog does not grow.</summary>
+    public bool OnlyMerges { get; init; }
+
+    /// <summary>Whether the commit only gets its events, and is not applied.</summary>
+    public bool IsTrial { get; init; }
 
     /// <summary>
     /// Whether the commit belongs to a transaction. The node assumes that such a commit will succeed,

@@ -145,7 +145,8 @@ internal sealed class CommitPipeline(
         return await CommitCoreAsync(app, home, commit, origin with { Messages = fresh }, ct);
     }
 
-    private ValueTask<CommitResult> CommitCoreAsync(
+    /// <summary>Makes one attempt to commit, with bound messages.</summary>
+    public ValueTask<CommitResult> CommitCoreAsync(
         string app,
         PartitionId? home,
         Commit commit,
@@ -164,7 +165,7 @@ internal sealed class CommitPipeline(
         }
 
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var delayed = 0;
+        var (delayed, mark) = (0, commit.Mark());
         var refusal =
             AddEvents(app, partition, commit, origin, nowMs, ref delayed)
             ?? SetMatcher.For(snapshot, app, commit, origin, limits, nowMs)?.Run(backlog, Quotas)
@@ -181,9 +182,12 @@ internal sealed class CommitPipeline(
                 nowMs
             )
             ?? Contexts.Formats.Check(commit, Jobs.Behaviors.PropagateContext);
-        if (refusal is { } overloaded)
+        if (refusal is not null || origin.IsTrial)
         {
-            return new ValueTask<CommitResult>(overloaded);
+            var ended = new ValueTask<CommitResult>(
+                refusal ?? new(CommitStatus.Committed, default)
+            );
+            return this.OrMergeAsync(ended, partition, home, commit, mark, origin, ct);
         }
 
         system.AddQuota(commit, snapshot, app);
@@ -211,9 +215,12 @@ internal sealed class CommitPipeline(
                 ? AfterCommitAsync(committing, finished, touched, origin.Cascade, delayed)
             : finished is not null ? SettleAsync(committing, finished)
             : committing;
-        return commit.HasTransfers
+        var result = commit.HasTransfers
             ? Queues.Order.AfterDeliveryAsync(partition, settling)
             : settling;
+        return delayed > 0 && origin.IsRoot && commit.Transaction is null
+            ? this.OrMergeAsync(result, partition, home, commit, mark, origin, ct)
+            : result;
     }
 
     /// <summary>Commits conditions and mutations that trigger no functions.</summary>

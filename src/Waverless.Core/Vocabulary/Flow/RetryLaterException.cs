@@ -30,4 +30,8 @@ public sealed class RetryLaterException : Exception
 
     /// <summary>The requested time. Null if none was given.</summary>
     public DateTimeOffset? Time { get; }
+
+    /// <summary>Whether the named limits hold back only the run's fairness key.</summary>
+    /// <value>Default: false, which holds back all keys of a limit without per-key values.</value>
+    public bool IsForKey { get; init; }
 }

@@ -14,6 +14,9 @@ internal sealed record Throttle(TimeSpan Delay, bool IsRequested)
 
     public static Throttle Default { get; } = FromMs(null, isRequested: false);
 
+    /// <inheritdoc cref="RetryLaterException.IsForKey"/>
+    public bool IsForKey { get; init; }
+
     public long DelayMs => (long)Delay.TotalMilliseconds;
 
     public static Throttle FromMs(double? delayMs, bool isRequested) =>
@@ -51,7 +54,10 @@ internal sealed record Throttle(TimeSpan Delay, bool IsRequested)
         {
             case RetryLaterException later:
                 var delay = later.Delay ?? (later.Time - time.GetUtcNow());
-                return FromMs(delay?.TotalMilliseconds, isRequested: true);
+                return FromMs(delay?.TotalMilliseconds, isRequested: true) with
+                {
+                    IsForKey = later.IsForKey,
+                };
             case InvocationRefusedException { Status: InvocationStatus.Throttled } refused:
                 return refused.Throttle ?? Default;
             case AggregateException several:

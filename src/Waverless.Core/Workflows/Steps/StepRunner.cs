@@ -253,7 +253,8 @@ internal sealed class StepRunner(
         }
 
         var delay = turn.Host.Retries.GetDelay(attempts, retry, error, step.AttemptsMax);
-        if (attempt.Permit?.PauseAfter(attempts, isLast: delay is null) is not null)
+        var work = (turn.Address, turn.Id, step.Number);
+        if (attempt.Permit?.PauseAfter(work, attempts, isLast: delay is null) is not null)
         {
             return Deferral(step, Throttle.Default, text);
         }

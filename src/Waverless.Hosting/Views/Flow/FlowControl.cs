@@ -46,6 +46,9 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
     public ValueTask ResetLimitAsync(string name, CancellationToken ct = default) =>
         new(SetLimitAsync(name, null, ct));
 
+    public ValueTask ResumeLimitAsync(string name, CancellationToken ct = default) =>
+        new(EndHoldsAsync(name, ct));
+
     public async Task<FlowChangeResult> SetPausedAsync(
         FlowTarget target,
         bool isPaused,
@@ -98,27 +101,25 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
     )
     {
         CallerContext.Leave();
-        ArgumentException.ThrowIfNullOrEmpty(name);
-        await OpenAsync(ct);
-        var declared = node.Limits.All.GetValueOrDefault(name);
-        if (declared is null)
-        {
-            // The hosts of a cluster can declare different limits.
-            var all = await ListLimitsAsync(ct);
-            var found =
-                all.FirstOrDefault(limit => limit.Name == name)
-                ?? throw new ArgumentException(
-                    FlowNames.Unknown("limit", name, all.Select(limit => limit.Name), "flow limits")
-                );
-            declared = found.Declared ?? found.Settings;
-        }
-
+        var declared = await FindLimitAsync(name, ct);
         var unreached = await node.RuleStore.ChangeLimitAsync(
             name,
             changed => change is null ? null : Checked(name, change(changed ?? declared)),
             ct
         );
+        if (change is null && node.Parts.Settings.Behaviors.EndLimitHolds)
+        {
+            unreached = await node.RuleStore.ResumeLimitAsync(name, ct);
+        }
+
         return new($"{(change is null ? "Reset" : "Changed")} limit '{name}'.", unreached);
+    }
+
+    public async Task<FlowChangeResult> EndHoldsAsync(string name, CancellationToken ct)
+    {
+        CallerContext.Leave();
+        await FindLimitAsync(name, ct);
+        return new($"Resumed limit '{name}'.", await node.RuleStore.ResumeLimitAsync(name, ct));
     }
 
     public async ValueTask<IReadOnlyList<FlowRule>> ListRulesAsync(CancellationToken ct = default)
@@ -206,6 +207,26 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
             one.WaitsFor.ToWait()
         ));
         return new([.. events], list.Next);
+    }
+
+    private async Task<LimitSettings> FindLimitAsync(string name, CancellationToken ct)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        await OpenAsync(ct);
+        var declared = node.Limits.All.GetValueOrDefault(name);
+        if (declared is null)
+        {
+            // The hosts of a cluster can declare different limits.
+            var all = await ListLimitsAsync(ct);
+            var found =
+                all.FirstOrDefault(limit => limit.Name == name)
+                ?? throw new ArgumentException(
+                    FlowNames.Unknown("limit", name, all.Select(limit => limit.Name), "flow limits")
+                );
+            declared = found.Declared ?? found.Settings;
+        }
+
+        return declared;
     }
 
     private bool OwnsData(uint id) => node.Cluster?.Owners.Map.ShardCountOf(new(id)) > 0;

@@ -193,6 +193,7 @@ public sealed class ResponseTests
             ("GET", "flow/rules"),
             ("GET", "flow/limits"),
             ("POST", "flow/reset-limit?name=mail"),
+            ("POST", "flow/resume-limit?name=mail"),
             ("POST", "flow/resume?key=a"),
             ("POST", "triggers/resume"),
             ("POST", "integrity-check"),

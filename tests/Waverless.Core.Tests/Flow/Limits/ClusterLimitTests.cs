@@ -287,6 +287,35 @@ public sealed class ClusterLimitTests(ITestOutputHelper output)
             }
         );
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData(5)]
+    [ExpectsLog(Faults.Peers)]
+    public void A_resume_ends_only_earlier_holds_on_all_nodes(int? perKey) =>
+        Run(
+            new() { Concurrency = 9, ConcurrencyPerKey = perKey },
+            async () =>
+            {
+                for (var round = 0; round < 2; round++)
+                {
+                    (await On(2).CallAsync("a")).Permit!.RetryLater(FromHours(9));
+                    await _sim.Loop.DelayAsync(1);
+                    _sim.Crash(1);
+                    await _sim.BootAsync(1);
+                    await _sim.ConvergedAsync();
+                    Assert.Equal(WaitReason.RetryLater, (await On(1).CallAsync("a")).Wait.Reason);
+
+                    await _sim.Nodes[3].Node.RuleStore.ResumeLimitAsync("api", default);
+
+                    await _sim.Loop.DelayAsync(2);
+                    foreach (var id in _sim.Nodes.Keys)
+                    {
+                        Assert.Equal(1, await On(id).BurstAsync(1, "a"));
+                    }
+                }
+            }
+        );
+
     [Fact]
     public void Another_node_grants_credit_if_the_owner_of_the_metadata_is_older() =>
         Run(

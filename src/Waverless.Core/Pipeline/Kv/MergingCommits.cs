@@ -1,0 +1,84 @@
+using System.Text;
+using Waverless.Events;
+
+namespace Waverless.Kv;
+
+/// <summary>Lets debounced work pass a full backlog if it only replaces waiting work.</summary>
+internal static class MergingCommits
+{
+    /// <summary>Repeats a refused commit without the soft limits if all its events are merged.</summary>
+    public static async ValueTask<CommitResult> OrMergeAsync(
+        this CommitPipeline commits,
+        ValueTask<CommitResult> attempt,
+        PartitionId partition,
+        PartitionId? home,
+        Commit commit,
+        CommitMark start,
+        CommitOrigin origin,
+        CancellationToken ct
+    )
+    {
+        var result = await attempt;
+        if (
+            result.Rejection != CommitRejection.Overloaded
+            || !commits.Jobs.Behaviors.MergeAtQuota
+            || origin is { OnlyMerges: true } or { Timers.Count: > 0 }
+        )
+        {
+            return result;
+        }
+
+        var merging = origin with
+        {
+            OnlyMerges = true,
+            Context = origin.Context with { FollowsEvent = true },
+        };
+        return
+            (await RepeatAsync(merging with { IsTrial = true })).IsCommitted
+            && await AreMergedAsync(commits.Engine, partition, commit)
+            ? await RepeatAsync(merging)
+            : result;
+
+        ValueTask<CommitResult> RepeatAsync(CommitOrigin writer)
+        {
+            commit.ResetTo(start);
+            return commits.CommitCoreAsync(partition.App, home, commit, writer, ct);
+        }
+    }
+
+    private static async Task<bool> AreMergedAsync(
+        IStorageEngine engine,
+        PartitionId partition,
+        Commit commit
+    )
+    {
+        List<(DebounceStore Store, EventRecord Record)> arrivals = [];
+        for (var reader = commit.Read(); reader.TryRead(out var operation); )
+        {
+            if (operation is { Tag: CommitTag.Event, Position.DueMs: HeldEvent.ArrivalMs })
+            {
+                var target = operation.PeerApp.IsEmpty
+                    ? partition
+                    : new(Encoding.UTF8.GetString(operation.PeerApp), operation.PeerPartition);
+                var function = Encoding.UTF8.GetString(operation.Function);
+                arrivals.Add((new(engine, target, function), EventRecord.Decode(operation.Value)!));
+            }
+        }
+
+        var areMerged = arrivals.Count > 0 && arrivals.Count == commit.EventCount;
+        try
+        {
+            foreach (var (store, record) in arrivals)
+            {
+                areMerged = areMerged && await store.HasSlotAsync(record);
+            }
+
+            return areMerged;
+        }
+        catch (StorageException)
+        {
+            // The sender gets the refusal.
+            return false;
+        }
+    }
+}

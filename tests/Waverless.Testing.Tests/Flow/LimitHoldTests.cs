@@ -1,0 +1,171 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Flow;
+using Waverless.Kv;
+using Waverless.Testing.Workflows;
+using Waverless.Workflows;
+
+namespace Waverless.Testing.Flow;
+
+public sealed class LimitHoldTests
+{
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    private readonly ConcurrentQueue<string> _runs = [];
+    private Func<string, Exception?> _failure = _ => null;
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(3, true)]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.CircuitOpened, LogId.DeadLetter)]
+    public async Task A_poison_message_without_other_traffic_frees_its_ordering_key(
+        int failures,
+        bool perKey
+    )
+    {
+        _failure = text => text == "a1" ? new IOException() : null;
+        await using var host = await StartAsync(limit =>
+            limit.CircuitBreaker(failures, Hour / 6, perKey)
+        );
+        await SendAsync(host, "a1", "a2");
+        await host.AdvanceAsync(11 * Hour);
+        Assert.Empty(_runs);
+
+        await Assert.ThrowsAsync<FailedEventsException>(() => host.AdvanceAsync(5 * Hour));
+
+        Assert.Equal(["a2"], _runs);
+    }
+
+    [Theory]
+    [InlineData(true, "a1 b1 c1")]
+    [InlineData(false, "a1")]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.CircuitOpened, LogId.TrapMet)]
+    public async Task An_outage_of_days_loses_nothing_and_a_resume_probes_at_once(
+        bool isLatest,
+        string texts
+    )
+    {
+        _failure = _ => new IOException();
+        await using var host = await StartAsync(
+            limit => limit.CircuitBreaker(3, 2 * Hour),
+            isLatest
+        );
+        await SendAsync(host, texts.Split(' '));
+        await host.AdvanceAsync(50 * Hour);
+
+        _failure = _ => null;
+        await host.Flow.ResumeLimitAsync("api");
+        await host.RunUntilIdleAsync();
+
+        Assert.Equal(texts.Split(' '), _runs.Order());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_delay_for_one_key_holds_no_other_key(bool isDeclared)
+    {
+        _failure = text =>
+            text == "a1" ? new RetryLaterException(Hour) { IsForKey = !isDeclared } : null;
+        await using var host = await StartAsync(limit =>
+            _ = isDeclared ? limit.PerKey(concurrency: 2) : limit.Concurrency(2)
+        );
+        await SendAsync(host, "a1");
+        await host.Store("app").EnqueueTextAsync("send", "a2", new() { FairnessKey = "a" });
+        await SendAsync(host, "b1");
+        Assert.Equal(["b1"], _runs);
+
+        _failure = _ => null;
+        await host.AdvanceAsync(Hour);
+
+        Assert.Equal(3, _runs.Count);
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task An_operator_ends_each_requested_delay(bool isLatest, bool isLongRate)
+    {
+        await using var host = await StartAsync(
+            limit => _ = isLongRate ? limit.Rate(100, Hour) : limit.Concurrency(2),
+            isLatest
+        );
+        for (var round = 0; round < 2; round++)
+        {
+            _runs.Clear();
+            _failure = _ => new RetryLaterException(9 * Hour);
+            await SendAsync(host, "a1", "a2", "b1");
+            _failure = _ => null;
+            await host.AdvanceAsync(Hour);
+            Assert.Empty(_runs);
+
+            await host.Flow.ResetLimitAsync("api");
+            await host.AdvanceAsync(Hour / 60);
+            Assert.Equal(isLatest ? 3 : 0, _runs.Count);
+            await host.Flow.ResumeLimitAsync("api");
+            await host.AdvanceAsync(Hour / 60);
+            Assert.Equal(3, _runs.Count);
+        }
+
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            host.Flow.ResumeLimitAsync("none").AsTask()
+        );
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.StepRetried, LogId.CircuitOpened)]
+    public async Task A_poison_step_without_other_traffic_fails()
+    {
+        await using var flow = await FlowHost.StartAsync(
+            async (context, _) =>
+            {
+                try
+                {
+                    return await context.Step(
+                        "send",
+                        () => Task.FromException<string>(new IOException()),
+                        new() { Limits = [new("api")] }
+                    );
+                }
+                catch (StepFailedException)
+                {
+                    return "failed";
+                }
+            },
+            w => w.UseDefaults("1.2").AddLimit("api", limit => limit.CircuitBreaker(5, Hour))
+        );
+        var id = await flow.BeginAsync();
+
+        await flow.AdvanceAsync(24 * Hour);
+
+        Assert.Equal("\"failed\"", await flow.ResultAsync(id));
+    }
+
+    /// <summary>The first letter of a text is its fairness key and its ordering key.</summary>
+    private static async Task SendAsync(WaverlessTestHost host, params string[] texts)
+    {
+        foreach (var text in texts)
+        {
+            await host.Store("app")
+                .EnqueueTextAsync(
+                    "send",
+                    text,
+                    new() { FairnessKey = text[..1], OrderingKey = text[..1] }
+                );
+            await host.AdvanceAsync(TimeSpan.FromSeconds(1));
+        }
+    }
+
+    private Task<WaverlessTestHost> StartAsync(Action<LimitBuilder> limit, bool isLatest = true) =>
+        WaverlessTestHost.StartAsync(w =>
+            (isLatest ? w.UseDefaults("1.2") : w)
+                .AddLimit("api", limit)
+                .AddFunction(
+                    "app/send",
+                    (string text) =>
+                        _runs.Enqueue(_failure(text) is { } failure ? throw failure : text),
+                    f => f.OnMessage().Limit("api").Retry(attempts: 3)
+                )
+        );
+}
