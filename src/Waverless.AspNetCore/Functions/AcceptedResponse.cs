@@ -2,22 +2,22 @@ using System.Buffers;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Waverless.AspNetCore.Problems;
-using Waverless.Events;
-using Waverless.Jobs;
+using Waverless.Compatibility;
+using Waverless.Invocations;
 
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// Writes the response to <c>Prefer: respond-async</c>: status 202, the id of the event that will run
+/// Writes the response to <c>Prefer: respond-async</c>: status 202, the id of the job that will run
 /// the call, and the address of its status.
 /// </summary>
 internal static class AcceptedResponse
 {
     private const string Applied = "Preference-Applied";
 
-    public static Task WriteAsync(HttpContext context, EventId id, JobId? job)
+    public static Task WriteAsync(HttpContext context, DetachedCall call, Behaviors behaviors)
     {
-        if (job is { } known)
+        if (call.Job is { } known)
         {
             context.Response.Headers.Location = JobStatusRoute.LocationOf(context, known);
         }
@@ -28,7 +28,10 @@ internal static class AcceptedResponse
         using (var json = new Utf8JsonWriter(body, WireJson.Options))
         {
             json.WriteStartObject();
-            json.WriteString("id", id.ToString());
+            json.WriteString(
+                "id",
+                (behaviors.StrictJobs ? call.Job?.ToString() : null) ?? call.Id.ToString()
+            );
             json.WriteEndObject();
         }
 

@@ -370,7 +370,7 @@ internal sealed class FunctionCalls(
         await (
             enqueued.Failure is { } failure
                 ? RespondAsync(context, request, failure)
-                : AcceptedResponse.WriteAsync(context, enqueued.Id, enqueued.Job)
+                : AcceptedResponse.WriteAsync(context, enqueued, node.Detached.Behaviors)
         );
     }
 

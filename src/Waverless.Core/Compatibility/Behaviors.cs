@@ -64,6 +64,14 @@ internal sealed record Behaviors
     /// <summary>Whether an event or step that exceeds a limit on sizes or reads fails at once.</summary>
     public bool FailFastOnTooLarge { get; init; }
 
+    /// <summary>Whether timers wait for their runs, end their events, and survive an equal set.</summary>
+    public bool StrictTimers { get; init; }
+
+    /// <summary>
+    /// Whether a 202 contains the id of its job, and an error status runs <c>OnFailure</c>.
+    /// </summary>
+    public bool StrictJobs { get; init; }
+
     /// <summary>Whether transactions are limited by bytes, and long runs give way to requests.</summary>
     public bool LongTransactions { get; init; }
 

@@ -92,6 +92,13 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
     public static WorkKind EventRead { get; } =
         new("event_read", "Reading the events of", "The events are delayed.");
 
+    public static WorkKind Sweep { get; } =
+        new(
+            "sweep",
+            "Removing the cancelled events of app",
+            "The events count toward quotas until their turn."
+        );
+
     public static WorkKind Debounce { get; } =
         new("debounce", "Debouncing the events of", "The events are delayed and use space.");
 

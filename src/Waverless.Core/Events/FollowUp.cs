@@ -50,6 +50,7 @@ internal static class FollowUp
     /// <param name="tag">Marks the purpose of the message, in <see cref="EventRecord.Key"/>.</param>
     /// <param name="cause">The event that the commit ends.</param>
     /// <param name="nowMs">Current time in Unix milliseconds.</param>
+    /// <param name="depthMax">Cascade depth above which the message is a dead letter.</param>
     public static EventRecord Add(
         Commit commit,
         PartitionId from,
@@ -58,11 +59,12 @@ internal static class FollowUp
         ReadOnlyMemory<byte> payload,
         byte[] tag,
         EventRecord cause,
-        long nowMs
+        long nowMs,
+        int depthMax = CascadeLimits.DepthMax
     )
     {
         var depth = cause.Cascade.Depth + 1;
-        var isTooDeep = depth > CascadeLimits.DepthMax;
+        var isTooDeep = depth > depthMax;
         var record = new EventRecord
         {
             Kind = EventKind.Message,

@@ -23,12 +23,6 @@ internal static class JobLimits
     /// <summary>Default time for which the status of a job is kept after the job has ended.</summary>
     public static readonly TimeSpan DefaultRetention = TimeSpan.FromDays(7);
 
-    /// <summary>
-    /// Time for which the status of an unfinished job is kept after its last change. The job's remaining
-    /// delay is added to this time.
-    /// </summary>
-    public static readonly TimeSpan ActiveRetention = TimeSpan.FromDays(30);
-
     /// <summary>Minimum time between two writes of a job's progress.</summary>
     public static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(500);
 

@@ -31,7 +31,7 @@ public sealed record JobOptions
     public string? Then { get; init; }
 
     /// <summary>
-    /// Function that runs as a separate job after the last attempt of this job has failed. The function's
+    /// Function that runs as a separate job after this job has failed. The function's
     /// payload describes the failure as JSON (see docs/guides/failures.md).
     /// </summary>
     /// <value>

@@ -10,7 +10,7 @@ namespace Waverless.Jobs;
 
 /// <summary>
 /// Writes the status of a job in the same commit that changes the job's event, so that both stay
-/// consistent, even after a crash. The status is an expiring record in the system area of the job's
+/// consistent, even after a crash. The status is a record in the system area of the job's
 /// partition.
 /// </summary>
 /// <param name="random">Source of the secret from which the ids of jobs are derived.</param>
@@ -90,6 +90,9 @@ internal sealed class JobRecords(
                 // fails without running, and its message becomes a dead letter.
                 State = record.LastError is null ? JobState.Waiting : JobState.Failed,
                 DueAt = dueMs == 0 ? null : Time(dueMs),
+                ContinuedBy = record is { LastError: not null, Attempt: 0 }
+                    ? ContinueFailed(commit, tag, LetterOf(home, function, record))
+                    : null,
             }
         );
 
@@ -112,10 +115,7 @@ internal sealed class JobRecords(
             }
         );
 
-    /// <summary>
-    /// Records in a commit that a job will be retried after a failed attempt. If the job's event is
-    /// parked (it waits for a user to replay or drop it), marks the job as failed instead.
-    /// </summary>
+    /// <summary>Records in a commit that a job will be retried after a failed attempt.</summary>
     public void Retrying(
         Commit commit,
         PartitionId home,
@@ -123,22 +123,19 @@ internal sealed class JobRecords(
         EventRecord record,
         JobTag tag,
         long dueMs
-    ) =>
+    )
+    {
+        RequireUncancelled(commit, tag);
         Put(
             commit,
             tag,
-            (record.Flags & EventFlags.Parked) != 0
-                ? Describe(home, function, record, tag) with
-                {
-                    State = JobState.Failed,
-                    EndedAt = Now,
-                }
-                : Describe(home, function, record, tag) with
-                {
-                    State = JobState.Retrying,
-                    DueAt = Time(dueMs),
-                }
+            Describe(home, function, record, tag) with
+            {
+                State = JobState.Retrying,
+                DueAt = Time(dueMs),
+            }
         );
+    }
 
     /// <summary>
     /// Records in a commit that a job has failed permanently. Writes the new status and queues the
@@ -162,6 +159,7 @@ internal sealed class JobRecords(
             return;
         }
 
+        RequireUncancelled(commit, tag);
         Put(
             commit,
             tag,
@@ -172,47 +170,10 @@ internal sealed class JobRecords(
                 ProgressText = pending.Run?.Progress?.Text,
                 StartedAt = pending.Run?.StartedAt,
                 EndedAt = Now,
-                ContinuedBy = tag.OnFailure is { } next
-                    ? Continue(
-                        commit,
-                        home,
-                        next,
-                        FollowUp.PlaceOf(
-                            catalog.Current,
-                            letter.Function,
-                            record,
-                            next,
-                            record.Body.Span
-                        ),
-                        FailureMessage.Of(letter),
-                        record
-                    )
-                    : null,
+                ContinuedBy = ContinueFailed(commit, tag, letter),
             }
         );
     }
-
-    /// <summary>Records in a commit that a running job was cancelled.</summary>
-    public void Cancelled(
-        Commit commit,
-        PartitionId home,
-        string function,
-        PendingEvent pending,
-        JobTag tag
-    ) =>
-        Put(
-            commit,
-            tag,
-            Describe(home, function, pending.Record, tag) with
-            {
-                State = JobState.Cancelled,
-                Attempts = pending.Record.Attempt + 1,
-                Progress = pending.Run?.Progress?.Value,
-                ProgressText = pending.Run?.Progress?.Text,
-                StartedAt = pending.Run?.StartedAt,
-                EndedAt = Now,
-            }
-        );
 
     /// <summary>
     /// Returns an error if a job's response is too large to store, or to pass to the continuation job or the
@@ -246,7 +207,7 @@ internal sealed class JobRecords(
     /// <summary>
     /// Records in a commit that a job's function has returned. Writes the new status and queues the
     /// continuation job, if any. If a workflow called the job, only replies to the workflow instead. A
-    /// response with a status of 400 or higher can fail the job without a retry or a continuation.
+    /// response with a status of 400 or higher can fail the job without a retry.
     /// </summary>
     public void Succeeded(
         Commit commit,
@@ -270,6 +231,7 @@ internal sealed class JobRecords(
         var now = Now;
         var isKept = behaviors.KeepLargeResults || result.Body.Length <= JobLimits.ResultBytesMax;
         var isRefused = result.HttpStatus >= 400 && behaviors.FailJobsOnErrorStatus;
+        var error = isRefused ? $"The function responded with status {result.HttpStatus}." : null;
         if (result.HttpStatus >= 400 && !isRefused)
         {
             behaviors.Traps.Report(
@@ -287,15 +249,23 @@ internal sealed class JobRecords(
                 Attempts = record.Attempt + 1,
                 Progress = progress?.Value,
                 ProgressText = progress?.Text,
-                Error = isRefused
-                    ? $"The function responded with status {result.HttpStatus}."
-                    : null,
+                Error = error,
                 StackTrace = null,
                 StartedAt = now - elapsed,
                 EndedAt = now,
                 Result = isKept ? result : null,
                 ContinuedBy =
-                    !isRefused && tag.Then is { } next
+                    error is not null && behaviors.StrictJobs
+                        ? ContinueFailed(
+                            commit,
+                            tag,
+                            LetterOf(
+                                home,
+                                function,
+                                record.WithFailure(NowMs, ErrorClass.Failed, error, null)
+                            )
+                        )
+                    : !isRefused && tag.Then is { } next
                         ? Continue(
                             commit,
                             home,
@@ -310,31 +280,61 @@ internal sealed class JobRecords(
                             result.Body,
                             record
                         )
-                        : null,
+                    : null,
             }
         );
     }
 
-    /// <summary>Adds the new status of a job to a commit, as a value that expires.</summary>
+    /// <summary>Adds the new status of a job to a commit. It expires only if the job has ended.</summary>
     public void Put(Commit commit, JobTag tag, Job job)
     {
-        if (tag.Caller is null)
+        if (tag.Caller is not null)
         {
-            Put(commit, tag.Key, job);
+            return;
+        }
+
+        if (job.HasEnded)
+        {
+            commit.PutFor(
+                StoreKeyOf(tag.Key),
+                JobJson.Write(job),
+                (long)retention.TotalMilliseconds,
+                KeyArea.System
+            );
+        }
+        else
+        {
+            commit.Put(StoreKeyOf(tag.Key), JobJson.Write(job), KeyArea.System);
         }
     }
 
-    /// <inheritdoc cref="Put(Commit, JobTag, Job)"/>
-    public void Put(Commit commit, string key, Job job)
-    {
-        // A job that was cancelled before it started is not over yet, because its message is still
-        // queued. Keep the job's status at least until that message is due.
-        var isOver = job.HasEnded && job.StartedAt is not null;
-        var kept = isOver || job.State == JobState.Failed ? retention : JobLimits.ActiveRetention;
-        var wait = (job.DueAt ?? default).ToUnixTimeMilliseconds() - NowMs;
-        var lifetimeMs = (long)kept.TotalMilliseconds + Math.Max(0, wait);
-        commit.PutFor(StoreKeyOf(key), JobJson.Write(job), lifetimeMs, KeyArea.System);
-    }
+    /// <summary>Keeps a failed attempt from overwriting a concurrent cancellation.</summary>
+    private static void RequireUncancelled(Commit commit, JobTag tag) =>
+        commit.RequireAbsent(SweepRequest.KeyOf(tag.Key), KeyArea.System);
+
+    /// <summary>Describes a failure that has no stored dead letter, or none yet.</summary>
+    private static DeadLetter LetterOf(PartitionId home, string function, EventRecord record) =>
+        new(DeadLetterId.Of(home, function, default), record, IsParked: false);
+
+    private string? ContinueFailed(Commit commit, JobTag tag, DeadLetter letter) =>
+        tag.OnFailure is { } next
+            ? Continue(
+                commit,
+                letter.Id.Partition,
+                next,
+                FollowUp.PlaceOf(
+                    catalog.Current,
+                    letter.Function,
+                    letter.Record,
+                    next,
+                    letter.Record.Body.Span
+                ),
+                FailureMessage.Of(letter),
+                letter.Record,
+                // A job at or just beyond the limit still reports its failure.
+                CascadeLimits.DepthMax + 2
+            )
+            : null;
 
     /// <summary>Adds the event of a continuation job to a commit. Returns the id of the new job.</summary>
     private string Continue(
@@ -343,12 +343,23 @@ internal sealed class JobRecords(
         FunctionAddress target,
         (PartitionId Home, string? Key) place,
         ReadOnlyMemory<byte> payload,
-        EventRecord cause
+        EventRecord cause,
+        int depthMax = CascadeLimits.DepthMax
     )
     {
         var tag = new JobTag(NewKey(), User: JobTag.Of(cause)?.User);
         var home = place.Home;
-        var record = FollowUp.Add(commit, from, target, place, payload, tag.Encode(), cause, NowMs);
+        var record = FollowUp.Add(
+            commit,
+            from,
+            target,
+            place,
+            payload,
+            tag.Encode(),
+            cause,
+            NowMs,
+            depthMax
+        );
         if (home == from)
         {
             Enqueued(commit, home, target.Function, record, tag, dueMs: 0);

@@ -18,7 +18,7 @@ internal sealed class JobRuns(
     JobRecords records,
     BackgroundTasks tasks,
     bool isShared
-)
+) : IEventOwner
 {
     /// <summary>
     /// Initial delay between polls of a job's status. While a caller waits for a job to end, the delay
@@ -34,6 +34,31 @@ internal sealed class JobRuns(
 
     public BackgroundTasks Tasks => tasks;
 
+    public string? NameOf(PendingEvent pending) =>
+        pending.Job is { Caller: null } job ? job.Key : null;
+
+    public async ValueTask<Commit?> FindEndAsync(FunctionLane lane, PendingEvent pending)
+    {
+        var id = new JobId(pending.Job!.Key, lane.Partition.Id);
+        var (job, _) = await ReadAsync(id, CancellationToken.None);
+        if (job is not ({ State: JobState.Cancelled } or { IsCancelling: true }))
+        {
+            return null;
+        }
+
+        var commit = new Commit();
+        var ended = job with
+        {
+            State = JobState.Cancelled,
+            IsCancelling = false,
+            Progress = pending.Run?.Progress?.Value ?? job.Progress,
+            ProgressText = pending.Run?.Progress is { } last ? last.Text : job.ProgressText,
+            EndedAt = job.EndedAt ?? records.Now,
+        };
+        records.Put(commit, pending.Job, ended);
+        return commit;
+    }
+
     /// <summary>
     /// Records the start of an attempt. If the job was already cancelled, returns a cancelled attempt.
     /// </summary>
@@ -47,10 +72,6 @@ internal sealed class JobRuns(
             var (job, number) = await ReadAsync(id, CancellationToken.None);
             if (job is { State: JobState.Cancelled } or { IsCancelling: true })
             {
-                _runs.TryRemove(id, out _);
-                run.Dispose();
-                var startedAt = job.State == JobState.Cancelled ? null : job.StartedAt;
-                run = new JobRun(startedAt, CancellationToken.None);
                 run.Cancel();
                 return run;
             }
@@ -193,7 +214,20 @@ internal sealed class JobRuns(
     {
         var commit = new Commit();
         Require(commit, id.Key, number);
-        records.Put(commit, id.Key, job);
+
+        // Even a cancelled job must keep its status while its event exists.
+        commit.Put(JobRecords.StoreKeyOf(id.Key), JobJson.Write(job), KeyArea.System);
+        if (job.IsCancelling)
+        {
+            new SweepRequest(
+                id.Key,
+                id.Home.App,
+                job.Function.Function,
+                id.Home.Number,
+                Revision: 1
+            ).AddTo(commit);
+        }
+
         return await system.CommitAsync(id.Home, commit, ct);
     }
 

@@ -8,8 +8,11 @@ namespace Waverless.Nodes;
 /// Forwards the commits of a node to the event queues and to the deadline driver, which deletes
 /// expired keys and fires timers.
 /// </summary>
-internal sealed class CommitListeners(EventQueues events, DeadlineDriver deadlines)
-    : ICommitListener
+internal sealed class CommitListeners(
+    EventQueues events,
+    DeadlineDriver deadlines,
+    OwnerSweeps sweeps
+) : ICommitListener
 {
     public void OnCommitted(
         PartitionId p,
@@ -19,6 +22,7 @@ internal sealed class CommitListeners(EventQueues events, DeadlineDriver deadlin
     )
     {
         events.OnCommitted(p, revision, commit, skippedOrdinals);
+        sweeps.OnCommitted(p, revision.Number, commit);
         deadlines.OnCommitted(p, revision, commit, skippedOrdinals);
     }
 }

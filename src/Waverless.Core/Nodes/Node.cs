@@ -56,7 +56,7 @@ internal sealed class Node : IAsyncDisposable
         );
 
         var ready = _node.Readiness;
-        Jobs = new NodeJobs(_writes.Commits, _writes.Jobs, ready);
+        Jobs = new NodeJobs(_writes.Commits, _writes.Jobs, _writes.Sweeps, ready);
         Workflows = new NodeWorkflows(_writes.Commits, _writes.Jobs, ready);
         Detached = new DetachedCalls(_writes.Commits, Jobs.Queue, Execution.Budget, ready);
         KeyHistory = new KeyHistory(_node.LocalEngine);
@@ -235,7 +235,7 @@ internal sealed class Node : IAsyncDisposable
     public async Task OpenAsync(Func<Task> deploy, CancellationToken ct)
     {
         await _node.Parts.Engine.OpenAsync(
-            new CommitListeners(Events, _timers.Deadlines),
+            new CommitListeners(Events, _timers.Deadlines, _writes.Sweeps),
             _node.Parts.Time,
             ct
         );

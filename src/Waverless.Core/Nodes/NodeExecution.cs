@@ -82,8 +82,10 @@ internal sealed class NodeExecution
             events.Queues.Keeper,
             events.Functions.Parked,
             events.Retries,
-            events.Jobs
+            events.Jobs,
+            writes.Owners
         );
+        var owners = new OwnerStage(writes.Owners, settlement);
         var (jobs, status) = (new JobStartStage(writes.Jobs), new StatusStage(writes.Jobs));
         RunStage[] stages =
         [
@@ -94,8 +96,9 @@ internal sealed class NodeExecution
             new ForwardStage(events.Parts),
             new FlushStage(),
             new DurabilityStage(parts.Engine, parts.Middleware is not null),
-            new RemoteStage(events.Parts, jobs, node.Connection?.Placer),
+            new RemoteStage(events.Parts, owners, jobs, node.Connection?.Placer),
             new SlotStage(),
+            owners,
             new LimitStage(),
             jobs,
         ];

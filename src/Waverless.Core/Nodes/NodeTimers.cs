@@ -1,5 +1,6 @@
 using Waverless.Concurrency;
 using Waverless.Timers;
+using Waverless.Workflows;
 
 namespace Waverless.Nodes;
 
@@ -15,6 +16,14 @@ internal sealed class NodeTimers
         {
             IsLocal = node.IsLocal,
             IsServed = partition => node.Connection?.IsServed(partition) ?? true,
+            IsRunning = async (function, id) =>
+                await new WorkflowLocation(
+                    parts.Engine,
+                    function.App.Partitions,
+                    function.Address,
+                    id
+                ).ReadAsync(default)
+                    is { Status.HasEnded: false },
             Commits = writes.Commits,
             Local = node.LocalEngine,
             Catalog = node.Catalog,
@@ -31,6 +40,7 @@ internal sealed class NodeTimers
         };
         _readiness = node.Readiness;
         Deadlines = new DeadlineDriver(deadlines);
+        events.Parts.Released = Deadlines.Busy.OnReleased;
         Setup = new TimerSetup(deadlines);
         Missing = new MissingFunctions(deadlines);
         Clock = new ClockGuard(deadlines);

@@ -1,8 +1,10 @@
+using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Locks;
 using Waverless.Repartitioning;
+using Waverless.Timers;
 
 namespace Waverless.Nodes;
 
@@ -49,6 +51,11 @@ internal sealed class NodeWrites
             node.Tasks,
             isShared: node.Connection is not null
         );
+        Owners = new EventOwners(
+            Jobs,
+            new TimerOwner(events.Parts, settings.Behaviors.StrictTimers)
+        );
+        Sweeps = new OwnerSweeps(events.Parts, events.Queues, Owners);
         Blobs = new BlobStore(
             parts.Engine,
             system,
@@ -91,6 +98,10 @@ internal sealed class NodeWrites
     public CommitPipeline Commits { get; }
 
     public JobRuns Jobs { get; }
+
+    public EventOwners Owners { get; }
+
+    public OwnerSweeps Sweeps { get; }
 
     public BlobStore Blobs { get; }
 

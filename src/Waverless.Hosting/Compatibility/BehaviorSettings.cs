@@ -42,6 +42,16 @@ internal static class BehaviorSettings
                 options.Compatibility.LongTransactions,
                 isLatest
             ),
+            StrictJobs = Choose(
+                nameof(Behaviors.StrictJobs),
+                options.Compatibility.StrictJobs,
+                isLatest
+            ),
+            StrictTimers = Choose(
+                nameof(Behaviors.StrictTimers),
+                options.Compatibility.StrictTimers,
+                isLatest
+            ),
             FailFastOnTooLarge = Choose(
                 nameof(Behaviors.FailFastOnTooLarge),
                 options.Compatibility.FailFastOnTooLarge,

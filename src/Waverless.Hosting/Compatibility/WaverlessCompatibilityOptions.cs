@@ -34,6 +34,16 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? FailFastOnTooLarge { get; set; }
 
+    /// <summary>Whether timers wait for their runs, end their events, and survive an equal set.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? StrictTimers { get; set; }
+
+    /// <summary>
+    /// Whether a 202 contains the id of its job, and an error status runs <c>OnFailure</c>.
+    /// </summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? StrictJobs { get; set; }
+
     /// <summary>Whether transactions are limited by bytes, and long runs give way to requests.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? LongTransactions { get; set; }

@@ -34,6 +34,24 @@ public sealed class JobStatusRouteTests
     }
 
     [Fact]
+    public async Task The_id_in_the_body_of_a_202_finds_the_job()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.UseDefaults("1.2").AddFunction("app/work", () => 1)
+        );
+        node.Client.DefaultRequestHeaders.Add("Prefer", "respond-async");
+
+        using var accepted = await node.Client.PostAsync("/app/work", null);
+
+        var id = JsonElement
+            .Parse(await accepted.Content.ReadAsStringAsync())
+            .GetProperty("id")
+            .GetString()!;
+        Assert.Contains(id, await node.Client.GetStringAsync($"/_waverless/jobs/{id}"));
+        Assert.Contains(id, await node.Client.GetStringAsync($"/_waverless/api/v1/jobs/{id}"));
+    }
+
+    [Fact]
     public async Task A_request_can_be_cancelled()
     {
         await using var node = await WebNode.StartAsync(Add);

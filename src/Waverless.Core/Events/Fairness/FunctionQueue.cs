@@ -101,10 +101,11 @@ internal sealed class FunctionQueue : ILimitWaiter
         change.State?.EnqueueDue(pending);
     }
 
-    public bool TryPostpone(FunctionLane lane, PendingEvent former, PendingEvent pending)
+    /// <summary>Reads or changes a lane. Returns the default value if the lane is closed.</summary>
+    public T? Use<T>(FunctionLane lane, Func<LaneState, T> use)
     {
         using var change = Change(lane);
-        return change.State?.TryPostpone(former, pending) == true;
+        return change.State is { } state ? use(state) : default;
     }
 
     public void Release(FunctionLane lane, PendingEvent pending)
@@ -183,12 +184,6 @@ internal sealed class FunctionQueue : ILimitWaiter
     {
         using var locked = _lock.EnterScope();
         return lane.State.PlanRetryRead();
-    }
-
-    public List<PendingEvent> AddRetries(FunctionLane lane, EventPage page)
-    {
-        using var change = Change(lane);
-        return change.State?.AddRetries(page) ?? [];
     }
 
     public bool Precedes(FunctionLane lane, PendingEvent other)

@@ -108,7 +108,7 @@ internal sealed class FunctionLane : IDisposable
     /// <summary>Replaces an event with its rescheduled version, which runs at the given due time.</summary>
     public void Postpone(PendingEvent former, PendingEvent pending, long dueMs)
     {
-        if (!Queue.TryPostpone(this, former, pending))
+        if (!Queue.Use(this, state => state.TryPostpone(former, pending)))
         {
             return;
         }
@@ -140,11 +140,19 @@ internal sealed class FunctionLane : IDisposable
         if (pending.IsOrdered)
         {
             Queue.Release(this, pending);
+            _parts.Released?.Invoke(Address.App, pending);
         }
     }
 
     /// <summary>Releases a finished batch's ordering keys, so that later events can run.</summary>
-    public void Release(IReadOnlyList<PendingEvent> batch) => Queue.Release(this, batch);
+    public void Release(IReadOnlyList<PendingEvent> batch)
+    {
+        Queue.Release(this, batch);
+        for (var index = 0; index < batch.Count; index++)
+        {
+            _parts.Released?.Invoke(Address.App, batch[index]);
+        }
+    }
 
     /// <inheritdoc cref="LaneState.Return"/>
     public void Return(PendingEvent? first, ReadOnlySpan<PendingEvent> rest) =>
@@ -184,6 +192,16 @@ internal sealed class FunctionLane : IDisposable
     {
         Ended([pending], failed);
         Release(pending);
+    }
+
+    /// <summary>Removes a waiting event whose record was deleted.</summary>
+    public void Remove(PendingEvent stored)
+    {
+        if (Queue.Use(this, state => state.Remove(stored)))
+        {
+            Ended([stored]);
+            _parts.Released?.Invoke(Address.App, stored);
+        }
     }
 
     /// <summary>Starts the events that were held back.</summary>

@@ -127,9 +127,34 @@ internal sealed class LaneQueue(LaneIndex index, FairSchedule schedule, int byte
     }
 
     /// <summary>Removes the first ready event of a share.</summary>
-    public PendingEvent Take(LaneShare share)
+    public PendingEvent Take(LaneShare share) => Take(share, share.Dequeue());
+
+    /// <summary>Removes a ready, blocked or postponed event from its share and its ordering key.</summary>
+    public void Withdraw(PendingEvent pending)
     {
-        var pending = share.Dequeue();
+        if (pending.Stage == EventStage.Ready)
+        {
+            pending.Share!.Remove(pending);
+            Take(pending.Share, pending);
+        }
+
+        if (pending is { Stage: EventStage.Blocked, Chain: { } chain })
+        {
+            chain.Remove(pending);
+            Unblock(pending);
+            AvailableCount -= chain.IsReady ? 1 : 0;
+            Advance(chain);
+        }
+        else if (pending.HoldsKey)
+        {
+            Release(pending);
+        }
+
+        BatchSkips = Math.Min(BatchSkips, AvailableCount);
+    }
+
+    private PendingEvent Take(LaneShare share, PendingEvent pending)
+    {
         (pending.Stage, pending.FollowsSameKey) = (EventStage.Running, false);
         Measure(pending, -1);
         schedule.ReadyCount--;
@@ -151,7 +176,7 @@ internal sealed class LaneQueue(LaneIndex index, FairSchedule schedule, int byte
     /// <summary>Removes the next event of an ordering key for the batch that holds the key.</summary>
     public void TakeFollower(KeyChain chain)
     {
-        var next = Unblock(chain);
+        var next = Unblock(chain.Dequeue());
         (next.Stage, next.FollowsSameKey) = (EventStage.Running, true);
     }
 
@@ -205,7 +230,7 @@ internal sealed class LaneQueue(LaneIndex index, FairSchedule schedule, int byte
         if (NextOf(chain) is not null)
         {
             (chain.IsHeld, chain.Holder) = (true, chain.First!.Order);
-            MakeReady(Unblock(chain));
+            MakeReady(Unblock(chain.Dequeue()));
             SkipBatchWindow();
         }
         else if (chain is { Count: 0, Ranges: null })
@@ -223,9 +248,8 @@ internal sealed class LaneQueue(LaneIndex index, FairSchedule schedule, int byte
         }
     }
 
-    private PendingEvent Unblock(KeyChain chain)
+    private PendingEvent Unblock(PendingEvent next)
     {
-        var next = chain.Dequeue();
         var share = next.Share!;
         share.BlockedCount--;
         BlockedRetryCount -= next.IsPostponed && !next.IsParked ? 1 : 0;

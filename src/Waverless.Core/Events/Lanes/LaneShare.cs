@@ -48,5 +48,13 @@ internal sealed class LaneShare(int lane, LaneBand band, KeyAccount account) : R
         }
     }
 
+    public void Remove(PendingEvent pending)
+    {
+        if (!_ready.Remove(pending, out _, out _))
+        {
+            _retries = new(_retries!.Where(retry => retry != pending));
+        }
+    }
+
     public PendingEvent Dequeue() => HasReadyRetry ? _retries!.Dequeue() : _ready.Dequeue();
 }

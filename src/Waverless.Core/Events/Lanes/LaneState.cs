@@ -224,6 +224,32 @@ internal sealed class LaneState : IDisposable
         return isCursorDue;
     }
 
+    /// <summary>Returns whether the lane has a stored event that is neither running nor parked.</summary>
+    public bool IsWaiting(PendingEvent stored) =>
+        Events.Tracked.Find(stored.Order) is { } pending
+            ? pending is { Stage: not EventStage.Running, IsParked: false, IsConsumed: false }
+                && pending.Position == stored.Position
+            : stored.State == EventState.Delayed || Spill.Find(stored) is not null;
+
+    /// <summary>Removes a waiting event. Returns whether the event must leave the backlog.</summary>
+    public bool Remove(PendingEvent stored)
+    {
+        if (Events.Tracked.Find(stored.Order) is not { } pending)
+        {
+            return Spill.Remove(stored, _isReading);
+        }
+
+        pending.IsConsumed = true;
+        if (pending.Stage == EventStage.Running)
+        {
+            return false;
+        }
+
+        Events.Withdraw(pending);
+        Untrack([pending]);
+        return true;
+    }
+
     /// <summary>Sets the watcher of an ordering key, and returns the events that wait for the key.</summary>
     public List<PendingEvent> Watch(KeyChain chain, Action watcher)
     {

@@ -86,5 +86,7 @@ internal sealed class KeyChain(KvKey key)
         Watcher = null;
     }
 
+    public void Remove(PendingEvent pending) => _waiting!.Remove(pending, out _, out _);
+
     public PendingEvent Dequeue() => _waiting!.Dequeue();
 }

@@ -97,5 +97,8 @@ internal sealed record EventParts
             ? TimeSpan.FromMilliseconds(Bounds.CompletionDelayMsMax)
             : TimeSpan.Zero;
 
+    /// <summary>Called with the app's name when an event has released its ordering key.</summary>
+    public Action<string, PendingEvent>? Released { get; set; }
+
     public long NowMs => Tasks.NowMs;
 }

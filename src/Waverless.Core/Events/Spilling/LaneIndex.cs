@@ -47,7 +47,7 @@ internal sealed class LaneIndex(int lane, FairSchedule schedule, EventBounds bou
     {
         // The share of ordinary events stays, so that an idle lane does not create it for each event.
         if (
-            share.Count == 0
+            share is { Count: 0, Spilled: null, KeyRangeCount: 0 }
             && share is not { Account.Key: null, Priority: EventPosition.NormalPriority }
         )
         {

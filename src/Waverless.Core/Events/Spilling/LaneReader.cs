@@ -166,7 +166,7 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts)
 
         var page = await ReadPageAsync(EventState.Due, _dueRead, room, ct);
         _dueRead = page.Last;
-        var waiting = lane.Queue.AddRetries(lane, page);
+        var waiting = lane.Queue.Use(lane, state => state.AddRetries(page)) ?? [];
         waiting.ForEach(pending => lane.WaitUntilDue(pending, pending.Position.DueMs));
         return true;
     }

@@ -31,7 +31,17 @@ internal sealed class LaneSpill(
     // New events that entered memory ahead of unseen or spilled events. Reads skip them.
     private readonly HashSet<CommitOrder> _early = [];
 
+    // The ordering keys of spilled timer events.
+    private HashSet<KvKey>? _timers;
+
     private (ulong Version, PartitionKeySource? Source) _scope;
+
+    /// <summary>Whether the lane has had the event of a timer.</summary>
+    public bool HasSeenTimer { get; private set; }
+
+    /// <summary>Returns whether a timer has an event in memory or in a range.</summary>
+    public bool HasTimer(KvKey key) =>
+        queue.Keys.Find(key) is not null || _timers?.Contains(key) == true;
 
     /// <summary>Adds the partition key of a message to its ordering key.</summary>
     public void Scope(PendingEvent pending)
@@ -51,6 +61,7 @@ internal sealed class LaneSpill(
             );
         }
 
+        HasSeenTimer |= pending.Record.Kind == EventKind.Timer;
         pending.ScopeOrder(_scope.Source);
     }
 
@@ -137,6 +148,34 @@ internal sealed class LaneSpill(
         return range?.From <= pending.Order ? range : null;
     }
 
+    /// <summary>Returns the range of any stored event. Null if the event is not spilled.</summary>
+    public SpilledRange? Find(PendingEvent stored) =>
+        stored.State == EventState.Ready
+        && RangeOf(index.BandOf(stored.Position.Priority), stored) is { } range
+        && stored.Order <= range.Last
+            ? range
+            : null;
+
+    /// <summary>Removes a deleted event from its range. Returns false if it is in none.</summary>
+    /// <remarks>If a read has already passed the event, it counts until its range ends.</remarks>
+    public bool Remove(PendingEvent stored, bool isReading)
+    {
+        _timers?.Remove(stored.OrderingKey);
+        if (Find(stored) is not { } range)
+        {
+            return false;
+        }
+
+        if (isReading)
+        {
+            _early.Add(stored.Order);
+        }
+
+        Scope(stored);
+        Leave(range, stored);
+        return true;
+    }
+
     /// <summary>Loads the first event of a range. Returns false if there is no room.</summary>
     public bool TryLoad(SpilledRange range, PendingEvent pending, long scan)
     {
@@ -152,17 +191,13 @@ internal sealed class LaneSpill(
         }
 
         range.From = pending.Order.Next;
-        if (range.Chain is null)
-        {
-            index.Order.Remove(range, pending);
-        }
-        else
+        if (range.Chain is not null)
         {
             queue.Add(pending, range.Share);
         }
 
-        range.Count--;
-        schedule.Add(range.Share, -1);
+        _timers?.Remove(pending.OrderingKey);
+        Leave(range, pending);
         CloseIfEmpty(range);
         return true;
     }
@@ -193,6 +228,7 @@ internal sealed class LaneSpill(
         if (index.Ranges.Count == 0 && !index.HasUnseen)
         {
             _early.Clear();
+            _timers = null;
         }
     }
 
@@ -283,8 +319,24 @@ internal sealed class LaneSpill(
         return range;
     }
 
+    private void Leave(SpilledRange range, PendingEvent pending)
+    {
+        if (range.Chain is null)
+        {
+            index.Order.Remove(range, pending);
+        }
+
+        range.Count--;
+        schedule.Add(range.Share, -1);
+    }
+
     private void Append(SpilledRange range, PendingEvent pending)
     {
+        if (pending.Record.Kind == EventKind.Timer)
+        {
+            (_timers ??= []).Add(pending.OrderingKey);
+        }
+
         range.Last = pending.Order;
         range.Count++;
         schedule.Add(range.Share, 1);

@@ -87,9 +87,10 @@ internal sealed class EventRunner(
         {
             var target = EventTarget.Of(function);
             await waiter.On(
-                work.Batch is { } batch
+                end == EarlyEnd.Settled ? default
+                : work.Batch is { } batch
                     ? settlement.SettleBatchAsync(lane, batch, target, outcome)
-                    : settlement.SettleAsync(lane, first, target, outcome)
+                : settlement.SettleAsync(lane, first, target, outcome)
             );
             for (; passed != 0; passed &= passed - 1)
             {

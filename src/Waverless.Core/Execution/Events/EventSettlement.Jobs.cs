@@ -1,34 +1,60 @@
+using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Events;
 
-/// <content>Ends a job's event and updates the job's status together.</content>
+/// <content>Ends the events of jobs and other owners.</content>
 internal sealed partial class EventSettlement
 {
+    /// <summary>Ends an event whose owner has ended. Returns false if the event is still needed.</summary>
+    /// <remarks>If the store fails, the event is postponed.</remarks>
+    public async ValueTask<bool> TryDropAsync(FunctionLane lane, PendingEvent pending)
+    {
+        try
+        {
+            var commit = await owners.FindEndAsync(lane, pending);
+            parts.Tasks.Health.Clear(WorkKind.EventRead, lane.Address);
+            if (commit is null)
+            {
+                return false;
+            }
+
+            var status = await parts.Records.TryCommitAsync(lane.Partition.Id, commit);
+            if (status is CommitStatus.Committed or CommitStatus.ConditionFailed)
+            {
+                lane.Finish(pending);
+                return true;
+            }
+        }
+        catch (StorageException failure)
+        {
+            parts.Tasks.Health.Fail(WorkKind.EventRead, lane.Address, failure.Message);
+        }
+
+        Postpone(lane, pending, CommitRetryDelay);
+        return true;
+    }
+
     /// <summary>Processes the outcome of a job whose completion is not committed yet.</summary>
-    private ValueTask SettleJobAsync(
+    private async ValueTask SettleJobAsync(
         FunctionLane lane,
         PendingEvent pending,
         EventTarget function,
         JobTag tag,
-        in InvocationResult result
+        InvocationResult result
     )
     {
-        if (!result.IsCompleted)
-        {
-            return EndCancelledAsync(lane, pending, tag);
-        }
-
         if (jobs.ValidateResult(function.Address, tag, result) is { } tooLarge)
         {
-            return OnFailedAsync(lane, pending, function, tooLarge);
+            await OnFailedAsync(lane, pending, function, tooLarge);
+            return;
         }
 
         var commit = new Commit { Ownership = lane.Partition.Ownership };
         var elapsed = TimeSpan.FromMilliseconds(
-            Math.Max(0, parts.NowMs - pending.Run?.StartedAt?.ToUnixTimeMilliseconds() ?? 0)
+            Math.Max(0, parts.NowMs - pending.Run?.StartedAt.ToUnixTimeMilliseconds() ?? 0)
         );
         jobs.Succeeded(
             commit,
@@ -40,23 +66,6 @@ internal sealed partial class EventSettlement
             pending.Run?.Progress,
             result
         );
-        return EndAsync(lane, pending, commit);
-    }
-
-    /// <summary>Ends the event of a job that a user has cancelled.</summary>
-    private ValueTask EndCancelledAsync(FunctionLane lane, PendingEvent pending, JobTag tag)
-    {
-        var commit = new Commit { Ownership = lane.Partition.Ownership };
-        if (pending.Run is { StartedAt: not null })
-        {
-            jobs.Cancelled(commit, lane.Partition.Id, lane.Function, pending, tag);
-        }
-
-        return EndAsync(lane, pending, commit);
-    }
-
-    private async ValueTask EndAsync(FunctionLane lane, PendingEvent pending, Commit commit)
-    {
         commit.Complete(lane.Utf8Function, pending.State, pending.Position);
         if (await CommitAsync(lane, pending, commit))
         {

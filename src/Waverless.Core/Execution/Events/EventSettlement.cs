@@ -15,7 +15,8 @@ internal sealed partial class EventSettlement(
     DeadLetterKeeper keeper,
     ParkedEvents parked,
     RetryPolicy retries,
-    JobRecords jobs
+    JobRecords jobs,
+    EventOwners owners
 )
 {
     private static readonly TimeSpan CommitRetryDelay = TimeSpan.FromSeconds(1);
@@ -40,8 +41,7 @@ internal sealed partial class EventSettlement(
         pending.Report(null, outcome, function);
         if (
             pending.Job is { } job
-            && outcome is { CompletionCommitted: false, IsConflict: false } ended
-            && (ended.Result.IsCompleted || pending.Run is { IsCancelled: true })
+            && outcome is { CompletionCommitted: false, Result.IsCompleted: true } ended
         )
         {
             return SettleJobAsync(lane, pending, function, job, ended.Result);
@@ -54,6 +54,8 @@ internal sealed partial class EventSettlement(
                 OnCompleted(lane, pending, outcome!.Value.CompletionCommitted);
                 lane.Release(pending);
                 return default;
+            case not null when pending.Run is { IsCancelled: true }:
+                return OnFailedAsync(lane, pending, function, result.Value);
             case null:
             case InvocationStatus.Conflict when outcome!.Value.IsConflict:
             case { } status when IsOverload(status):
@@ -276,7 +278,20 @@ internal sealed partial class EventSettlement(
         }
     }
 
-    private ValueTask OnFailedAsync(
+    private async ValueTask OnFailedAsync(
+        FunctionLane lane,
+        PendingEvent pending,
+        EventTarget function,
+        InvocationResult result
+    )
+    {
+        if (!await TryDropAsync(lane, pending))
+        {
+            await RetryOrBuryAsync(lane, pending, function, result);
+        }
+    }
+
+    private ValueTask RetryOrBuryAsync(
         FunctionLane lane,
         PendingEvent pending,
         EventTarget function,
@@ -357,16 +372,20 @@ internal sealed partial class EventSettlement(
         var commit = new Commit { Ownership = lane.Partition.Ownership };
         Failpoints.Hit(Failpoint.RetryDecided);
         commit.Reschedule(lane.Utf8Function, pending.State, pending.Position, dueMs, record);
-        if (pending.Job is { } job)
-        {
-            jobs.Retrying(commit, lane.Partition.Id, lane.Function, record, job, dueMs);
-        }
-
+        var job = pending.Job is { Caller: null } ? pending.Job : null;
         if ((record.Flags & EventFlags.Parked) != 0)
         {
             var id = DeadLetterId.Of(lane.Partition.Id, lane.Function, pending.Position);
             var letter = new DeadLetter(id, record, IsParked: true);
             FailureHandlers.AddTo(commit, parts.Catalog.Current, letter, parts.NowMs);
+            if (job is not null)
+            {
+                jobs.Failed(commit, lane.Partition.Id, lane.Function, pending, record, job, letter);
+            }
+        }
+        else if (job is not null)
+        {
+            jobs.Retrying(commit, lane.Partition.Id, lane.Function, record, job, dueMs);
         }
 
         if (!await CommitAsync(lane, pending, commit))
@@ -405,6 +424,8 @@ internal sealed partial class EventSettlement(
         {
             case CommitStatus.Committed:
                 return true;
+            case CommitStatus.ConditionFailed when await TryDropAsync(lane, pending):
+                return false;
             case CommitStatus.ConditionFailed when pending.MayHaveDuplicate:
                 lane.Finish(pending);
                 return false;

@@ -22,14 +22,25 @@ internal sealed class UndeployedEvents(
     {
         if (batch is null)
         {
-            await waiter.On(HandleAsync(lane, first));
+            await waiter.On(DropOrHandleAsync(lane, first));
             return;
         }
 
         foreach (var group in BatchGroups.Of(batch))
         {
             lane.Return(null, [.. group.Skip(1).Select(later => batch[later])]);
-            await waiter.On(HandleAsync(lane, batch[group[0]]));
+            await waiter.On(DropOrHandleAsync(lane, batch[group[0]]));
+        }
+    }
+
+    private async ValueTask DropOrHandleAsync(FunctionLane lane, PendingEvent pending)
+    {
+        if (
+            lane.Partition is { IsStopped: true } or { IsHeld: true }
+            || !await settlement.TryDropAsync(lane, pending)
+        )
+        {
+            await HandleAsync(lane, pending);
         }
     }
 

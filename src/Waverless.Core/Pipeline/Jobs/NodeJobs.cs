@@ -1,20 +1,24 @@
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
+using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Kv.Transfer;
 
 namespace Waverless.Jobs;
 
 /// <summary>Gives host code access to the jobs of the whole cluster.</summary>
-internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadiness ready)
-    : WorkSender,
-        IJobs,
-        IHasLossPolicy
+internal sealed class NodeJobs(
+    CommitPipeline commits,
+    JobRuns runs,
+    OwnerSweeps sweeps,
+    NodeReadiness ready
+) : WorkSender, IJobs, IHasLossPolicy
 {
-    /// <summary>Maximum age of a job that may still be in transit from another partition.</summary>
-    private static readonly TimeSpan MaxInTransitAge = TimeSpan.FromSeconds(10);
+    /// <summary>Age up to which a missing job can be in transit, even with a shorter retention.</summary>
+    private const int InTransitMsMin = 10_000;
 
     /// <summary>Maximum delay before this node detects that a job on another node has ended.</summary>
     private static readonly TimeSpan MaxPollDelay = TimeSpan.FromMilliseconds(250);
@@ -159,13 +163,57 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
             {
                 runs.Cancel(parsed);
                 runs.NotifyChanged(parsed);
+                if (!isRunning)
+                {
+                    await RemoveEventAsync(parsed, job, number, result.Revision.Number);
+                }
+
                 return true;
             }
 
-            if (result.Status != CommitStatus.ConditionFailed)
+            if (PartitionFence.IsReason(result.Reason))
+            {
+                await runs.Tasks.DelayAsync(JobRuns.FirstPollDelay).OrCancelledAsync(ct);
+                await commits.OpenAsync(ready, home.App, ct);
+            }
+            else if (result.Status != CommitStatus.ConditionFailed)
             {
                 throw new KvWriteException(result);
             }
+        }
+    }
+
+    /// <summary>
+    /// Frees the quota of a cancelled job. Its event can be in transit, or on another node.
+    /// </summary>
+    private async ValueTask RemoveEventAsync(JobId id, Job job, ulong enqueued, ulong cancelled)
+    {
+        var dueMs = job.DueAt?.ToUnixTimeMilliseconds() ?? 0;
+        try
+        {
+            for (var pause = JobRuns.FirstPollDelay / 4; pause < MaxPollDelay / 2; pause *= 2)
+            {
+                await sweeps.RunAsync(
+                    new SweepRequest(
+                        id.Key,
+                        id.Home.App,
+                        job.Function.Function,
+                        id.Home.Number,
+                        enqueued,
+                        dueMs
+                    )
+                );
+                if ((await runs.ReadAsync(id, CancellationToken.None)).Number != cancelled)
+                {
+                    return;
+                }
+
+                await runs.Tasks.DelayAsync(pause);
+            }
+        }
+        catch (StorageException failure)
+        {
+            runs.Tasks.Health.Fail(WorkKind.Sweep, id.Home.App, failure.Message);
         }
     }
 
@@ -181,10 +229,10 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
     {
         for (var polls = 0; ; polls++)
         {
-            var age = commits.Jobs.NowMs - id.CreatedMs;
+            // A function can create the id long before it commits.
+            var age = Math.Abs(commits.Jobs.NowMs - id.CreatedMs);
             var isLast =
-                age < 0
-                || age >= MaxInTransitAge.TotalMilliseconds
+                age >= Math.Max(InTransitMsMin, commits.Jobs.Retention.TotalMilliseconds)
                 || polls * JobRuns.FirstPollDelay >= JobLimits.ArrivalTimeout;
             StorageException? unavailable = null;
             foreach (var home in PlacesOf(likely, searches: isLast || int.IsPow2(polls + 1)))

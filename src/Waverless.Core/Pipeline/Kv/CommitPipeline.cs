@@ -209,7 +209,12 @@ internal sealed class CommitPipeline(
         var touched = blobs.Owners.AreTouchedBy(commit, partition)
             ? partition
             : default(PartitionId?);
-        var committing = engine.CommitAsync(partition, commit, ct);
+        var committing =
+            commit.SystemCount > 0
+            && Jobs.Behaviors.StrictTimers
+            && origin is { IsRoot: false } or { Timers: not null }
+                ? TimerReplacement.CommitAsync(engine, partition, commit, ct)
+                : engine.CommitAsync(partition, commit, ct);
         var settling =
             delayed > 0 || touched is not null
                 ? AfterCommitAsync(committing, finished, touched, origin.Cascade, delayed)

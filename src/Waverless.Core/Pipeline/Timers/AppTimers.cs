@@ -200,7 +200,7 @@ internal sealed class AppTimers(
         }
 
         var (commit, nowMs) = (new Commit(), commits.Jobs.NowMs);
-        FiringCommit.AddEvent(commit, commits.Catalog, home, key, timer, nowMs, missed: 0, nowMs);
+        FiringCommit.AddEvent(commit, commits, home, key, timer, nowMs, missed: 0, nowMs);
         return await commits.CommitAsync(app, home, commit, default, ct);
     }
 

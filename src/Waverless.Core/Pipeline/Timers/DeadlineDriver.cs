@@ -22,8 +22,11 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
     {
         _parts = parts;
         _expiry = new KeyExpiry(parts);
-        _firings = new TimerFirings(parts);
+        Busy = new BusyTimers(parts);
+        _firings = new TimerFirings(parts, Busy);
     }
+
+    public BusyTimers Busy { get; }
 
     public DeadlineParts Parts => _parts;
 
@@ -121,6 +124,7 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
     public void Dispose()
     {
         Stop();
+        Busy.Dispose();
         foreach (var partition in _partitions.Values)
         {
             partition.Dispose();

@@ -14,6 +14,9 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
 
     public Commit Commit { get; } = new();
 
+    /// <summary>The timers that the commit suspends until their previous runs end.</summary>
+    public List<(PartitionId, KvKey)> Busy { get; } = [];
+
     /// <summary>Whether the commit suspends a paused timer.</summary>
     public bool HasPaused { get; private set; }
 
@@ -22,16 +25,11 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     /// </summary>
     public bool IsFull => Commit.EventCount >= TimerLimits.FiringsPerCommit;
 
-    /// <summary>Adds the event for one occurrence of a timer to a commit.</summary>
-    public static void AddEvent(
-        Commit commit,
+    /// <summary>Returns the partition and the partition key of a timer's events.</summary>
+    public static (PartitionId Home, string? Key) PlaceOf(
         CatalogSnapshot catalog,
         PartitionId from,
-        byte[] key,
-        TimerRecord timer,
-        long momentMs,
-        int missed,
-        long nowMs
+        TimerRecord timer
     )
     {
         var (partitionKey, home) = (timer.PartitionKey, from);
@@ -47,6 +45,22 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
                 : from;
         }
 
+        return (home, partitionKey);
+    }
+
+    /// <summary>Adds the event for one occurrence of a timer to a commit.</summary>
+    public static void AddEvent(
+        Commit commit,
+        CommitPipeline commits,
+        PartitionId from,
+        byte[] key,
+        TimerRecord timer,
+        long momentMs,
+        int missed,
+        long nowMs
+    )
+    {
+        var (home, partitionKey) = PlaceOf(commits.Catalog, from, timer);
         commit.AddEvent(
             EventCondition.Always,
             default,
@@ -60,7 +74,11 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
                 Kind = EventKind.Timer,
                 Key = TimerFiring.Encode(TimerKeys.NameOf(key), momentMs, missed),
                 Payload = timer.Payload,
-                OrderingKey = timer.When.MayOverlap ? default : key,
+                OrderingKey =
+                    !timer.When.MayOverlap ? key
+                    : commits.Jobs.Behaviors.StrictTimers
+                        ? (byte[])[.. Encoding.UTF8.GetBytes($"{momentMs}"), .. key]
+                    : [],
                 Cascade = new CascadeRef(0, 0, 0, 1),
                 CreatedMs = nowMs,
                 PartitionKey = partitionKey,
@@ -152,12 +170,18 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
             Log.Skipped(parts.Logger, partition, TimerKeys.NameOf(key), latest);
         }
 
-        var fired = Math.Min(moments.Count, TimerLimits.FiringsPerCommit - Commit.EventCount);
+        // The ordering key separates the starts of workflows, but not their runs.
+        var isSingle =
+            parts.IsStrict && !timer.When.MayOverlap && function is { Manifest.IsWorkflow: true };
+        var fired = Math.Min(
+            moments.Count,
+            isSingle ? 1 : TimerLimits.FiringsPerCommit - Commit.EventCount
+        );
         for (var i = 0; i < fired; i++)
         {
             AddEvent(
                 Commit,
-                catalog,
+                parts.Commits,
                 partition,
                 key,
                 timer with
@@ -193,7 +217,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         }
     }
 
-    private void Suspend(byte[] key, ulong number, in ExpiringKey alarm)
+    public void Suspend(byte[] key, ulong number, in ExpiringKey alarm)
     {
         Commit.RequireRevision(key, number, KeyArea.System);
         RemoveAlarm(alarm);

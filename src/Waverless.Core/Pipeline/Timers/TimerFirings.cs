@@ -1,4 +1,3 @@
-using System.Buffers;
 using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
@@ -13,7 +12,7 @@ namespace Waverless.Timers;
 /// timers are unchanged. Each occurrence therefore creates exactly one event, even after a crash or a
 /// retry.
 /// </remarks>
-internal sealed class TimerFirings(DeadlineParts parts)
+internal sealed class TimerFirings(DeadlineParts parts, BusyTimers busy)
 {
     private const int AttemptsMax = 3;
 
@@ -62,13 +61,23 @@ internal sealed class TimerFirings(DeadlineParts parts)
             Failpoints.Hit(Failpoint.TimersRead);
             firing.Commit.Stamp(default, alarms.Max(alarm => alarm.DeadlineMs), 0);
             firing.PrepareFunction();
-            var result = await parts.Commits.CommitAsync(
-                partition.App,
-                partition,
-                firing.Commit,
-                default,
-                CancellationToken.None
-            );
+            CommitResult result;
+            try
+            {
+                result = await parts.Commits.CommitAsync(
+                    partition.App,
+                    partition,
+                    firing.Commit,
+                    default,
+                    CancellationToken.None
+                );
+            }
+            finally
+            {
+                // A commit that throws can have suspended the timers.
+                busy.Review(firing.Busy);
+            }
+
             Failpoints.Hit(Failpoint.TimersFired);
             if (firing.HasPaused && resumes != parts.Rules.ResumeCount)
             {
@@ -90,24 +99,30 @@ internal sealed class TimerFirings(DeadlineParts parts)
         return 0;
     }
 
+    private async ValueTask<bool> IsBusyAsync(PartitionId partition, byte[] key, TimerRecord timer)
+    {
+        try
+        {
+            return await busy.FindAsync(partition, key, timer) is not null;
+        }
+        catch (StorageException)
+        {
+            // An unavailable workflow must not delay other timers. The review reports the failure.
+            return true;
+        }
+    }
+
     private async ValueTask AddAsync(FiringCommit firing, PartitionId partition, ExpiringKey alarm)
     {
         var key = TimerKeys.TimerOfAlarm(alarm.Key.Span);
-        var into = new ArrayBufferWriter<byte>();
-        var read = await parts.Engine.GetAsync(
-            partition,
-            new KvKey(key),
-            ReadOptions.System,
-            into,
-            CancellationToken.None
-        );
-        if (!read.Found)
+        var read = await TimerScan.GetAsync(parts.Engine, partition, key);
+        if (read.Number == 0)
         {
             firing.Discard(key, null, alarm);
             return;
         }
 
-        var timer = TimerRecord.Decode(into.WrittenSpan);
+        var timer = TimerRecord.Decode(read.Value.Span);
         if (timer is null)
         {
             Log.TimerUnreadable(parts.Logger, partition, TimerKeys.NameOf(key));
@@ -115,8 +130,14 @@ internal sealed class TimerFirings(DeadlineParts parts)
         }
         else if (timer.NextMs != alarm.DeadlineMs)
         {
-            // The timer's due time has changed since this alarm key was written.
-            firing.Discard(key, read.Number, alarm);
+            // The timer's due time has changed since this alarm key was written. The current alarm can
+            // be from the same commit, and must stay.
+            firing.Discard(key, read.Number, alarm with { Number = 0 });
+        }
+        else if (await IsBusyAsync(partition, key, timer))
+        {
+            firing.Suspend(key, read.Number, alarm);
+            firing.Busy.Add((partition, new KvKey(key)));
         }
         else
         {

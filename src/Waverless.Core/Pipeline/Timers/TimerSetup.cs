@@ -172,12 +172,20 @@ internal sealed class TimerSetup(DeadlineParts parts)
                 {
                     Rename(commit, entry, renamed, wanted);
                 }
+                else if (parts.IsStrict)
+                {
+                    TimerOwner.End(commit, home.App, entry.Key.Span, isDeleted: true);
+                }
 
                 TimerChange.Delete(commit, entry.Key.Utf8.ToArray());
             }
             else if (TimerRecord.Decode(entry.Value.Span)?.IsSameAs(wanted) == true)
             {
                 declared.Remove(name);
+            }
+            else if (parts.IsStrict)
+            {
+                TimerOwner.End(commit, home.App, entry.Key.Span, isDeleted: false);
             }
         }
 

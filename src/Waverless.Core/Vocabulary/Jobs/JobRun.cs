@@ -1,15 +1,15 @@
 namespace Waverless.Jobs;
 
 /// <summary>One attempt to run a job in a partition that this node owns.</summary>
-/// <param name="startedAt">Start time of the attempt. Null if the job was already cancelled.</param>
+/// <param name="startedAt">Start time of the attempt.</param>
 /// <param name="ends">Cancelled when this node loses the partition of the job or stops.</param>
-internal sealed class JobRun(DateTimeOffset? startedAt, CancellationToken ends) : IDisposable
+internal sealed class JobRun(DateTimeOffset startedAt, CancellationToken ends) : IDisposable
 {
     private readonly CancellationTokenSource _source =
         CancellationTokenSource.CreateLinkedTokenSource(ends);
     private volatile bool _isCancelled;
 
-    public DateTimeOffset? StartedAt => startedAt;
+    public DateTimeOffset StartedAt => startedAt;
 
     /// <summary>
     /// Cancelled when a user cancels the job, or when this node stops or loses the job's partition.

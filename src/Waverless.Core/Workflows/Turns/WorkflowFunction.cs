@@ -1,11 +1,13 @@
 using System.Buffers;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
+using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Timers;
 
 namespace Waverless.Workflows;
 
@@ -207,6 +209,32 @@ internal static class WorkflowFunction
         var batch = new KvBatch();
         new WorkflowLocation(host.Engine, layout, context.Address, id).Assign(batch.Commit, run);
         batch.Add(message with { IsFromWorkflow = true, IsBound = true, PartitionKey = key });
+        if (
+            context.Behaviors.StrictTimers
+            && context.Call
+                is {
+                    Event: { Kind: EventKind.Timer, OrderingKey: var timer } fired,
+                    Home: var home
+                }
+            && TimerKeys.IsTimer(timer.Span)
+            && (
+                await TimerScan.GetAsync(
+                    host.Engine,
+                    fired.Source is { Source: var from } && from.Number < layout.Count
+                        ? from
+                        : home,
+                    timer
+                )
+            ).Number > 0
+        )
+        {
+            batch.Commit.Put(
+                TimerKeys.WorkflowOf(timer.Span),
+                System.Text.Encoding.UTF8.GetBytes(id),
+                KeyArea.System
+            );
+        }
+
         await context.CommitAsync(batch);
         return InvocationResult.Completed(
             System.Text.Encoding.UTF8.GetBytes(id),

@@ -17,15 +17,18 @@ internal sealed class LastFirings(InvocationHistory? history, int capacity = Las
     /// <summary>Entries reach the history slightly out of order, so consecutive searches overlap.</summary>
     private const long OverlapMicros = 10_000_000;
 
-    private readonly Dictionary<(PartitionId, string Function, string Name), Firing> _firings = [];
+    private readonly Dictionary<
+        (PartitionId, string Function, string Name, string? Key),
+        Firing
+    > _firings = [];
     private long _newestMicros;
 
     /// <summary>Returns the latest invocation of a timer. Null if none is known.</summary>
-    public Firing? Find(PartitionId partition, string function, string name)
+    public Firing? Find(PartitionId partition, string function, string name, string? key = null)
     {
         lock (_firings)
         {
-            return _firings.GetValueOrDefault((partition, function, name));
+            return _firings.GetValueOrDefault((partition, function, name, key));
         }
     }
 
@@ -74,7 +77,7 @@ internal sealed class LastFirings(InvocationHistory? history, int capacity = Las
                 }
 
                 var partition = new PartitionId(entry.Function.App, entry.Partition);
-                var timer = (partition, entry.Function.Function, fired.Name);
+                var timer = (partition, entry.Function.Function, fired.Name, entry.PartitionKey);
                 if (
                     !_firings.TryGetValue(timer, out var known)
                     || known.StartedMicros < entry.StartedMicros

@@ -1,5 +1,7 @@
+using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
+using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Timers;
 
@@ -50,7 +52,7 @@ internal sealed class TimersView(Node node)
             one.Schedule,
             one.Next,
             one.Kind,
-            one.Schedule is null ? null : LastFiringOf(one),
+            one.Timer is null ? null : LastFiringOf(one.Partition, one.Timer),
             one.Timer?.PartitionKey,
             one.Timer is { } state
             && node.RuleStore.Rules.Holds(
@@ -63,12 +65,34 @@ internal sealed class TimersView(Node node)
                 : null
         );
 
-    private FiringInfo? LastFiringOf(UpcomingRun timer) =>
-        _firings.Find(timer.Partition, timer.Function, timer.Name ?? timer.Function) is { } last
+    private FiringInfo? LastFiringOf(PartitionId partition, TimerState state)
+    {
+        var (catalog, timer) = (
+            node.Catalog.Current,
+            new TimerRecord
+            {
+                Function = state.Timer.Function,
+                When = state.Timer.When,
+                Payload = state.Timer.Payload,
+                PartitionKey = state.Scope,
+            }
+        );
+        var (home, key) = FiringCommit.PlaceOf(catalog, partition, timer);
+        return
+            (
+                _firings.Find(
+                    home,
+                    timer.Function,
+                    state.Timer.Name,
+                    key is null ? null : PartitionKeyText.Normalize(key)
+                ) ?? _firings.Find(home, timer.Function, state.Timer.Name, state.Scope)
+            )
+                is { } last
             ? new(
                 last.Id.ToString(),
                 DateTimeOffset.UnixEpoch.AddMicroseconds(last.StartedMicros),
                 HistoryNames.Of(last.Outcome)
             )
             : null;
+    }
 }

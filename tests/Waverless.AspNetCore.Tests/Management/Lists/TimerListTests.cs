@@ -118,6 +118,28 @@ public sealed class TimerListTests
         Assert.Equal(before.GetProperty("next").GetString(), after.GetProperty("next").GetString());
     }
 
+    [Fact]
+    public async Task Timers_with_one_name_show_the_last_invocations_of_their_keys()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddFunction("app/tick", (string? shop) => 1, f => f.OnMessage().PartitionBy("shop"))
+        );
+        var timers = node.Services.GetRequiredKeyedService<ITimers>("app");
+        foreach (var key in new[] { "acme", "a_b/c" })
+        {
+            await timers
+                .ForKey(key)
+                .SetAsync(new("t", "tick", FunctionTimer.Every(FunctionTimer.IntervalMin)));
+        }
+
+        var listed = await Eventually.ReadAsync(
+            async () => Timers(await GetAsync(node, "timers")),
+            all => all.All(one => one.TryGetProperty("last", out _))
+        );
+
+        Assert.Equal(2, listed.DistinctBy(one => $"{one.GetProperty("last")}").Count());
+    }
+
     [Theory]
     [InlineData("none/daily/run", HttpStatusCode.NotFound)]
     [InlineData("app/later/run", HttpStatusCode.NotFound)]

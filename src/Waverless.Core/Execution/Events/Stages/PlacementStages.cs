@@ -33,8 +33,12 @@ internal sealed class ForwardStage(EventParts parts) : RunStage
 }
 
 /// <summary>Runs an event on another node if the cluster selects one.</summary>
-internal sealed class RemoteStage(EventParts parts, JobStartStage jobs, IEventPlacer? placer)
-    : RunStage
+internal sealed class RemoteStage(
+    EventParts parts,
+    OwnerStage owners,
+    JobStartStage jobs,
+    IEventPlacer? placer
+) : RunStage
 {
     public override bool AppliesTo(in EventWork work) => placer is not null && work.Batch is null;
 
@@ -49,7 +53,7 @@ internal sealed class RemoteStage(EventParts parts, JobStartStage jobs, IEventPl
     {
         var (function, lane, pending, _, _) = work;
         await DurabilityStage.WaitAsync(parts.Engine, lane.Partition, pending.Position.Revision);
-        if (await jobs.EnterAsync(work) is { } cancelled)
+        if ((await owners.EnterAsync(work) ?? await jobs.EnterAsync(work)) is { } cancelled)
         {
             return cancelled;
         }

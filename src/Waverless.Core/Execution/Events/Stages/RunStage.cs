@@ -44,6 +44,9 @@ internal sealed class EarlyEnd(FunctionOutcome? outcome)
     /// <summary>The events of the batch run again one at a time.</summary>
     public static readonly EarlyEnd Singly = new(null);
 
+    /// <summary>The stage has ended or postponed the event.</summary>
+    public static readonly EarlyEnd Settled = new(null);
+
     /// <summary>The event's record is already deleted.</summary>
     public static readonly EarlyEnd Completed = new(
         new(InvocationResult.Completed(), CompletionCommitted: true)

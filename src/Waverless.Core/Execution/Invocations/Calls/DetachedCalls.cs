@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using Waverless.Binary;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations.Idempotency;
@@ -22,6 +23,8 @@ internal sealed class DetachedCalls(
     NodeReadiness ready
 )
 {
+    public Behaviors Behaviors => commits.Jobs.Behaviors;
+
     /// <summary>Enqueues a call as a message.</summary>
     /// <param name="request">The call. Its timeout and its cascade option are ignored.</param>
     /// <param name="ct">Cancelled when the caller disconnects.</param>

@@ -1,0 +1,49 @@
+using System.Text;
+using Waverless.Events;
+using Waverless.Kv;
+
+namespace Waverless.Timers;
+
+/// <summary>Ends the events that a timer has created before it was deleted or changed.</summary>
+/// <remarks>
+/// The revision of the timer's <see cref="SweepRequest"/> separates its generations. The request outlasts
+/// the attempts that were running, and the events that the sweep has missed.
+/// </remarks>
+internal sealed class TimerOwner(EventParts parts, bool isEnabled) : IEventOwner
+{
+    private const long RequestLifetimeMs = 7 * TimeSpan.MillisecondsPerDay;
+
+    /// <summary>Ends the current generation of a timer.</summary>
+    public static void End(Commit commit, string app, ReadOnlySpan<byte> key, bool isDeleted)
+    {
+        var request = new SweepRequest(Encoding.UTF8.GetString(key), app, Function: "");
+
+        // The deletion also removes the deadline of an earlier request.
+        commit.Delete(SweepRequest.KeyOf(request.Owner), KeyArea.System);
+        request.AddTo(commit, RequestLifetimeMs);
+        if (isDeleted)
+        {
+            commit.Delete(TimerKeys.WorkflowOf(key), KeyArea.System);
+        }
+    }
+
+    // The ordering key is the timer's key, after a number if runs may overlap.
+    public string? NameOf(PendingEvent pending) =>
+        isEnabled && pending is { Record.Kind: EventKind.Timer, IsOrdered: true }
+            ? Encoding.UTF8.GetString(pending.OrderingKey.Span.TrimStart("0123456789"u8))
+            : null;
+
+    public async ValueTask<Commit?> FindEndAsync(FunctionLane lane, PendingEvent pending)
+    {
+        var (key, home, id) = (SweepRequest.KeyOf(NameOf(pending)!), lane.Partition.Id, pending.Id);
+        var hasEnded =
+            (await TimerScan.GetAsync(parts.Engine, home, key)).Number > pending.Position.Revision
+            || (
+                id.Source != home
+                && id.Source.Number
+                    < parts.Catalog.Current.Apps.GetValueOrDefault(home.App)?.Partitions.Count
+                && (await TimerScan.GetAsync(parts.Engine, id.Source, key)).Number > id.Revision
+            );
+        return hasEnded ? new() : null;
+    }
+}

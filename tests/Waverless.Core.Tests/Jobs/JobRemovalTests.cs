@@ -1,0 +1,178 @@
+using Waverless.Flow;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Simulation;
+using Waverless.Simulation.Clusters;
+
+namespace Waverless.Jobs;
+
+public sealed class JobRemovalTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    [ExpectsLog(LogId.EventFailed)]
+    public void Cancelled_jobs_leave_a_spilled_lane_and_the_others_run_once_in_order(bool isPaused)
+    {
+        for (var seed = 1; seed <= DeepRun.Choose(4, 150); seed++)
+        {
+            var sim = new Sim(seed) { Settings = new() { Events = new() { LaneMemoryMax = 8 } } };
+            var (ran, ids, cancelled) = (
+                new List<string>(),
+                new List<string>(),
+                new List<string>()
+            );
+            sim.App("app")
+                .Function(
+                    "work",
+                    f => f.OnMessage(),
+                    async call =>
+                    {
+                        await sim.DelayAsync(sim.Random.Next(5));
+                        ran.Add(sim.Random.Next(8) == 0 ? throw new IOException() : call.Text);
+                    }
+                );
+            sim.Run(async () =>
+            {
+                var node = await sim.BootAsync();
+                var jobs = node.Node.Jobs;
+                await PauseAsync(node, true);
+                for (var i = 0; i < 60; i++)
+                {
+                    ids.Add(
+                        await jobs.EnqueueTextAsync(
+                            "app/work",
+                            $"{i % 4}-{i:00}",
+                            new JobOptions
+                            {
+                                OrderingKey = i % 4 < 2 ? $"{i % 4}" : null,
+                                Delay = TimeSpan.FromSeconds(i % 4 == 3 ? 5 : 0),
+                                FairnessKey = sim.Random.Next(4) == 0 ? "other" : null,
+                                Priority =
+                                    sim.Random.Next(6) == 0
+                                        ? MessagePriority.High
+                                        : MessagePriority.Normal,
+                            }
+                        )
+                    );
+                }
+
+                await PauseAsync(node, isPaused);
+                node.Engine.Delay = () => sim.Random.Next(3);
+                foreach (var (i, id) in ids.Index().OrderBy(_ => sim.Random.Next()).Take(40))
+                {
+                    if (
+                        await jobs.CancelAsync(id)
+                        && (await jobs.WaitAsync(id))!.State == JobState.Cancelled
+                    )
+                    {
+                        cancelled.Add($"{i % 4}-{i:00}");
+                    }
+                }
+
+                Assert.InRange(await node.StoredEventsAsync("app"), 0, 20);
+                await PauseAsync(node, false);
+                await sim.UntilAsync(() => ran.Count + cancelled.Count >= ids.Count);
+                await node.DrainedAsync("app");
+                Assert.Equal(0, await node.StoredEventsAsync("app"));
+                Assert.Equal(0, node.Node.Events.Lane(new("app", 0), "work").Queue.Count);
+            });
+
+            Assert.Distinct(ran.Concat(cancelled));
+            Assert.All(
+                ran.Where(one => one[0] < '2').GroupBy(one => one[0]),
+                key => Assert.Equal(key.Order(StringComparer.Ordinal), key)
+            );
+        }
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.EventFailed)]
+    public void Another_node_removes_a_delayed_job_and_stops_the_retry_of_a_running_job()
+    {
+        var (sim, runs, fail) = (new ClusterSim(nodes: 3), 0, new TaskCompletionSource());
+        sim.App("app")
+            .Answers(
+                "work",
+                f => f.OnMessage(),
+                async _ =>
+                {
+                    runs++;
+                    await fail.Task;
+                    return InvocationResult.Fail(InvocationStatus.Failed, "down");
+                }
+            );
+        var home = sim.OwnerOf("app");
+        sim.Run(async () =>
+        {
+            await sim.ConvergedAsync();
+            var (owner, other) = (sim.Nodes[home], sim.Nodes.Values.First(node => node.Id != home));
+            var (jobs, later) = (other.Node.Jobs, new JobOptions { Delay = TimeSpan.FromDays(1) });
+            var delayed = await other.On(async () =>
+                await jobs.EnqueueTextAsync("app/work", "", later)
+            );
+            var id = await other.On(async () => await jobs.EnqueueTextAsync("app/work", ""));
+            await sim.UntilAsync(() => runs == 1);
+
+            Assert.True(await other.On(async () => await jobs.CancelAsync(delayed)));
+            Assert.True(await other.On(async () => await jobs.CancelAsync(id)));
+            fail.SetResult();
+
+            Assert.Equal(
+                JobState.Cancelled,
+                (await other.On(async () => await jobs.WaitAsync(id)))!.State
+            );
+            Assert.Equal(1, runs);
+            Assert.Empty(
+                await owner.On(async () =>
+                    await owner.Node.Engine.ReadEventsAsync(
+                        new("app", 0),
+                        new("work", Events.EventState.Delayed),
+                        default,
+                        1,
+                        default
+                    )
+                )
+            );
+        });
+    }
+
+    [Fact]
+    public void A_job_in_transit_from_a_long_function_can_be_cancelled()
+    {
+        var sim = new Sim();
+        sim.App("app").Function("work", f => f.OnMessage(), _ => Task.CompletedTask);
+        sim.App("from").Function("idle", f => f.Rpc().Writes("k"), _ => Task.CompletedTask);
+        sim.Run(async () =>
+        {
+            var node = await sim.BootAsync();
+            var id = node.Node.Jobs.NewId("app/work");
+            await sim.DelayAsync(60_000);
+            node.Engine.Delay = () => sim.Random.Next(20);
+            var batch = new KvBatch()
+                .Set("k", "v"u8)
+                .EnqueueJob(id, "app/work", ""u8, new() { Delay = TimeSpan.FromDays(1) });
+            Assert.True((await node.Store("from").CommitAsync(batch)).IsCommitted);
+
+            Assert.True(await node.Node.Jobs.CancelAsync(id));
+            await sim.DelayAsync(1_000);
+
+            Assert.Empty(
+                await node.Engine.ReadEventsAsync(
+                    new("app", 0),
+                    new("work", Events.EventState.Delayed),
+                    default,
+                    1,
+                    default
+                )
+            );
+        });
+    }
+
+    private static async Task PauseAsync(SimNode node, bool isPaused) =>
+        await node.Node.RuleStore.ChangeAsync(
+            new RuleScope("app", null, null),
+            rule => rule with { IsPaused = isPaused },
+            default
+        );
+}

@@ -1,0 +1,177 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.Flow;
+using Waverless.Functions;
+using Waverless.Jobs;
+using Waverless.Runtime;
+using Waverless.Timers;
+using Waverless.Workflows;
+using static System.TimeSpan;
+
+namespace Waverless.Testing.Flow;
+
+/// <summary>The states of timers and jobs beside pauses, limits and workflows.</summary>
+[ExpectsLog(LogId.FunctionThrew, LogId.EventFailed)]
+public sealed class LifecycleTests
+{
+    [Theory]
+    [InlineData(MisfirePolicy.Last, "60 210 240 300")]
+    [InlineData(MisfirePolicy.Skip, "60 240 300")]
+    [InlineData(MisfirePolicy.All, "60 210 215 240 300")]
+    [ExpectsLog(LogId.TimerRunsSkipped)]
+    public async Task A_scheduled_workflow_waits_for_its_previous_run(
+        MisfirePolicy policy,
+        string expected
+    )
+    {
+        var starts = new List<DateTimeOffset>();
+        TimeProvider time = null!;
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.UseDefaults("1.2")
+                .AddWorkflow(
+                    "a/sync",
+                    async (WorkflowContext flow, string _) =>
+                    {
+                        var number = await flow.Step(
+                            "begin",
+                            () =>
+                            {
+                                starts.Add(time.GetUtcNow());
+                                return Task.FromResult(starts.Count);
+                            }
+                        );
+                        await flow.Sleep(FromMinutes(number == 1 ? 150 : 5));
+                    },
+                    f => f.Timer(FunctionTimer.Every(FromHours(1)) with { Misfire = policy })
+                )
+        );
+        var began = (time = host.Time).GetUtcNow();
+
+        await host.AdvanceAsync(FromMinutes(310));
+
+        Assert.Equal(
+            expected,
+            string.Join(' ', starts.Select(at => Math.Round((at - began).TotalMinutes)))
+        );
+    }
+
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 0)]
+    [ExpectsLog(LogId.CircuitOpened)]
+    public async Task An_open_circuit_holds_one_event_of_a_timer_until_its_deletion(
+        bool deletes,
+        int expected
+    )
+    {
+        var (isDown, runs) = (true, 0);
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.UseDefaults("1.2")
+                .AddLimit("api", l => l.CircuitBreaker(1, FromMinutes(55)))
+                .AddFunction(
+                    "a/poll",
+                    (Shop shop) => isDown ? throw new IOException() : ++runs,
+                    f => f.OnMessage().Limit("api").PartitionBy("name")
+                )
+        );
+        var timers = host.Services.GetRequiredKeyedService<ITimers>("a");
+        await timers.SetAsync(
+            new NamedTimer("t", "poll", FunctionTimer.Every(FromMinutes(10))).WithText(
+                """{"name":"acme"}"""
+            )
+        );
+        await host.AdvanceAsync(FromMinutes(61));
+
+        isDown = false;
+        await timers.DeleteAsync(deletes ? "t" : "other");
+        await host.AdvanceAsync(FromMinutes(8));
+
+        Assert.Equal(expected, runs);
+    }
+
+    [Fact]
+    public async Task A_paused_job_keeps_its_status_until_its_cancellation_frees_its_quota()
+    {
+        var runs = 0;
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.AddFunction("a/bill", () => ++runs, f => f.OnMessage().BacklogPerKey(1))
+        );
+        var (jobs, acme) = (
+            host.Services.GetRequiredService<IJobs>(),
+            new JobOptions { FairnessKey = "acme" }
+        );
+        await host.Flow.PauseAsync(FlowTarget.ForKey("acme"));
+        var id = await jobs.EnqueueTextAsync("a/bill", "", acme);
+        await host.AdvanceAsync(FromDays(400));
+
+        Assert.True(await jobs.CancelAsync(id));
+        await jobs.EnqueueTextAsync("a/bill", "", acme);
+        await host.AdvanceAsync(FromDays(8));
+        await host.Flow.ResumeAsync(FlowTarget.ForKey("acme"));
+        await host.RunUntilIdleAsync();
+
+        Assert.Equal(1, runs);
+        Assert.Null(await jobs.FindAsync(id));
+    }
+
+    [Theory]
+    [InlineData("throw", null)]
+    [InlineData("throw", "parked")]
+    [InlineData("refuse", null)]
+    [ExpectsLog(LogId.DeadLetter, LogId.EventParked)]
+    public async Task A_failed_job_runs_OnFailure_once(string how, string? key)
+    {
+        var alerts = new List<string>();
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.UseDefaults("1.2")
+                .AddFunction(
+                    "a/work",
+                    (string text) =>
+                        text == "throw"
+                            ? throw new IOException()
+                            : FunctionResponse.Problem(409, "no"),
+                    f => f.OnMessage().Retry(2).OnPoison(PoisonPolicy.Park)
+                )
+                .AddFunction("a/alert", (string failure) => alerts.Add(failure), f => f.OnMessage())
+        );
+        var jobs = host.Services.GetRequiredService<IJobs>();
+
+        var id = await jobs.EnqueueTextAsync(
+            "a/work",
+            how,
+            new() { OnFailure = "alert", OrderingKey = key }
+        );
+        var failure = await Record.ExceptionAsync(() => host.AdvanceAsync(FromHours(1)));
+
+        Assert.Equal(how == "throw", failure is FailedEventsException);
+        Assert.Contains($"\"payload\":\"{how}\"", Assert.Single(alerts));
+        Assert.True(await jobs.FindAsync(id) is { State: JobState.Failed, ContinuedBy: not null });
+    }
+
+    [DeepRunFact]
+    [ExpectsLog(LogId.DeadLetter)]
+    public async Task A_job_beyond_the_depth_limit_runs_OnFailure()
+    {
+        var alerts = 0;
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.AddFunction(
+                    "a/loop",
+                    async (FunctionContext context) =>
+                        await context.EnqueueTextJobAsync(
+                            "loop",
+                            "",
+                            new() { OnFailure = "alert" }
+                        ),
+                    f => f.OnMessage().Sends("loop").Sends("alert")
+                )
+                .AddFunction("a/alert", () => ++alerts, f => f.OnMessage())
+        );
+
+        await host.Services.GetRequiredService<IJobs>().EnqueueTextAsync("a/loop", "");
+        await Assert.ThrowsAsync<FailedEventsException>(() => host.RunUntilIdleAsync());
+
+        Assert.Equal(1, alerts);
+    }
+
+    public sealed record Shop(string Name);
+}
