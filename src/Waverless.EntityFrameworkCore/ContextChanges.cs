@@ -19,6 +19,9 @@ internal sealed class ContextChanges : IUnsavedChanges
     private bool _areWritten;
     private int _writesBefore;
 
+    // The entities that were pending at a rollback to a savepoint. They can belong to either side of it.
+    private HashSet<object>? _undone;
+
     // Saves that have begun without succeeding or failing. EF Core reports neither cancellations nor the
     // exceptions of interceptors.
     private int _unfinished;
@@ -38,10 +41,13 @@ internal sealed class ContextChanges : IUnsavedChanges
             _unfinished++;
         };
         context.SavedChanges += (_, saved) =>
-            EndSave(saved.AcceptAllChangesOnSuccess ? null : FindPending(), areWritten: true);
+            EndSave(
+                saved.AcceptAllChangesOnSuccess ? null : FindPending(_context),
+                areWritten: true
+            );
         context.SaveChangesFailed += (_, _) =>
         {
-            EndSave(FindPending(), areWritten: false);
+            EndSave(FindPending(_context), areWritten: false);
             if (database.WriteCount > _writesBefore)
             {
                 database.OnRollback(
@@ -50,6 +56,17 @@ internal sealed class ContextChanges : IUnsavedChanges
             }
         };
     }
+
+    public static HashSet<object> FindPending(DbContext context) =>
+        new(
+            context
+                .ChangeTracker.Entries()
+                .Where(entry => entry.State != EntityState.Unchanged)
+                .Select(entry => entry.Entity),
+            ReferenceEqualityComparer.Instance
+        );
+
+    public void OnUndone() => _undone = _transactions.IsDisposed ? null : FindPending(_context);
 
     public bool HasChanges()
     {
@@ -61,7 +78,7 @@ internal sealed class ContextChanges : IUnsavedChanges
         return _transactions.IsDisposed
             ? _changed.Count > 0
             : _context.ChangeTracker.HasChanges()
-                && _attempted?.IsSupersetOf(FindPending()) != true;
+                && _attempted?.IsSupersetOf(FindPending(_context)) != true;
     }
 
     public Task SaveAsync(CancellationToken ct) =>
@@ -70,7 +87,12 @@ internal sealed class ContextChanges : IUnsavedChanges
             ? throw new InvalidOperationException(
                 $"'{_context.GetType().Name}' was disposed with unsaved changes. Call SaveChanges first."
             )
-        : _areWritten && _attempted?.Overlaps(FindPending()) == true
+        : _undone?.Overlaps(FindPending(_context)) == true
+            ? throw new InvalidOperationException(
+                $"'{_context.GetType().Name}' still has changes from before RollbackToSavepoint. Call "
+                    + "ChangeTracker.Clear() to discard them, or SaveChanges to keep them."
+            )
+        : _areWritten && _attempted?.Overlaps(FindPending(_context)) == true
             ? throw new InvalidOperationException(
                 $"'{_context.GetType().Name}' has unsaved changes, and others that it has saved but not "
                     + "accepted. Call ChangeTracker.AcceptAllChanges() after SaveChanges(false)."
@@ -82,6 +104,7 @@ internal sealed class ContextChanges : IUnsavedChanges
         if (entry.State is EntityState.Unchanged or EntityState.Detached)
         {
             _attempted?.Remove(entry.Entity);
+            _undone?.Remove(entry.Entity);
             _changed.Remove(entry.Entity);
             return;
         }
@@ -107,13 +130,4 @@ internal sealed class ContextChanges : IUnsavedChanges
         );
         _changed.Clear();
     }
-
-    private HashSet<object> FindPending() =>
-        new(
-            _context
-                .ChangeTracker.Entries()
-                .Where(entry => entry.State != EntityState.Unchanged)
-                .Select(entry => entry.Entity),
-            ReferenceEqualityComparer.Instance
-        );
 }

@@ -6,6 +6,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Npgsql;
+using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Storage.Postgres.Sql;
 
@@ -75,12 +76,13 @@ internal sealed class ContextJoiner<TContext>
         if (database is not { IsInFunction: true })
         {
             var own = ActivatorUtilities.CreateInstance<TContext>(scope);
-            scope
-                .GetService<HostTransactions>()
-                ?.Add(
-                    () => OutboxOf(own),
-                    () => OutboxOf(own) is not null && own.ChangeTracker.HasChanges()
-                );
+            if (ContextServices.AreBound(scope))
+            {
+                var source = HostContexts.SourceOf(own);
+                scope.GetRequiredService<HostTransactions>().Add(source);
+                HostTransactions.Enclose(source);
+            }
+
             return own;
         }
 
@@ -99,18 +101,6 @@ internal sealed class ContextJoiner<TContext>
         {
             context.Dispose();
             throw;
-        }
-    }
-
-    private static ContextOutbox? OutboxOf(TContext context)
-    {
-        try
-        {
-            return ContextTransactions.Of(context)?.Outbox;
-        }
-        catch (ObjectDisposedException)
-        {
-            return null;
         }
     }
 

@@ -1,7 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 using Waverless.Concurrency;
+using Waverless.Invocations;
 using Waverless.Kv.Messages;
 
 namespace Waverless.EntityFrameworkCore;
@@ -11,7 +13,9 @@ namespace Waverless.EntityFrameworkCore;
 /// The interceptors that precede a save run before its transaction or savepoint begins. Their work is
 /// buffered, and is stored only if the save succeeds.
 /// </remarks>
-internal sealed class ContextOutbox(IRelationalConnection connection) : IHostTransaction
+internal sealed class ContextOutbox(IRelationalConnection connection)
+    : IHostContext,
+        IEnlistmentNotification
 {
     private readonly List<OutboxEntry> _buffered = [];
     private readonly Gate _turn = new(concurrency: 1, queueMax: int.MaxValue);
@@ -26,6 +30,21 @@ internal sealed class ContextOutbox(IRelationalConnection connection) : IHostTra
 
     // The changed entities of the last save that had work, until that save succeeds.
     private HashSet<object>? _announced;
+
+    // The transaction that has work, and the entities that SaveChanges(false) has written.
+    private object? _sentIn;
+    private HashSet<object>? _written;
+    private int _begun;
+
+    // Whether a save runs without a transaction of the calling code.
+    private bool _isSavingAlone;
+
+    /// <summary>Number of saves whose <c>SavedChanges</c> interceptors are running.</summary>
+    public int SavedDepth { get; set; }
+
+    public bool HasTransaction => !_isSavingAlone && Transaction is not null;
+
+    public bool IsIntercepting => _depth + SavedDepth > 0;
 
     public object? Identity => Transaction ?? (_depth > 0 ? this : null);
 
@@ -73,13 +92,52 @@ internal sealed class ContextOutbox(IRelationalConnection connection) : IHostTra
         return found;
     }
 
-    /// <summary>Discards the work of an earlier save that has failed.</summary>
-    public void DiscardFailed()
+    public void RequireSave()
     {
-        if (_depth == 0)
+        // The transaction that a save begins commits before the changes are accepted.
+        var open = connection.CurrentTransaction ?? Transaction;
+        if (!_isSavingAlone && open?.Equals(Interlocked.Exchange(ref _sentIn, open)) == false)
         {
-            Clear();
+            // With another option, a second participant would force Npgsql into a two-phase commit.
+            (open as Transaction)?.EnlistVolatile(
+                this,
+                EnlistmentOptions.EnlistDuringPrepareRequired
+            );
         }
+    }
+
+    /// <summary>Lets all services of the calling code join the next transaction.</summary>
+    public void ExpectTransaction()
+    {
+        var next = _begun + 1;
+        HostTransactions.Enclose(
+            new(() => next == _begun && connection.CurrentTransaction is not null, () => this)
+        );
+    }
+
+    public void OnBeginning()
+    {
+        DiscardFailed();
+        ExpectTransaction();
+        _begun++;
+        _isSavingAlone = false;
+    }
+
+    /// <summary>Called when the interceptors have allowed a save.</summary>
+    public void OnSaving()
+    {
+        if (_written is null)
+        {
+            _written = [];
+            connection.Context.SaveChangesFailed += (_, _) => _isSavingAlone = false;
+            connection.Context.SavedChanges += (_, saved) =>
+                (_isSavingAlone, _written) = (
+                    false,
+                    saved.AcceptAllChangesOnSuccess ? [] : FindPending()
+                );
+        }
+
+        _isSavingAlone = Transaction is null;
     }
 
     public void BeginInterceptors()
@@ -93,9 +151,9 @@ internal sealed class ContextOutbox(IRelationalConnection connection) : IHostTra
         _depth--;
         if (_buffered.Count > 0)
         {
-            _announced = new(FindChanged(), ReferenceEqualityComparer.Instance);
+            _announced = FindPending();
         }
-        else if (_depth == 0 && _announced?.Overlaps(FindChanged()) == true)
+        else if (_depth == 0 && _announced?.Overlaps(FindPending()) == true)
         {
             throw new InvalidOperationException(
                 "The work that interceptors had enqueued for these changes was discarded when their save "
@@ -111,8 +169,14 @@ internal sealed class ContextOutbox(IRelationalConnection connection) : IHostTra
     }
 
     /// <summary>Stores the buffered work in the save's own transaction, again after each retry.</summary>
+    /// <exception cref="InvalidOperationException">Work would commit without its rows.</exception>
     public Task OnCommittingAsync(CancellationToken ct) =>
-        _replaced is null ? Task.CompletedTask : StoreAsync(ct);
+        _replaced is not null ? StoreAsync(ct)
+        : _sentIn is not null
+        && _sentIn == connection.CurrentTransaction
+        && FindUnsaved() is { } refusal
+            ? Task.FromException(refusal)
+        : Task.CompletedTask;
 
     /// <summary>Stores the buffered work if the save had no transaction of its own.</summary>
     public async Task OnSavedAsync()
@@ -123,15 +187,56 @@ internal sealed class ContextOutbox(IRelationalConnection connection) : IHostTra
             await StoreAsync(CancellationToken.None).ConfigureAwait(false);
         }
 
-        _announced = null;
+        (_announced, _isSavingAlone) = (null, false);
         Clear();
     }
 
-    private IEnumerable<object> FindChanged() =>
-        connection
-            .Context.ChangeTracker.Entries()
-            .Where(entry => entry.State != EntityState.Unchanged)
-            .Select(entry => entry.Entity);
+    public void Prepare(PreparingEnlistment preparingEnlistment)
+    {
+        if (FindUnsaved() is { } refusal)
+        {
+            preparingEnlistment.ForceRollback(refusal);
+        }
+        else
+        {
+            preparingEnlistment.Done();
+        }
+    }
+
+    public void Commit(Enlistment enlistment) => enlistment.Done();
+
+    public void Rollback(Enlistment enlistment) => enlistment.Done();
+
+    public void InDoubt(Enlistment enlistment) => enlistment.Done();
+
+    private HashSet<object> FindPending() => ContextChanges.FindPending(connection.Context);
+
+    private InvalidOperationException? FindUnsaved()
+    {
+        try
+        {
+            return FindPending().IsSubsetOf(_written ?? [])
+                ? null
+                : new(
+                    $"The transaction has enqueued work, but '{connection.Context.GetType().Name}' has "
+                        + "unsaved changes. Call SaveChanges or ChangeTracker.Clear() before the commit."
+                );
+        }
+        catch (InvalidOperationException invalid)
+        {
+            // A TransactionScope can outlive its contexts.
+            return invalid is ObjectDisposedException ? null : invalid;
+        }
+    }
+
+    /// <summary>Discards the work of an earlier save that has failed.</summary>
+    private void DiscardFailed()
+    {
+        if (_depth == 0)
+        {
+            Clear();
+        }
+    }
 
     private Task StoreAsync(CancellationToken ct)
     {

@@ -19,6 +19,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         IDisposable
 {
     private readonly List<SavepointTransaction> _savepoints = [];
+    private SavepointTransaction? _whole;
 
     public bool IsDisposed { get; private set; }
 
@@ -36,6 +37,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         {
             Database?.Begin();
             return _savepoints.FindLast(static savepoint => !savepoint.HasEnded)
+                ?? _whole
                 ?? connection.CurrentTransaction;
         }
     }
@@ -64,6 +66,9 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
             }
 
             connection.UseTransaction(transaction);
+            _whole = database.CompletesContexts
+                ? new(transaction, database) { IsWhole = true }
+                : null;
             database.CheckBeforeCommit(() =>
                 _savepoints.Exists(static savepoint => !savepoint.HasEnded)
                     ? $"The function has begun a transaction of '{context}', and has neither committed "
@@ -74,7 +79,11 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         Database = database;
     }
 
-    public void Dispose() => IsDisposed = true;
+    public void Dispose()
+    {
+        IsDisposed = true;
+        _whole?.Dispose();
+    }
 
     public IDbContextTransaction BeginTransaction() =>
         Database is null
@@ -95,30 +104,19 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
             return ForNewTransaction().BeginTransaction(isolationLevel);
         }
 
-        var joined = Database.Begin();
-        var savepoint = CreateSavepoint(joined, isolationLevel);
-        joined.Save(savepoint.Name);
+        var savepoint = CreateSavepoint(Database.Begin(), isolationLevel);
+        savepoint.CreateSavepoint(savepoint.Name);
         _savepoints.Add(savepoint);
         return savepoint;
     }
 
-    public async Task<IDbContextTransaction> BeginTransactionAsync(
+    public Task<IDbContextTransaction> BeginTransactionAsync(
         IsolationLevel isolationLevel,
         CancellationToken cancellationToken = default
-    )
-    {
-        if (Database is null)
-        {
-            return await ForNewTransaction()
-                .BeginTransactionAsync(isolationLevel, cancellationToken);
-        }
-
-        var joined = await Database.RequestAsync(cancellationToken);
-        var savepoint = CreateSavepoint(joined, isolationLevel);
-        await joined.SaveAsync(savepoint.Name, cancellationToken);
-        _savepoints.Add(savepoint);
-        return savepoint;
-    }
+    ) =>
+        Database is null
+            ? ForNewTransaction().BeginTransactionAsync(isolationLevel, cancellationToken)
+            : BeginSavepointAsync(isolationLevel, cancellationToken);
 
     public void CommitTransaction()
     {
@@ -184,10 +182,22 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
     public Task ResetStateAsync(CancellationToken cancellationToken = default) =>
         connection.ResetStateAsync(cancellationToken);
 
+    // The callers must not be async methods, which would undo the change of the execution context.
     private IRelationalConnection ForNewTransaction()
     {
-        Outbox.DiscardFailed();
+        Outbox.OnBeginning();
         return connection;
+    }
+
+    private async Task<IDbContextTransaction> BeginSavepointAsync(
+        IsolationLevel level,
+        CancellationToken ct
+    )
+    {
+        var savepoint = CreateSavepoint(await Database!.RequestAsync(ct), level);
+        await savepoint.CreateSavepointAsync(savepoint.Name, ct);
+        _savepoints.Add(savepoint);
+        return savepoint;
     }
 
     private SavepointTransaction CreateSavepoint(NpgsqlTransaction joined, IsolationLevel level)

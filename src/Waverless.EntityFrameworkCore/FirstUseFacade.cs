@@ -39,9 +39,21 @@ internal sealed class FirstUseFacade(
             )
             : inner.DatabaseCreator;
 
-    public IExecutionStrategy ExecutionStrategy => inner.ExecutionStrategy;
-
     public IExecutionStrategyFactory ExecutionStrategyFactory => inner.ExecutionStrategyFactory;
+
+    public IExecutionStrategy ExecutionStrategy
+    {
+        get
+        {
+            // With an isolation level, EF Core begins the transaction in an async method of a strategy.
+            if (inner.TransactionManager is ContextTransactions { Database: null } own)
+            {
+                own.Outbox.ExpectTransaction();
+            }
+
+            return inner.ExecutionStrategy;
+        }
+    }
 
     public IEnumerable<IDatabaseProvider> DatabaseProviders => inner.DatabaseProviders;
 

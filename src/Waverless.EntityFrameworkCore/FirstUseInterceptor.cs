@@ -47,7 +47,7 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
         InterceptionResult<int> result
     )
     {
-        FindForSave(eventData)?.Begin();
+        BeginSave(eventData)?.Begin();
         return result;
     }
 
@@ -57,7 +57,7 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
         CancellationToken cancellationToken = default
     )
     {
-        if (FindForSave(eventData) is { } database)
+        if (BeginSave(eventData) is { } database)
         {
             await database.RequestAsync(cancellationToken);
         }
@@ -76,13 +76,21 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
     }
 
     /// <summary>Returns null outside of functions.</summary>
-    private static FunctionDatabase? FindForSave(DbContextEventData save) =>
-        ContextTransactions.Of(save.Context) switch
+    private static FunctionDatabase? BeginSave(DbContextEventData save)
+    {
+        var transactions = ContextTransactions.Of(save.Context);
+        if (transactions?.Database is not { } database)
         {
-            { Database: { } database, CurrentAmbientTransaction: not null }
-                when save.Context!.ChangeTracker.HasChanges() => throw RefuseScope(database),
-            var transactions => transactions?.Database,
-        };
+            transactions?.Outbox.OnSaving();
+            return null;
+        }
+
+        return
+            transactions.CurrentAmbientTransaction is not null
+            && save.Context!.ChangeTracker.HasChanges()
+            ? throw RefuseScope(database)
+            : database;
+    }
 
     /// <summary>Returns null outside of functions.</summary>
     private static FunctionDatabase? FindUnopened(ConnectionEventData opening) =>

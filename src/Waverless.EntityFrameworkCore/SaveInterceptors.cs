@@ -52,12 +52,14 @@ internal sealed class SaveInterceptors(ISaveChangesInterceptor inner, ContextOut
     {
         ContextOutbox.Wait(outbox.OnSavedAsync());
         (var outer, HostTransactions.OfSave) = (HostTransactions.OfSave, outbox);
+        outbox.SavedDepth++;
         try
         {
             return inner.SavedChanges(eventData, result);
         }
         finally
         {
+            outbox.SavedDepth--;
             HostTransactions.OfSave = outer;
         }
     }
@@ -70,9 +72,17 @@ internal sealed class SaveInterceptors(ISaveChangesInterceptor inner, ContextOut
     {
         await outbox.OnSavedAsync().ConfigureAwait(false);
         HostTransactions.OfSave = outbox;
-        return await inner
-            .SavedChangesAsync(eventData, result, cancellationToken)
-            .ConfigureAwait(false);
+        outbox.SavedDepth++;
+        try
+        {
+            return await inner
+                .SavedChangesAsync(eventData, result, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            outbox.SavedDepth--;
+        }
     }
 
     public void SaveChangesFailed(DbContextErrorEventData eventData) =>

@@ -15,8 +15,6 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionData
     : IDbContextTransaction,
         IInfrastructure<DbTransaction>
 {
-    // The number of keys and messages that the run had written at each savepoint.
-    private readonly Dictionary<string, int> _writes = [];
     private readonly NpgsqlConnection _connection = outer.Connection!;
 
     public Guid TransactionId { get; } = Guid.NewGuid();
@@ -24,25 +22,29 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionData
     /// <summary>Name of the savepoint.</summary>
     public string Name => $"wv_{TransactionId:N}";
 
+    /// <summary>Whether this is the function's own transaction, which offers only savepoints.</summary>
+    public bool IsWhole { get; init; }
+
     public bool HasEnded { get; private set; }
 
     public bool SupportsSavepoints => true;
 
     public DbTransaction Instance => outer;
 
-    private bool NeedsRollback => !HasEnded && _connection.State == ConnectionState.Open;
+    private bool NeedsRollback =>
+        !IsWhole && !HasEnded && _connection.State == ConnectionState.Open;
 
     public void Commit()
     {
         ThrowIfEnded();
-        outer.Release(Name);
+        ReleaseSavepoint(Name);
         HasEnded = true;
     }
 
     public async Task CommitAsync(CancellationToken cancellationToken = default)
     {
         ThrowIfEnded();
-        await outer.ReleaseAsync(Name, cancellationToken);
+        await ReleaseSavepointAsync(Name, cancellationToken);
         HasEnded = true;
     }
 
@@ -50,7 +52,7 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionData
     {
         BeginRollback();
         outer.Rollback(Name);
-        outer.Release(Name);
+        ReleaseSavepoint(Name);
     }
 
     /// <remarks>Ignores the token, because the function must not commit these changes.</remarks>
@@ -58,25 +60,25 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionData
     {
         BeginRollback();
         await outer.RollbackAsync(Name, CancellationToken.None);
-        await outer.ReleaseAsync(Name, CancellationToken.None);
+        await ReleaseSavepointAsync(Name, CancellationToken.None);
     }
 
-    public void CreateSavepoint(string name) => outer.Save(Mark(name));
+    public void CreateSavepoint(string name) => outer.Save(database.OnSavepoint(name));
 
     public Task CreateSavepointAsync(string name, CancellationToken cancellationToken = default) =>
-        outer.SaveAsync(Mark(name), cancellationToken);
+        outer.SaveAsync(database.OnSavepoint(name), cancellationToken);
 
-    public void RollbackToSavepoint(string name) => outer.Rollback(Undo(name));
+    public void RollbackToSavepoint(string name) => outer.Rollback(database.OnUndone(name));
 
     public Task RollbackToSavepointAsync(
         string name,
         CancellationToken cancellationToken = default
-    ) => outer.RollbackAsync(Undo(name), cancellationToken);
+    ) => outer.RollbackAsync(database.OnUndone(name), cancellationToken);
 
-    public void ReleaseSavepoint(string name) => outer.Release(name);
+    public void ReleaseSavepoint(string name) => outer.Release(database.OnReleased(name));
 
     public Task ReleaseSavepointAsync(string name, CancellationToken cancellationToken = default) =>
-        outer.ReleaseAsync(name, cancellationToken);
+        outer.ReleaseAsync(database.OnReleased(name), cancellationToken);
 
     public void Dispose()
     {
@@ -87,22 +89,6 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionData
     }
 
     public ValueTask DisposeAsync() => NeedsRollback ? new(RollbackAsync()) : default;
-
-    private string Mark(string name)
-    {
-        _writes[name] = database.WriteCount;
-        return name;
-    }
-
-    private string Undo(string name)
-    {
-        if (_writes.TryGetValue(name, out var before) && database.WriteCount > before)
-        {
-            database.OnRollback($"Keys or messages were written after the savepoint '{name}'.");
-        }
-
-        return name;
-    }
 
     private void BeginRollback()
     {
@@ -116,6 +102,11 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionData
 
     private void ThrowIfEnded()
     {
+        if (IsWhole)
+        {
+            throw TransactionGuard.Ended();
+        }
+
         if (HasEnded)
         {
             throw new InvalidOperationException(

@@ -56,7 +56,7 @@ internal sealed class TransactionGuard : IDbTransactionInterceptor
     private static InterceptionResult Check(DbContextEventData data, InterceptionResult result) =>
         ContextTransactions.IsJoined(data.Context) ? throw Ended() : result;
 
-    private static InvalidOperationException Ended() =>
+    public static InvalidOperationException Ended() =>
         new(
             "Do not commit or roll back the function's transaction. The node commits it when the "
                 + "function returns, and rolls it back when the function throws. To undo a part, "

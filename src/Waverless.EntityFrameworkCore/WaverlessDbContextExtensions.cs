@@ -146,6 +146,7 @@ public static class WaverlessDbContextExtensions
             },
             earlier?.Lifetime ?? optionsLifetime
         );
+        HostContexts.WatchFactory<TContext>(services);
         services.TryAddSingleton<ContextJoiner<TContext>>();
         services.TryAddScoped<HostTransactions>();
         ContextServices.BindOutbox(services);

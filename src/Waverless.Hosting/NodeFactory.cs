@@ -20,7 +20,6 @@ using Waverless.Hosting.Views;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
-using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
 using Waverless.Nodes;
 using Waverless.Runtime.Middleware;
@@ -158,9 +157,7 @@ internal static class NodeFactory
                 },
             }
         );
-        node.Commits.Outbox = node.Parts.Settings.Behaviors.JoinServices
-            ? services.GetService<IWorkOutbox>()
-            : null;
+        node.Commits.Outbox = ContextServices.FindOutbox(services);
         return node;
     }
 

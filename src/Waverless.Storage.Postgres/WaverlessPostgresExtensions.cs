@@ -9,6 +9,7 @@ using Waverless.Hosting.Logs;
 using Waverless.Kv.Messages;
 using Waverless.Runtime.Managed;
 using Waverless.Storage.Postgres;
+using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Sending;
 using Waverless.Storage.Postgres.Sql;
 
@@ -113,6 +114,7 @@ public static class WaverlessPostgresExtensions
         services.AddHostedService(provider => provider.GetRequiredService<OutboxRelay>());
         services.TryAddSingleton<IWorkOutbox, PostgresOutbox>();
         ContextServices.BindOutbox(services);
+        services.TryAddSingleton(new AmbientSuppression(DataSources.SuppressAmbientTransaction));
         services.TryAddScoped<ITransactionScope>(provider => new FunctionDatabase(
             provider.GetRequiredService<ApplicationDatabase>()
         ));

@@ -28,6 +28,7 @@ internal sealed class RequestSenders : IStartupFilter
             if (
                 isolation is not null
                 || hasUsers
+                || (behaviors.JoinServices && ContextServices.AreBound(services))
                 || services.GetRequiredService<ContextRule>().ReadsScopes
             )
             {

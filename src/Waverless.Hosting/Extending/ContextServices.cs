@@ -25,9 +25,7 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
     ];
 
     private readonly ConcurrentDictionary<(ServiceDescriptor, object?), object> _singletons = new();
-    private readonly bool _hasOutbox =
-        root.GetRequiredService<Behaviors>().JoinServices
-        && root.GetService<IWorkOutbox>() is not null;
+    private readonly bool _hasOutbox = FindOutbox(root) is not null;
 
     /// <summary>An execution context without any <see cref="AsyncLocal{T}"/> values.</summary>
     public static ExecutionContext EmptyContext => field ??= OnNewThread(ExecutionContext.Capture)!;
@@ -85,15 +83,39 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
     }
 
     /// <summary>Binds the senders once the host has both an outbox and contexts that can feed it.</summary>
+    /// <remarks>Other hosts keep their singletons, whose decorators can have state.</remarks>
     public static void BindOutbox(IServiceCollection services)
     {
         if (
             services.Any(one => one.ServiceType == typeof(IWorkOutbox))
             && services.Any(one => one.ServiceType == typeof(HostTransactions))
+            && services.Any(one => one.ServiceType == typeof(JoinConsent))
         )
         {
             BindSenders(services);
         }
+    }
+
+    public static bool AreBound(IServiceProvider services) =>
+        services.GetService<Unbound>() is not null;
+
+    /// <summary>Returns null unless host code can enqueue work in its database transactions.</summary>
+    public static IWorkOutbox? FindOutbox(IServiceProvider services)
+    {
+        var outbox = services.GetRequiredService<Behaviors>().JoinServices
+            ? services.GetService<IWorkOutbox>()
+            : null;
+        return
+            outbox is not null
+            && !AreBound(services)
+            && services.GetService<IServiceProviderIsService>()?.IsService(typeof(HostTransactions))
+                == true
+            ? throw new InvalidOperationException(
+                "AddWaverlessDbContext needs 'Waverless:Defaults' or 'JoinServices' while the services are "
+                    + "registered. Call UseDefaults, or add the setting to the host's configuration before "
+                    + "AddWaverless."
+            )
+            : outbox;
     }
 
     /// <summary>Returns the services, with the senders as singletons unless they depend on a scope.</summary>
@@ -121,3 +143,6 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
 
     private sealed record Unbound(ServiceDescriptor Service);
 }
+
+/// <summary>Marks a host that has chosen to join services while it registers them.</summary>
+internal sealed class JoinConsent;

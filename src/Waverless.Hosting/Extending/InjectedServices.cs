@@ -62,6 +62,8 @@ internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistrati
     {
         services.TryAddSingleton<IKvStore>(provider => Of(provider).Store(null));
         services.TryAddSingleton<ITimers>(provider => Of(provider).Timers(null));
+        services.TryAddSingleton(new JoinConsent());
+        ContextServices.BindOutbox(services);
         if (services.Any(one => one.ServiceType == typeof(ContextServices)))
         {
             ContextServices.BindSenders(services);

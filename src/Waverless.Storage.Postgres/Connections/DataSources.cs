@@ -113,10 +113,22 @@ internal sealed class DataSources : IAsyncDisposable
         }
     }
 
-    private static TransactionScope? SuppressAmbientTransaction() =>
-        Transaction.Current is null
-            ? null
-            : new(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+    public static TransactionScope? SuppressAmbientTransaction()
+    {
+        try
+        {
+            if (Transaction.Current is null)
+            {
+                return null;
+            }
+        }
+        catch (InvalidOperationException)
+        {
+            // The caller has completed its scope, but has not disposed it yet.
+        }
+
+        return new(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+    }
 
     private static NpgsqlDataSource PrimaryOf(NpgsqlDataSource source) =>
         source is NpgsqlMultiHostDataSource hosts

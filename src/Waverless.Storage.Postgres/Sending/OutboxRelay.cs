@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Nodes;
@@ -116,7 +117,10 @@ internal sealed class OutboxRelay(
     {
         lock (_gate)
         {
-            Wake();
+            if (services.GetRequiredService<Behaviors>().JoinServices)
+            {
+                Wake();
+            }
         }
 
         return Task.CompletedTask;
@@ -173,7 +177,7 @@ internal sealed class OutboxRelay(
             var delay =
                 HasSends && isReachable
                     ? Math.Clamp(quiet / 4, WatchIntervalMinMs, WatchIntervalMaxMs)
-                : _hasFailed || (Node.Commits.Outbox is not null && !database.IsOfTest)
+                : _hasFailed || !database.IsOfTest
                     ? Math.Max(WatchIntervalMinMs, _pollAt - Environment.TickCount64)
                 : Timeout.Infinite;
             using var woken = CancellationTokenSource.CreateLinkedTokenSource(ct);

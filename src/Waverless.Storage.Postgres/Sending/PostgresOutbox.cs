@@ -36,7 +36,7 @@ internal sealed class PostgresOutbox(OutboxTable table, OutboxRelay relay) : IWo
         {
             throw new InvalidOperationException(
                 "A service can join a TransactionScope only through a context of AddWaverlessDbContext "
-                    + "in its service scope. Begin an Npgsql transaction and call InTransaction(), or "
+                    + "or of its factory. Begin an Npgsql transaction and call InTransaction(), or "
                     + "call OutsideTransaction() on the service."
             );
         }

@@ -55,10 +55,12 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
         Context is { Behaviors.ConnectContextsLate: true, Call.Function.IsWorkflow: false }
         && _connection is null;
 
+    public bool CompletesContexts => Context.Behaviors.CompleteContexts;
+
     public bool NeedsSave =>
         (_unsaved is not null || _rollback is not null)
         && (
-            Context.Behaviors.CompleteContexts
+            CompletesContexts
             || Context.Behaviors.Traps.IsWatched(nameof(Behaviors.CompleteContexts))
         );
 
@@ -76,6 +78,9 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
                 + "functions and to the steps of workflows. Other code must open its own connection."
         );
 
+    // All contexts share the savepoints. As in PostgreSQL, a name refers to its latest use.
+    private List<(string Name, int WriteCount)> Savepoints => field ??= [];
+
     private FunctionConnections Connections => database.Connections;
 
     /// <summary>Returns the instance of a service scope. Null if the host does not use PostgreSQL.</summary>
@@ -91,6 +96,36 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
 
     /// <summary>Records a rollback, with the sentences that explain it to the user.</summary>
     public void OnRollback(string reason) => _rollback ??= reason;
+
+    /// <summary>Records a new savepoint, and returns its name.</summary>
+    public string OnSavepoint(string name)
+    {
+        Savepoints.Add((name, WriteCount));
+        return name;
+    }
+
+    /// <summary>Records the release of a savepoint, and returns its name.</summary>
+    public string OnReleased(string name)
+    {
+        RemoveSavepoint(name);
+        return name;
+    }
+
+    /// <summary>Records a rollback to a savepoint, and returns its name.</summary>
+    public string OnUndone(string name)
+    {
+        if (WriteCount > RemoveSavepoint(name))
+        {
+            OnRollback($"Keys or messages were written after the savepoint '{name}'.");
+        }
+
+        if (CompletesContexts)
+        {
+            _unsaved?.ForEach(changes => changes.OnUndone());
+        }
+
+        return OnSavepoint(name);
+    }
 
     public void ObserveAmbient()
     {
@@ -119,7 +154,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
 
     public async ValueTask SaveAsync(bool isError, CancellationToken ct)
     {
-        if (!Context.Behaviors.CompleteContexts)
+        if (!CompletesContexts)
         {
             ReportTrap();
             return;
@@ -285,6 +320,20 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
     }
 
     private List<IUnsavedChanges> FindUnsaved() => _unsaved?.FindAll(one => one.HasChanges()) ?? [];
+
+    /// <summary>Also removes all later savepoints. Returns the write count, or 0 if it is unknown.</summary>
+    private int RemoveSavepoint(string name)
+    {
+        var index = Savepoints.FindLastIndex(one => one.Name == name);
+        if (index < 0)
+        {
+            return 0;
+        }
+
+        var count = Savepoints[index].WriteCount;
+        Savepoints.RemoveRange(index, Savepoints.Count - index);
+        return count;
+    }
 
     private void ReportTrap()
     {

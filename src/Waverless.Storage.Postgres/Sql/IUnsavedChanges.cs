@@ -5,5 +5,8 @@ internal interface IUnsavedChanges
 {
     bool HasChanges();
 
+    /// <summary>Excludes the present changes from <see cref="SaveAsync"/>, which then throws.</summary>
+    void OnUndone();
+
     Task SaveAsync(CancellationToken ct);
 }

@@ -42,6 +42,12 @@ public sealed class CompletedContextTests : IDisposable
     [InlineData("closed", "disposed with unsaved changes")]
     [InlineData("cancelled", "A save was cancelled")]
     [InlineData("undone mail", "after the savepoint")]
+    [InlineData("undone outer mail", "after the savepoint 'first'")]
+    [InlineData("undone twice", "after the savepoint 'first'")]
+    [InlineData("undone after release", "after the savepoint 'first'")]
+    [InlineData("undone row", "from before RollbackToSavepoint")]
+    [InlineData("undone and cleared", null)]
+    [InlineData("outer commit", "Do not commit or roll back")]
     [InlineData("caught with mail", "A save failed")]
     [InlineData("rollback", "disposed without a commit")]
     [InlineData("dispose", "disposed without a commit")]
@@ -125,6 +131,42 @@ public sealed class CompletedContextTests : IDisposable
 
         await host.RunUntilIdleAsync();
         Assert.Equal(("|", !writes), (await _shop.ReadAsync(), isCommitted));
+    }
+
+    [Theory]
+    [InlineData(TransactionScopeAsyncFlowOption.Enabled, false)]
+    [InlineData(TransactionScopeAsyncFlowOption.Enabled, true)]
+    [InlineData(TransactionScopeAsyncFlowOption.Suppress, false)]
+    public async Task A_called_function_commits_apart_from_the_scope_of_its_caller(
+        TransactionScopeAsyncFlowOption flow,
+        bool isCompleted
+    )
+    {
+        await using var host = await _shop.StartAsync(w =>
+            w.AddFunction(
+                "shop/place",
+                (ShopDb db) => db.Add(new Order(1, "after")).Context.SaveChangesAsync(),
+                f => f.Sends("mail")
+            )
+        );
+        var invoker = host.Services.GetRequiredService<IFunctionInvoker>();
+
+        Task<InvocationResult> call;
+        using (var scope = new TransactionScope(flow))
+        {
+            if (isCompleted)
+            {
+                scope.Complete();
+            }
+
+            call = invoker.InvokeAsync(new InvocationRequest("shop/place", default)).AsTask();
+            await (flow == TransactionScopeAsyncFlowOption.Enabled ? call : Task.CompletedTask);
+            Assert.True(isCompleted || Transaction.Current is not null);
+        }
+
+        Assert.Null((await call).Error);
+        await host.RunUntilIdleAsync();
+        Assert.Equal("1|1", await _shop.ReadAsync());
     }
 
     [Fact]
@@ -343,6 +385,38 @@ public sealed class CompletedContextTests : IDisposable
                     await own.CommitAsync();
                 }
 
+                break;
+            case "undone outer mail" or "undone twice" or "undone after release":
+                var whole = db.Database.CurrentTransaction!;
+                await whole.CreateSavepointAsync("first");
+                if (how == "undone twice")
+                {
+                    await whole.RollbackToSavepointAsync("first");
+                }
+
+                await db.Add(new Order(id + 10, "after")).Context.SaveChangesAsync();
+                await whole.CreateSavepointAsync("second");
+                if (how == "undone after release")
+                {
+                    await whole.CreateSavepointAsync("first");
+                    await whole.ReleaseSavepointAsync("second");
+                }
+
+                await whole.RollbackToSavepointAsync("first");
+                break;
+            case "undone row" or "undone and cleared":
+                await db.SaveChangesAsync();
+                await db.Database.CurrentTransaction!.CreateSavepointAsync("part");
+                db.Add(new Order(id + 10, "tea"));
+                await db.Database.CurrentTransaction.RollbackToSavepointAsync("part");
+                if (how == "undone and cleared")
+                {
+                    db.ChangeTracker.Clear();
+                }
+
+                break;
+            case "outer commit":
+                await db.Database.CommitTransactionAsync();
                 break;
             case "query in scope":
                 await db.Orders.AnyAsync();

@@ -145,8 +145,9 @@ public sealed class ScopeOutboxTests : IAsyncDisposable
         }
 
         Db.ChangeTracker.Clear();
+        var last = transaction ?? await Db.Database.BeginTransactionAsync();
         await MailAsync("later");
-        await (transaction ?? await Db.Database.BeginTransactionAsync()).CommitAsync();
+        await last.CommitAsync();
         await ExpectAsync("1 2|1 2 later");
     }
 
@@ -250,9 +251,11 @@ public sealed class ScopeOutboxTests : IAsyncDisposable
             await Workflows.StartAsync("shop/wait", 0, new WorkflowOptions { Id = "w" });
             await transaction.CommitAsync();
 
-            await Store.EnqueueTextAsync("mail", "2", ordered);
+            await Store.OutsideTransaction().EnqueueTextAsync("mail", "2", ordered);
             await _host.RunUntilIdleAsync();
-            Assert.True(await Workflows.RaiseEventAsync("shop/wait", "w", "go", "3"));
+            Assert.True(
+                await Workflows.OutsideTransaction().RaiseEventAsync("shop/wait", "w", "go", "3")
+            );
             await _host.RunUntilIdleAsync();
         }
 

@@ -143,6 +143,7 @@ internal struct InvocationResources(
             Running = context;
         }
 
+        environment.LeaveAmbient?.Invoke();
         AmbientContext.Enter(call.Inherited);
 
         // A workflow has its own context, which the turn loads.

@@ -38,3 +38,7 @@ internal interface ITransactionScope
     /// </summary>
     TransactionFailure? FailureOf(Exception exception);
 }
+
+/// <summary>Hides the ambient transaction from the rest of the calling asynchronous method.</summary>
+/// <remarks>The result needs no disposal, because it ends with the method's execution context.</remarks>
+internal delegate object? AmbientSuppression();

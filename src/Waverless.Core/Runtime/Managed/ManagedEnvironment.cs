@@ -25,6 +25,9 @@ internal sealed record ManagedEnvironment(
     /// </summary>
     public bool HasTransactions { get; init; }
 
+    /// <summary>Null if functions see the <c>TransactionScope</c> of a local caller.</summary>
+    public AmbientSuppression? LeaveAmbient { get; init; }
+
     /// <summary>
     /// Whether the host has typed function clients. If true, <see cref="Invocations.FunctionCaller"/> is a
     /// registered service.

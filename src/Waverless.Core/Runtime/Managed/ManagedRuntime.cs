@@ -47,6 +47,9 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
             Contexts = services.GetService<Invocations.ContextRule>() ?? new(new()),
             HasClients = _knownServices?.IsService(typeof(Invocations.FunctionCaller)) == true,
             HasTransactions = _knownServices?.IsService(typeof(ITransactionScope)) == true,
+            LeaveAmbient = services.GetService<Behaviors>() is { CompleteContexts: true }
+                ? services.GetService<AmbientSuppression>()
+                : null,
         };
         _filters = _environment.Behaviors.RunFiltersInFunction
             ? services.GetService<IWebFramework>()

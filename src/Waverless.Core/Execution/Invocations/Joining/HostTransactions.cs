@@ -1,68 +1,113 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Flow;
 using Waverless.Kv.Messages;
+using Waverless.Runtime;
 
 namespace Waverless.Invocations;
 
-/// <summary>Finds the open database transaction of a service scope of host code. Thread-safe.</summary>
+/// <summary>The database contexts of a service scope, and those of the calling code. Thread-safe.</summary>
 internal sealed class HostTransactions
 {
-    private static readonly AsyncLocal<IHostTransaction?> Intercepted = new();
+    private static readonly AsyncLocal<Calling?> Entered = new();
 
-    private readonly List<Func<IHostTransaction?>> _sources = [];
-    private readonly List<Func<bool>> _unsaved = [];
+    private readonly Lock _gate = new();
+    private volatile Source[] _sources = [];
 
-    /// <summary>The transaction of the save whose interceptor is the calling code.</summary>
-    public static IHostTransaction? OfSave
+    /// <summary>The context whose save interceptor is the calling code.</summary>
+    public static IHostContext? OfSave
     {
-        get => Intercepted.Value;
-        set => Intercepted.Value = value;
+        get => Current?.Saving;
+        set => Entered.Value = Alive() with { Saving = value };
     }
 
-    public void Add(Func<IHostTransaction?> source, Func<bool> hasUnsaved)
+    // A function does not inherit the contexts of its caller.
+    private static Calling? Current =>
+        Entered.Value is { } one && one.Run == InvocationResources.Running ? one : null;
+
+    /// <summary>Gives a context to the calling asynchronous method and to the code that it calls.</summary>
+    public static void OnCreated(Source context)
     {
-        lock (_sources)
-        {
-            _sources.Add(source);
-            _unsaved.Add(hasUnsaved);
-        }
+        var alive = Alive();
+        Entered.Value = alive with { Created = [.. alive.Created, context] };
     }
 
-    /// <summary>Throws if work that commits at once would precede rows whose save can still fail.</summary>
-    public void RefuseUnsaved()
+    /// <summary>Like <see cref="OnCreated"/>, but only while it has a transaction.</summary>
+    public static void Enclose(Source context)
     {
-        lock (_sources)
+        var alive = Alive();
+        Entered.Value = alive with { Enclosing = [.. alive.Enclosing, context] };
+    }
+
+    /// <summary>Returns the contexts of the calling code, or else those of enclosing transactions.</summary>
+    /// <param name="scope">The contexts of the service's scope. Null for a singleton.</param>
+    public static IHostContext[] ContextsOf(HostTransactions? scope)
+    {
+        var calling = Current;
+        if (calling?.Saving is { IsIntercepting: true } saving)
         {
-            if (_unsaved.Exists(hasUnsaved => hasUnsaved()))
-            {
-                throw new InvalidOperationException(
-                    "A DbContext of this scope has unsaved changes and no transaction, so the work would "
-                        + "exist even if the save fails. Call BeginTransaction first, or call "
-                        + "OutsideTransaction() on the service."
-                );
-            }
+            return [saving];
         }
+
+        if (Find(scope?._sources, calling?.Created) is [_, ..] own)
+        {
+            return own;
+        }
+
+        var request = AmbientContext.Current?.Sender is { InvocationId: 0 } sender
+            ? sender.Scope()?.GetService<HostTransactions>()
+            : null;
+        return [.. Find(calling?.Enclosing, request?._sources).Where(one => one.HasTransaction)];
     }
 
     /// <exception cref="InvalidOperationException">Several transactions are open.</exception>
-    public IHostTransaction? FindOpen()
+    public static IHostContext? FindOpen(HostTransactions? scope)
     {
-        lock (_sources)
+        IHostContext? open = null;
+        foreach (var one in ContextsOf(scope))
         {
-            IHostTransaction? open = null;
-            foreach (var source in _sources)
+            if (one.Identity is { } identity && !identity.Equals((open ??= one).Identity))
             {
-                if (
-                    source() is { Identity: { } identity } one
-                    && !identity.Equals((open ??= one).Identity)
-                )
-                {
-                    throw new InvalidOperationException(
-                        "The service scope has several open transactions. Select one with "
-                            + "InTransaction(transaction), or call OutsideTransaction() on the service."
-                    );
-                }
+                throw new InvalidOperationException(
+                    "The calling code has several open transactions. Select one with "
+                        + "InTransaction(transaction), or call OutsideTransaction() on the service."
+                );
             }
+        }
 
-            return open;
+        return open;
+    }
+
+    public void Add(Source context)
+    {
+        lock (_gate)
+        {
+            _sources = [.. _sources, context];
         }
     }
+
+    private static IHostContext[] Find(Source[]? first, Source[]? second) =>
+        [.. Alive(first).Concat(Alive(second)).Select(one => one.Find()).OfType<IHostContext>()];
+
+    private static Source[] Alive(Source[]? sources) =>
+        [.. (sources ?? []).Where(one => one.IsAlive())];
+
+    private static Calling Alive() =>
+        new(
+            InvocationResources.Running,
+            Alive(Current?.Created),
+            Alive(Current?.Enclosing),
+            OfSave
+        );
+
+    /// <summary>A context that may not have configured itself yet.</summary>
+    /// <param name="IsAlive">Returns whether the context still counts, without configuring it.</param>
+    /// <param name="Find">Returns null if the context has no relational provider.</param>
+    internal sealed record Source(Func<bool> IsAlive, Func<IHostContext?> Find);
+
+    private sealed record Calling(
+        object? Run,
+        Source[] Created,
+        Source[] Enclosing,
+        IHostContext? Saving
+    );
 }

@@ -2,7 +2,6 @@ using System.Data.Common;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
-using Waverless.Flow;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
@@ -54,9 +53,7 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
             : null;
 
     private IHostTransaction? HostTransaction =>
-        _isExplicit || commits.Outbox is null ? _chosen
-        : HostTransactions.OfSave is { Identity: not null } saving ? saving
-        : _ofScope?.FindOpen();
+        _isExplicit || commits.Outbox is null ? _chosen : HostTransactions.FindOpen(_ofScope);
 
     // The service can outlive its scope, which then resolves nothing.
     public override WorkSender In(IServiceProvider? scope)
@@ -131,8 +128,10 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
         where T : WorkSender => Scope is null ? service : (T)service.In(Scope);
 
     /// <summary>Returns whether a change joins a transaction. The run is null for an outbox.</summary>
-    /// <exception cref="InvalidOperationException">The run of the calling code has ended.</exception>
-    protected bool Joins(out FunctionContext? run)
+    /// <exception cref="InvalidOperationException">
+    /// The run of the calling code has ended, or host code with a context sends without a transaction.
+    /// </exception>
+    protected bool Joins(out FunctionContext? run, bool isSend = true)
     {
         (run, var caller) = (null, Caller);
         if (IsEnabled && caller is not null)
@@ -171,19 +170,15 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
             return true;
         }
 
-        if (!_isExplicit)
+        if (!_isExplicit && commits.Outbox is { } outbox)
         {
-            commits.Outbox?.RefuseAmbient();
-            _ofScope?.RefuseUnsaved();
-            if (
-                commits.Outbox is not null
-                && AmbientContext.Current?.Sender is { InvocationId: 0 } request
-                && request.Scope()?.GetService<HostTransactions>()?.FindOpen() is not null
-            )
+            outbox.RefuseAmbient();
+            if (isSend && HostTransactions.ContextsOf(_ofScope) is not [])
             {
                 throw new InvalidOperationException(
-                    "The request has an open transaction, but this service belongs to a singleton or another "
-                        + $"scope. Call InTransaction(transaction). {Advice}"
+                    "The calling code has a DbContext but no transaction, so its rows and this work would "
+                        + "commit separately. Call Database.BeginTransaction first, or name another "
+                        + $"transaction with InTransaction(transaction). {Advice}"
                 );
             }
         }
@@ -192,9 +187,9 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
     }
 
     /// <summary>Throws in a transaction, for a change that could not be rolled back.</summary>
-    protected void RefuseIfJoined(string action)
+    protected void RefuseIfJoined(string action, bool isSend = false)
     {
-        if (Joins(out var run))
+        if (Joins(out var run, isSend))
         {
             throw Refusal(run, action);
         }
@@ -250,6 +245,14 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
             ?? throw new InvalidOperationException(
                 "The transaction ended before the work was enqueued. Await the call before the commit."
             );
+        foreach (var one in HostTransactions.ContextsOf(_ofScope))
+        {
+            if (one.Identity?.Equals(open.Identity) == true)
+            {
+                one.RequireSave();
+            }
+        }
+
         await open.AddAsync(commits.Outbox!, entries, ct);
     }
 

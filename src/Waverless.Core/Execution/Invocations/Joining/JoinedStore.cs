@@ -74,12 +74,12 @@ internal sealed class JoinedStore(
         Own?.OpenBlobReadAsync(key) ?? store().OpenBlobReadAsync(key, ct);
 
     public ValueTask<KvBlobWriter> OpenBlobWriteAsync(KvKey key, CancellationToken ct = default) =>
-        Joins(out var run)
+        Joins(out var run, isSend: false)
             ? Writer(run).OpenBlobWriteAsync(key)
             : store().OpenBlobWriteAsync(key, ct);
 
     public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct = default) =>
-        Joins(out var run) ? JoinAsync(run, batch, ct)
+        Joins(out var run, isSend: batch is { Messages.Count: > 0 }) ? JoinAsync(run, batch, ct)
         : Commits.Outbox is { HasSends: true } ? CommitAfterOutboxAsync(batch, ct)
         : InScope(store()).CommitAsync(batch, ct);
 

@@ -36,7 +36,7 @@ internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, Nod
         int partition = 0,
         CancellationToken ct = default
     ) =>
-        Joins(out var run)
+        Joins(out var run, isSend: false)
             ? ChangeAsync(run, new KvBatch().SetTimer(timer), partition)
             : Timers.SetAsync(timer, partition, ct).Under(Commits.Jobs.Behaviors);
 
@@ -45,7 +45,7 @@ internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, Nod
         int partition = 0,
         CancellationToken ct = default
     ) =>
-        Joins(out var run)
+        Joins(out var run, isSend: false)
             ? ChangeAsync(run, new KvBatch().DeleteTimer(name), partition)
             : Timers.DeleteAsync(name, partition, ct).Under(Commits.Jobs.Behaviors);
 

@@ -59,7 +59,7 @@ internal sealed class JoinedWorkflows(
         CancellationToken ct = default
     )
     {
-        RefuseIfJoined("use TryStartAsync instead of StartAsync");
+        RefuseIfJoined("use TryStartAsync instead of StartAsync", isSend: true);
         return InScope(workflows).TryStartAsync(function, input, options, ct);
     }
 

@@ -62,6 +62,19 @@ internal interface IHostTransaction
     Task<List<OutboxEntry>> ReadAsync(IWorkOutbox outbox, string subject);
 }
 
+/// <summary>A database context of host code, and its current transaction.</summary>
+internal interface IHostContext : IHostTransaction
+{
+    /// <summary>Whether a transaction is open, other than one that a save has begun.</summary>
+    bool HasTransaction { get; }
+
+    /// <summary>Whether the interceptors of a save are running.</summary>
+    bool IsIntercepting { get; }
+
+    /// <summary>Makes the transaction's commit fail if the context then has unsaved changes.</summary>
+    void RequireSave();
+}
+
 /// <summary>A message of host code, with a resolved target and a <see cref="Message.Sender"/>.</summary>
 /// <param name="App">App to which the message's idempotency key belongs.</param>
 /// <param name="Message">The message.</param>

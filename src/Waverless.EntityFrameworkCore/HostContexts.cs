@@ -1,0 +1,72 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Hosting;
+using Waverless.Invocations;
+
+namespace Waverless.EntityFrameworkCore;
+
+/// <summary>Lets the services that send work find the contexts of host code.</summary>
+internal static class HostContexts
+{
+    /// <summary>Wraps the factory that EF Core has registered, in a host whose senders can join.</summary>
+    public static void WatchFactory<TContext>(IServiceCollection services)
+        where TContext : DbContext
+    {
+        var own = services.Last(one =>
+            one.ServiceType == typeof(IDbContextFactory<TContext>) && !one.IsKeyedService
+        );
+        if (own.ImplementationType is { } type && type.Assembly == typeof(DbContext).Assembly)
+        {
+            services.Add(new(type, type, own.Lifetime));
+            services[services.IndexOf(own)] = new(own.ServiceType, Resolve, own.Lifetime);
+
+            object Resolve(IServiceProvider provider)
+            {
+                var inner = (IDbContextFactory<TContext>)provider.GetRequiredService(type);
+                return ContextServices.AreBound(provider) ? new Factory<TContext>(inner) : inner;
+            }
+        }
+    }
+
+    public static HostTransactions.Source SourceOf(DbContext context)
+    {
+        // A loop that does not dispose its contexts must not keep them in its execution context.
+        var reference = new WeakReference<DbContext?>(context);
+        var (lease, gate) = (context.ContextId, new Lock());
+        return new(
+            () => Read(one => one.Database) is not null,
+            () => Read(one => ContextTransactions.Of(one)?.Outbox)
+        );
+
+        T? Read<T>(Func<DbContext, T?> read)
+            where T : class
+        {
+            lock (gate)
+            {
+                try
+                {
+                    return reference.TryGetTarget(out var one) && one.ContextId == lease
+                        ? read(one)
+                        : null;
+                }
+                catch (ObjectDisposedException)
+                {
+                    reference.SetTarget(null);
+                    return null;
+                }
+            }
+        }
+    }
+
+    private sealed class Factory<TContext>(IDbContextFactory<TContext> inner)
+        : IDbContextFactory<TContext>
+        where TContext : DbContext
+    {
+        public TContext CreateDbContext()
+        {
+            var context = inner.CreateDbContext();
+            HostTransactions.OnCreated(SourceOf(context));
+            return context;
+        }
+    }
+}

@@ -1,0 +1,214 @@
+using System.Transactions;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Waverless.Hosting;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Storage.Postgres.Guides;
+using Waverless.Testing;
+
+namespace Waverless.Storage.Postgres.EntityFramework;
+
+/// <summary>Host code that has a context enqueues work only in a transaction.</summary>
+[ExpectsLog(EfLogId.TransactionFailed, EfLogId.SaveFailed)]
+public sealed class HostContextTests : IAsyncLifetime
+{
+    private readonly Shop _shop = new();
+    private WaverlessTestHost _host = null!;
+    private AsyncServiceScope _scope;
+
+    private IJobs Singleton => _host.Services.GetRequiredService<IJobs>();
+
+    public async ValueTask InitializeAsync()
+    {
+        _host = await _shop.StartAsync();
+        _scope = _host.Services.CreateAsyncScope();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_host is not null)
+        {
+            await _scope.DisposeAsync();
+            await _host.DisposeAsync();
+        }
+
+        _shop.Dispose();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_send_without_a_transaction_is_refused_in_every_order(bool isOfFactory)
+    {
+        await using (var db = Create(isOfFactory))
+        {
+            await RefusedAsync();
+            db.Add(new Order(1, "tea"));
+            await RefusedAsync();
+            await db.SaveChangesAsync();
+            await RefusedAsync();
+            await db.Database.OpenConnectionAsync();
+            await using var raw = await db.Database.GetDbConnection().BeginTransactionAsync();
+            await RefusedAsync();
+            await Get<IKvStore>().SetTextAsync("k", "v");
+            await MailAsync(Get<IJobs>().OutsideTransaction(), "outside");
+        }
+
+        await MailAsync(Get<IJobs>(), "later");
+        await ExpectAsync("1|later outside");
+
+        async Task RefusedAsync()
+        {
+            await ThrowsAsync("no transaction", () => MailAsync(Get<IJobs>(), "job"));
+            await ThrowsAsync(
+                "no transaction",
+                async () => await Get<IKvStore>().EnqueueTextAsync("mail", "")
+            );
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Singletons_and_nested_scopes_join_the_open_transaction(bool isOfFactory)
+    {
+        await using var db = await Task.Run(() => Create(isOfFactory));
+        await using var nested = _scope.ServiceProvider.CreateAsyncScope();
+        foreach (var id in (int[])[1, 2])
+        {
+            await using var own = await db.Database.BeginTransactionAsync(
+                System.Data.IsolationLevel.ReadCommitted
+            );
+            await MailAsync(Get<IJobs>(), $"a{id}");
+            await MailAsync(Singleton, $"b{id}");
+            await MailAsync(nested.ServiceProvider.GetRequiredService<IJobs>(), $"c{id}");
+            await db.Add(new Order(id, "tea")).Context.SaveChangesAsync();
+            await (id == 1 ? own.RollbackAsync() : own.CommitAsync());
+        }
+
+        await ExpectAsync("2|a2 b2 c2");
+    }
+
+    [Fact]
+    public async Task A_singleton_joins_a_transaction_that_another_method_has_begun()
+    {
+        var db = Get<ShopDb>();
+        await using (await Task.Run(() => db.Database.BeginTransactionAsync()))
+        {
+            await MailAsync(Singleton, "undone");
+        }
+
+        await MailAsync(Singleton, "later");
+        await ExpectAsync("|later");
+    }
+
+    [Fact]
+    public async Task Parallel_tasks_join_the_transactions_of_their_own_contexts()
+    {
+        await Task.WhenAll(Enumerable.Range(1, 4).Select(PlaceAsync));
+        await ExpectAsync("2 4|2 4");
+
+        async Task PlaceAsync(int id)
+        {
+            await using var db = await Get<IDbContextFactory<ShopDb>>().CreateDbContextAsync();
+            await using var own = await Task.Run(() => db.Database.BeginTransactionAsync());
+            await MailAsync(Singleton, $"{id}");
+            await db.Add(new Order(id, "tea")).Context.SaveChangesAsync();
+            await (id % 2 == 0 ? own.CommitAsync() : own.RollbackAsync());
+        }
+    }
+
+    [Fact]
+    public async Task A_send_beside_two_transactions_must_name_one()
+    {
+        await using var db = Create(isOfFactory: true);
+        await using var first = await db.Database.BeginTransactionAsync();
+        await using var second = await Get<ShopDb>().Database.BeginTransactionAsync();
+        await ThrowsAsync("several open transactions", () => MailAsync(Get<IJobs>(), "a"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Work_does_not_commit_without_the_save_of_its_rows(bool isNamed)
+    {
+        var db = Get<ShopDb>();
+        await using var own = await db.Database.BeginTransactionAsync();
+        await MailAsync(isNamed ? Singleton.InTransaction(own) : Get<IJobs>(), "1");
+        db.Add(new Order(1, "tea"));
+
+        await ThrowsAsync("unsaved changes", () => own.CommitAsync());
+
+        await ExpectAsync("|");
+        await db.SaveChangesAsync(acceptAllChangesOnSuccess: false);
+        await own.CommitAsync();
+        await ExpectAsync("1|1");
+    }
+
+    [Fact]
+    public async Task A_TransactionScope_with_work_and_unsaved_rows_is_aborted()
+    {
+        var aborted = await Assert.ThrowsAsync<TransactionAbortedException>(async () =>
+        {
+            using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
+            Get<ShopDb>().Add(new Order(1, "tea"));
+            await MailAsync(Get<IJobs>(), "1");
+            scope.Complete();
+        });
+
+        Assert.Contains("unsaved changes", aborted.InnerException!.Message);
+        await ExpectAsync("|");
+    }
+
+    [Theory]
+    [InlineData("Defaults", null, ServiceLifetime.Singleton)]
+    [InlineData("Defaults", "1.2", ServiceLifetime.Transient)]
+    [InlineData("Compatibility:JoinServices", "true", ServiceLifetime.Transient)]
+    public void The_senders_stay_singletons_unless_they_join(
+        string key,
+        string? value,
+        ServiceLifetime lifetime
+    )
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration[$"Waverless:{key}"] = value;
+        builder.Services.AddWaverless(AddDatabase);
+        Assert.Equal(
+            lifetime,
+            builder.Services.Single(one => one.ServiceType == typeof(IJobs)).Lifetime
+        );
+    }
+
+    [Fact]
+    public Task Defaults_that_arrive_after_the_registration_stop_the_start() =>
+        ThrowsAsync(
+            "Call UseDefaults",
+            () =>
+                WaverlessTestHost.StartAsync(w => AddDatabase(w.Configure(o => o.Defaults = "1.2")))
+        );
+
+    private static async Task ThrowsAsync(string text, Func<Task> call) =>
+        Assert.Contains(text, (await Assert.ThrowsAsync<InvalidOperationException>(call)).Message);
+
+    private static async Task MailAsync(IJobs jobs, string text) =>
+        await jobs.EnqueueTextAsync("shop/mail", text);
+
+    private void AddDatabase(IWaverlessBuilder waverless) =>
+        waverless
+            .UsePostgres(_shop.Database)
+            .Services.AddWaverlessDbContext<ShopDb>(o => o.UseNpgsql(_shop.Database));
+
+    private T Get<T>()
+        where T : notnull => _scope.ServiceProvider.GetRequiredService<T>();
+
+    private ShopDb Create(bool isOfFactory) =>
+        isOfFactory ? Get<IDbContextFactory<ShopDb>>().CreateDbContext() : Get<ShopDb>();
+
+    private async Task ExpectAsync(string state)
+    {
+        await _host.RunUntilIdleAsync();
+        Assert.Equal(state, await _shop.ReadAsync());
+    }
+}
