@@ -187,6 +187,31 @@ internal sealed class FunctionLane : IDisposable
         }
     }
 
+    /// <summary>Ends an event that has run, or leaves its deletion to the next commit.</summary>
+    public void Complete(PendingEvent pending, bool isCommitted)
+    {
+        if (isCommitted)
+        {
+            Ended([pending]);
+        }
+        else
+        {
+            Completions.Add(this, pending);
+        }
+    }
+
+    public void Complete(IReadOnlyList<PendingEvent> events, bool isCommitted)
+    {
+        if (isCommitted)
+        {
+            Ended(events);
+        }
+        else
+        {
+            Completions.Add(this, events);
+        }
+    }
+
     /// <summary>Removes an event whose record was deleted, and releases its ordering key.</summary>
     public void Finish(PendingEvent pending, bool failed = false)
     {

@@ -51,7 +51,7 @@ internal sealed partial class EventSettlement(
         {
             case InvocationStatus.Completed:
                 parts.Cascades.Responded(pending.Record.Cascade, result.Value);
-                OnCompleted(lane, pending, outcome!.Value.CompletionCommitted);
+                lane.Complete(pending, outcome!.Value.CompletionCommitted);
                 lane.Release(pending);
                 return default;
             case not null when pending.Run is { IsCancelled: true }:
@@ -98,7 +98,7 @@ internal sealed partial class EventSettlement(
         events[0].Report(batch, outcome, function);
         if (isCompleted && !batch.HasFailed)
         {
-            OnCompleted(lane, events, outcome!.Value.CompletionCommitted);
+            lane.Complete(events, outcome!.Value.CompletionCommitted);
             lane.Release(events);
             return;
         }
@@ -200,7 +200,7 @@ internal sealed partial class EventSettlement(
             var pending = events[index];
             if (batch.Succeeded(index))
             {
-                OnCompleted(lane, pending, outcome.CompletionCommitted);
+                lane.Complete(pending, outcome.CompletionCommitted);
                 continue;
             }
 
@@ -249,34 +249,6 @@ internal sealed partial class EventSettlement(
                 or InvocationStatus.Unavailable
                 or InvocationStatus.StorageFull
                 or InvocationStatus.StorageFailed;
-
-    private static void OnCompleted(FunctionLane lane, PendingEvent pending, bool isCommitted)
-    {
-        if (isCommitted)
-        {
-            lane.Ended([pending]);
-        }
-        else
-        {
-            lane.Completions.Add(lane, pending);
-        }
-    }
-
-    private static void OnCompleted(
-        FunctionLane lane,
-        IReadOnlyList<PendingEvent> events,
-        bool isCommitted
-    )
-    {
-        if (isCommitted)
-        {
-            lane.Ended(events);
-        }
-        else
-        {
-            lane.Completions.Add(lane, events);
-        }
-    }
 
     private async ValueTask OnFailedAsync(
         FunctionLane lane,

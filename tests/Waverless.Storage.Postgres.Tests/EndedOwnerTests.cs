@@ -1,0 +1,66 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.Flow;
+using Waverless.Jobs;
+using Waverless.Nodes;
+using Waverless.Timers;
+
+namespace Waverless.Storage.Postgres;
+
+public sealed class EndedOwnerTests
+{
+    [DeepRunFact]
+    [ExpectsLog(Faults.Peers)]
+    public async Task Each_host_keeps_an_equal_timer_and_removes_the_events_of_timers_and_jobs()
+    {
+        var (database, ct) = (SharedServer.NewSchema(), TestContext.Current.CancellationToken);
+        await using var first = await StartAsync();
+        await using var second = await StartAsync();
+        PostgresHost[] hosts = [first, second];
+        var weekly = new NamedTimer("w", "work", FunctionTimer.Every(TimeSpan.FromDays(7)));
+        DateTimeOffset? next = null;
+        foreach (var host in hosts)
+        {
+            var timers = host.Services.GetRequiredKeyedService<ITimers>("a");
+            var jobs = host.Services.GetRequiredService<IJobs>();
+            await Task.WhenAll(
+                Enumerable.Range(0, 8).Select(_ => timers.SetAsync(weekly, 0, ct).AsTask())
+            );
+            var stored = (await timers.GetAsync("w", 0, ct))!.Next;
+            Assert.Equal(next ??= stored, stored);
+
+            await timers.SetAsync(
+                new("t", "work", FunctionTimer.Every(FunctionTimer.IntervalMin)),
+                0,
+                ct
+            );
+            var id = await jobs.EnqueueTextAsync("a/work", "", null, ct);
+            await Eventually.HoldsAsync(() => Postponed() == 2);
+
+            await timers.DeleteAsync("t", 0, ct);
+            Assert.True(await jobs.CancelAsync(id, ct));
+            await Eventually.HoldsAsync(() => Postponed() == 0);
+        }
+
+        int? Postponed() =>
+            hosts.Sum(host =>
+                host.Services.GetRequiredService<Node>()
+                    .Events.Find(new("a", 0))
+                    ?.FindLane("work")
+                    ?.Counts()
+                    .Postponed
+            );
+
+        Task<PostgresHost> StartAsync() =>
+            PostgresHost.StartAsync(
+                database,
+                w =>
+                    w.UseDefaults("1.2")
+                        .AddFunction(
+                            "a/work",
+                            int () => throw new RetryLaterException(TimeSpan.FromHours(1)),
+                            f => f.OnMessage()
+                        )
+            );
+    }
+}
