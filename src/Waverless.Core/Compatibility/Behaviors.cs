@@ -90,6 +90,9 @@ internal sealed record Behaviors
     /// <summary>Whether an erasure removes the details of the invocations that used the key.</summary>
     public bool EraseHistory { get; init; }
 
+    /// <summary>Whether a cancelled workflow or branch runs all its clean-up, and nothing else.</summary>
+    public bool StrictCancellation { get; init; }
+
     /// <summary>Whether a refused write of one entity, key, message or timer throws.</summary>
     public bool ThrowOnRefusedWrites { get; init; }
 

@@ -44,6 +44,8 @@ internal sealed class NodeEvents
             Rules = node.Rules,
             Limiter = node.Limiter,
             SeparatesTenants = node.Parts.Settings.Behaviors.PropagateContext,
+            PrefersStops = settings.Behaviors.StrictCancellation,
+            Starts = new(node.Catalog, () => parts.Contexts.Formats.Oldest is null),
             HasHostLimits = !settings.Limits.IsEmpty,
             Cascades = node.Cascades,
             Time = parts.Time,

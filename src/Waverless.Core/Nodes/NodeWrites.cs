@@ -5,6 +5,7 @@ using Waverless.Kv.Transfer;
 using Waverless.Locks;
 using Waverless.Repartitioning;
 using Waverless.Timers;
+using Waverless.Workflows;
 
 namespace Waverless.Nodes;
 
@@ -53,6 +54,7 @@ internal sealed class NodeWrites
         );
         Owners = new EventOwners(
             Jobs,
+            new CallOwners(Commits),
             new TimerOwner(events.Parts, settings.Behaviors.StrictTimers)
         );
         Sweeps = new OwnerSweeps(events.Parts, events.Queues, Owners);

@@ -38,7 +38,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     )
     {
         CallerContext.Leave();
-        return (await StartCoreAsync(function, input, options ?? new(), ct)).Id;
+        return (await StartCoreAsync(function, input, options ?? new(), mayQueue: true, ct)).Id;
     }
 
     public async ValueTask<bool> TryStartAsync(
@@ -52,20 +52,21 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         ArgumentNullException.ThrowIfNull(options);
         return options.Id is null
             ? throw new ArgumentException("The options have no id.", nameof(options))
-            : (await StartCoreAsync(function, input, options, ct)).IsNew;
+            : (await StartCoreAsync(function, input, options, mayQueue: false, ct)).IsNew;
     }
 
     private async ValueTask<(string Id, bool IsNew)> StartCoreAsync(
         string function,
         ReadOnlyMemory<byte> input,
         WorkflowOptions options,
+        bool mayQueue,
         CancellationToken ct
     )
     {
         var sender = commits.Contexts.OfHost(Scope);
         var start = await CreateStartAsync(function, input, options, ct);
         await FollowOutboxAsync(start.Target, start.Options.OrderingKey!, ct);
-        return (start.Options.OrderingKey!, await BeginAsync(start, sender, null, ct));
+        return (start.Options.OrderingKey!, await BeginAsync(start, sender, null, mayQueue, ct));
     }
 
     /// <summary>Returns the message for <see cref="BeginAsync"/>.</summary>
@@ -94,6 +95,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         Message message,
         WorkContext sender,
         ISharedTransaction? within,
+        bool mayQueue,
         CancellationToken ct
     )
     {
@@ -111,8 +113,12 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         // Most ids are new, so the first attempt reads nothing.
         var location = LocationOf(address, id);
         var run = WorkflowRecords.Starting(address, id, commits.Jobs.Now);
+        var commit = location.IfUnchanged();
+        commit.RequireAbsent(StartMarkers.KeyOf(address.Function, id, false), KeyArea.System);
+        commit.RequireAbsent(StartMarkers.KeyOf(address.Function, id, true), KeyArea.System);
         while (
             !await TryBeginAsync(
+                commit,
                 location,
                 run.WithKey(message.PartitionKey, deployed),
                 message,
@@ -123,11 +129,24 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         )
         {
             await location.ReadAsync(ct);
-            if (location.Status is { } existing && !(existing.HasEnded && restarts))
+            if (
+                await location.OrQueuedAsync(ct) is { } existing
+                && !(existing.HasEnded && restarts)
+            )
             {
-                return false;
+                // A termination can be waiting, so the workflow's queue decides.
+                return restarts
+                    && mayQueue
+                    && await TryCommitAsync(
+                        location.Directory,
+                        new() { Transaction = within },
+                        [WorkflowMessage.AfterStop(message, commits.Jobs.NowMs)],
+                        ct,
+                        sender
+                    );
             }
 
+            commit = location.IfUnchanged();
             run = location.Status is null
                 ? run
                 : await location.RestartedAsync(commits.Jobs.Now, ct);
@@ -138,6 +157,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
 
     /// <summary>Assigns an id to a run and sends its start. Returns false after a conflict.</summary>
     private async ValueTask<bool> TryBeginAsync(
+        Commit commit,
         WorkflowLocation location,
         Workflow run,
         Message start,
@@ -165,8 +185,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
             }
         }
 
-        var commit = location.Assign(location.IfUnchanged(), run);
-        commit.Transaction = within;
+        location.Assign(commit, run).Transaction = within;
         if (!await TryCommitAsync(location.Directory, commit, messages, ct, sender))
         {
             return false;
@@ -196,22 +215,24 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         await commits.OpenAsync(ready, address.App, ct);
         await FollowOutboxAsync(address, id, ct);
         var location = await LocationOf(address, id).ReadAsync(ct);
-        if (location.Status is null && commits.Outbox is { } outbox)
+        var status = await location.OrQueuedAsync(ct);
+        if (status is null && commits.Outbox is { } outbox)
         {
             var (subject, read) = (OutboxEntry.OrderOf(address, id), location.IfUnchanged());
             var waiting = await outbox.DeliverAsync(subject, location.Directory, read, ct);
-            if ((await location.ReadAsync(ct)).Status is null && waiting is not null)
+            status = (await location.ReadAsync(ct)).Status;
+            if (status is null && waiting is not null)
             {
                 throw OutboxEntry.Waiting($"The workflow '{id}'");
             }
         }
 
-        if (location.Status is { HasEnded: true })
+        if (status is { HasEnded: true })
         {
             await commits.Queues.WaitForDeliveryAsync(location.Home, location.StatusRevision);
         }
 
-        return location.Status;
+        return status;
     }
 
     public async ValueTask<Workflow?> WaitAsync(

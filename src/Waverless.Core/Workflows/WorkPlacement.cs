@@ -169,9 +169,11 @@ internal static class WorkPlacement
             ? WorkflowRecords.KeyOf(function, id)
             : null;
 
-    /// <summary>Returns the partition of a pointer record. Null for other system keys.</summary>
+    /// <summary>Returns the partition of a pointer or start marker. Null for other system keys.</summary>
     public static int? OfPointer(KeyPartitioner to, ReadOnlySpan<byte> systemKey) =>
-        PartsOf(systemKey) is ["workflow-pointer", _, var id, _] ? to.IdOfValue(id).Number : null;
+        PartsOf(systemKey) is ["workflow-pointer" or "workflow-start", _, var id, _]
+            ? to.IdOfValue(id).Number
+            : null;
 
     private static string[] PartsOf(ReadOnlySpan<byte> systemKey) =>
         systemKey.StartsWith("workflow"u8) ? Encoding.UTF8.GetString(systemKey).Split('/', 4) : [];

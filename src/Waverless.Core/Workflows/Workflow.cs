@@ -84,6 +84,14 @@ public sealed record Workflow
     /// </summary>
     internal StepRange? Undone { get; init; }
 
+    /// <summary>Steps whose calls must not start, also of earlier runs. Null if there are none.</summary>
+    internal StepRange[]? Revoked { get; init; }
+
+    internal bool WasStopped => State is WorkflowState.Cancelled or WorkflowState.Terminated;
+
+    internal bool HasRevoked(long step) =>
+        Revoked?.Any(range => range.First <= step && step <= range.Last) == true;
+
     /// <summary>Returns the partition that stores the workflow in a layout.</summary>
     internal PartitionId HomeIn(KeyPartitioner layout) =>
         layout.IdOfValue(!layout.IsKeyed ? Id : Key ?? (Anchor is "" ? null : Anchor ?? Id));
@@ -108,6 +116,7 @@ public sealed record Workflow
             CreatedAt = now > CreatedAt.AddMilliseconds(1) ? now : CreatedAt.AddMilliseconds(1),
             ChangedAt = now,
             LastStep = LastStep,
+            Revoked = Revoked,
             WaitsFor = [WorkflowRecords.Restarting],
         };
 }

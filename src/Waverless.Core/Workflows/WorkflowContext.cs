@@ -368,7 +368,7 @@ public sealed class WorkflowContext
 
     /// <summary>
     /// Runs branches until the first one ends, and cancels the others. Their waits receive no events, their
-    /// steps and child workflows are cancelled, and the results of their calls are ignored.
+    /// steps, waiting calls and child workflows are cancelled, and their clean-up runs.
     /// </summary>
     /// <param name="branches">
     /// The branches. If one ends at once, for example because its event has arrived, the later ones do not
@@ -495,6 +495,6 @@ public sealed class WorkflowContext
                 options
             )
         );
-        return json.Read(ended!.Data.Span, type);
+        return ended!.Step == 0 ? default! : json.Read(ended.Data.Span, type);
     }
 }

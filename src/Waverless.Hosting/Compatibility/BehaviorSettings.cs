@@ -122,6 +122,11 @@ internal static class BehaviorSettings
                 options.Compatibility.ThrowOnRefusedWrites,
                 isLatest
             ),
+            StrictCancellation = Choose(
+                nameof(Behaviors.StrictCancellation),
+                options.Compatibility.StrictCancellation,
+                isLatest
+            ),
             EraseHistory = Choose(
                 nameof(Behaviors.EraseHistory),
                 options.Compatibility.EraseHistory,

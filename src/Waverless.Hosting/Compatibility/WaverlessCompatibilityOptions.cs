@@ -71,6 +71,10 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? EraseHistory { get; set; }
 
+    /// <summary>Whether a cancelled workflow or branch runs all its clean-up, and nothing else.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? StrictCancellation { get; set; }
+
     /// <summary>Whether a refused write of one entity, key, message or timer throws.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? ThrowOnRefusedWrites { get; set; }

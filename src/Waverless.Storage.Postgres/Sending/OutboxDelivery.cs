@@ -255,7 +255,9 @@ internal sealed class OutboxDelivery(Node node, OutboxTable table, FunctionConne
                 throw new KvWriteException(result);
             }
         }
-        else if (!await node.Workflows.BeginAsync(first, first.Sender!.Value, shared, ct))
+        else if (
+            !await node.Workflows.BeginAsync(first, first.Sender!.Value, shared, mayQueue: true, ct)
+        )
         {
             await shared.CommitAsync();
         }

@@ -10,9 +10,12 @@ public sealed class CancelAfterCrashTests
     private readonly Sim _sim = new();
     private readonly List<string> _log = [];
 
-    [Fact]
-    public void A_step_that_a_crash_has_interrupted_is_finished_and_compensated()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_step_that_a_crash_has_interrupted_is_finished_and_compensated(bool isStrict)
     {
+        _sim.Settings = new() { Behaviors = new() { StrictCancellation = isStrict } };
         var functions = new ManagedFunctions(
             [WorkflowFunction.Create("app/pay", PayAsync, null)],
             _ => 1

@@ -145,6 +145,7 @@ public sealed class CleanupTests
                     waverless.Configure(options =>
                     {
                         options.Defaults = defaults;
+                        options.Compatibility.StrictCancellation = false;
                         options.Compatibility.ResumeCancelledBranches = resumes;
                     })
             );

@@ -33,7 +33,7 @@ internal sealed class FlowHost : IAsyncDisposable
                 waverless.AddWorkflow(
                     Function,
                     (WorkflowContext context, string input) => flow!.Code(context, input),
-                    f => f.Writes("own_{}").Retry(attempts: 3)
+                    f => f.Reads("own_{}").Writes("own_{}").Retry(attempts: 3)
                 );
                 waverless.AddFunction("app/upper", (string text) => text.ToUpperInvariant());
                 configure?.Invoke(waverless);

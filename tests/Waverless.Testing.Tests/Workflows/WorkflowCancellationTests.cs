@@ -12,7 +12,7 @@ public sealed class WorkflowCancellationTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    [ExpectsLog(LogId.EventFailed)]
+    [ExpectsLog(LogId.EventFailed, LogId.TrapMet)]
     public async Task Cancelling_waits_for_a_pending_call_and_then_runs_its_compensation()
     {
         await using var flow = await FlowHost.StartAsync(

@@ -57,7 +57,7 @@ public sealed class WorkflowOrderTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.WorkflowFailed)]
+    [ExpectsLog(LogId.WorkflowFailed, LogId.TrapMet)]
     public async Task A_retry_gets_the_results_and_pauses_that_ended_after_the_failure()
     {
         var isBroken = true;

@@ -33,6 +33,9 @@ internal sealed class FairSchedule(Action<KeyAccount> wake)
     /// <summary>Number of events in memory that hold their ordering key and wait to start.</summary>
     public int ReadyCount { get; set; }
 
+    /// <summary>Ready events of workflows that are being stopped. An entry can be outdated.</summary>
+    public Queue<PendingEvent> Urgent { get; } = new();
+
     /// <summary>Number of waiting and running events, in memory and on disk.</summary>
     public long Count { get; private set; }
 

@@ -192,12 +192,6 @@ internal sealed class FunctionQueue : ILimitWaiter
         return lane.State.Precedes(other, _policy);
     }
 
-    public bool IsIdle(FunctionLane lane)
-    {
-        using var locked = _lock.EnterScope();
-        return lane.State.Running == 0;
-    }
-
     public bool HasBacklog(FunctionLane lane)
     {
         using var locked = _lock.EnterScope();
@@ -424,6 +418,11 @@ internal sealed class FunctionQueue : ILimitWaiter
     private LaneShare? FindNext(int reserved)
     {
         _policy.Refresh();
+        if (_schedule.Urgent.Count > 0 && _policy.FindUrgent(IsOpen) is { } urgent)
+        {
+            return _policy.HasSlot(reserved) ? urgent : null;
+        }
+
         while (_policy.IsOpen && _schedule.First is { } share)
         {
             if (_policy.Admits(share.Account) && _lanes[share.Lane].State.KeepsEligible(share))
@@ -450,6 +449,9 @@ internal sealed class FunctionQueue : ILimitWaiter
     }
 
     /// <summary>Takes the lock. When it is released, the drains and reads that are needed start.</summary>
+    private bool IsOpen(int lane) =>
+        _lanes.GetValueOrDefault(lane)?.State is { IsOpen: true, IsDisposed: false };
+
     private Scope Change(FunctionLane? lane, bool isByDrain = false)
     {
         _lock.Enter();

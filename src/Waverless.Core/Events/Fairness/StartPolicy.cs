@@ -118,6 +118,26 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
         return true;
     }
 
+    /// <summary>Returns the share of the first event that starts despite pauses, or null.</summary>
+    public LaneShare? FindUrgent(Func<int, bool> isLaneOpen)
+    {
+        while (
+            schedule.Urgent.TryPeek(out var pending)
+            && parts.Switch.IsRunning
+            && parts.Rules.IsLoaded
+        )
+        {
+            if (pending is { Stage: EventStage.Ready, Share: { } share } && isLaneOpen(share.Lane))
+            {
+                return share;
+            }
+
+            schedule.Urgent.Dequeue();
+        }
+
+        return null;
+    }
+
     public bool HasSlot(int reserved) =>
         Running + reserved - Math.Min(_remoteRuns, (_nodes - 1L) * _concurrency) < _concurrency;
 

@@ -52,7 +52,9 @@ internal sealed class FunctionLane : IDisposable
     public long NextDelayedMs => _delays.NextMs;
 
     /// <summary>Whether no event of the lane is running.</summary>
-    public bool IsIdle => Queue.IsIdle(this);
+    public bool IsIdle => Queue.Survey(_ => State.Running == 0);
+
+    public bool AreTriggersPaused => _parts.Switch.IsPaused;
 
     /// <inheritdoc cref="LaneState.IsSuspended"/>
     public bool IsSuspended

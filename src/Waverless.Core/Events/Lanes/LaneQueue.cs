@@ -7,7 +7,12 @@ namespace Waverless.Events;
 /// A waiting event is ready in its <see cref="LaneShare"/>, or blocked in the <see cref="KeyChain"/> of its
 /// ordering key. <see cref="LaneSpill"/> decides which events are in memory.
 /// </remarks>
-internal sealed class LaneQueue(LaneIndex index, FairSchedule schedule, int bytesMax)
+internal sealed class LaneQueue(
+    LaneIndex index,
+    FairSchedule schedule,
+    int bytesMax,
+    bool prefersStops = false
+)
 {
     // Ordering keys that no event holds, because an earlier event can be on disk.
     private readonly HashSet<KeyChain> _stalled = [];
@@ -86,6 +91,15 @@ internal sealed class LaneQueue(LaneIndex index, FairSchedule schedule, int byte
         }
 
         Enqueue(pending);
+        if (
+            prefersStops
+            && pending.Chain is { } chain
+            && chain.CountStop(pending.Record, 1)
+            && chain.IsReady
+        )
+        {
+            schedule.Urgent.Enqueue(chain.Head!);
+        }
     }
 
     /// <summary>Queues a tracked event. It is ready if it holds its ordering key or can take it.</summary>
@@ -127,7 +141,15 @@ internal sealed class LaneQueue(LaneIndex index, FairSchedule schedule, int byte
     }
 
     /// <summary>Removes the first ready event of a share.</summary>
-    public PendingEvent Take(LaneShare share) => Take(share, share.Dequeue());
+    public PendingEvent Take(LaneShare share) =>
+        Take(
+            share,
+            schedule.Urgent.TryPeek(out var urgent)
+            && urgent.Share == share
+            && urgent.Stage == EventStage.Ready
+                ? share.Remove(urgent)
+                : share.Dequeue()
+        );
 
     /// <summary>Removes a ready, blocked or postponed event from its share and its ordering key.</summary>
     public void Withdraw(PendingEvent pending)
@@ -187,6 +209,7 @@ internal sealed class LaneQueue(LaneIndex index, FairSchedule schedule, int byte
         (pending.HoldsKey, pending.Chain) = (false, null);
         if (chain is not null)
         {
+            _ = chain.Stops > 0 && chain.CountStop(pending.Record, -1);
             (chain.IsHeld, chain.IsWatched, chain.Watcher) = (false, false, null);
             Advance(chain);
         }
@@ -276,6 +299,11 @@ internal sealed class LaneQueue(LaneIndex index, FairSchedule schedule, int byte
         pending.Chain?.IsReady = true;
         pending.Share!.Enqueue(pending);
         schedule.Offer(pending.Share);
+        pending.Chain?.Head = pending;
+        if (pending.Chain?.Stops > 0)
+        {
+            schedule.Urgent.Enqueue(pending);
+        }
     }
 
     private void Measure(PendingEvent pending, int sign)

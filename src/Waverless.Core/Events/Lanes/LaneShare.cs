@@ -48,12 +48,14 @@ internal sealed class LaneShare(int lane, LaneBand band, KeyAccount account) : R
         }
     }
 
-    public void Remove(PendingEvent pending)
+    public PendingEvent Remove(PendingEvent pending)
     {
         if (!_ready.Remove(pending, out _, out _))
         {
             _retries = new(_retries!.Where(retry => retry != pending));
         }
+
+        return pending;
     }
 
     public PendingEvent Dequeue() => HasReadyRetry ? _retries!.Dequeue() : _ready.Dequeue();

@@ -32,7 +32,7 @@ internal sealed class LaneState : IDisposable
         var bounds = parts.Bounds;
         (Number, Partition, _schedule) = (number, partition, schedule);
         Index = new(number, schedule, bounds);
-        Events = new(Index, schedule, bounds.LaneBytesMax);
+        Events = new(Index, schedule, bounds.LaneBytesMax, parts.PrefersStops);
         Spill = new(partition, address, Index, Events, schedule, policy, parts);
         Scan = new(Index, Events, Spill);
         _postponed = new(Events, bounds.LanePostponedMax, bounds.LaneBytesMax);

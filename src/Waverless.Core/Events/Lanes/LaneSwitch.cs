@@ -20,7 +20,9 @@ internal sealed class LaneSwitch(BackgroundTasks tasks)
     }
 
     /// <summary>Whether events are currently prevented from starting.</summary>
-    public bool IsHeld => tasks.IsStopping || _hasEnded || _isPaused || !_hasBegun;
+    public bool IsHeld => _isPaused || !IsRunning;
+
+    public bool IsRunning => _hasBegun && !_hasEnded && !tasks.IsStopping;
 
     /// <summary>Allows events to start.</summary>
     public void Begin() => _hasBegun = true;

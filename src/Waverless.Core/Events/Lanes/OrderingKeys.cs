@@ -58,6 +58,31 @@ internal sealed class KeyChain(KvKey key)
     /// <summary>Called once when a further event begins to wait.</summary>
     public Action? Watcher { get; set; }
 
+    /// <summary>The event that became ready last.</summary>
+    public PendingEvent? Head { get; set; }
+
+    /// <summary>Number of cancellations and terminations of a workflow. No pause holds their key.</summary>
+    public int Stops { get; private set; }
+
+    public int Terminations { get; private set; }
+
+    /// <summary>Counts an event that arrives (1) or ends (-1). Returns whether it is a stop.</summary>
+    public bool CountStop(EventRecord record, int change)
+    {
+        var terminates = record.Key.Span.StartsWith("flow\nTerminate\n"u8);
+        if (
+            record.Kind != EventKind.Message
+            || !(terminates || record.Key.Span.StartsWith("flow\nCancel\n"u8))
+        )
+        {
+            return false;
+        }
+
+        Stops = Math.Max(0, Stops + change);
+        Terminations = Math.Clamp(Terminations + (terminates ? change : 0), 0, Stops);
+        return true;
+    }
+
     /// <summary>Number of waiting events in memory.</summary>
     public int Count => _waiting?.Count ?? 0;
 

@@ -22,6 +22,8 @@ internal sealed class EventQueues(
 
     public SendOrder Order => parts.Order;
 
+    public StartMarkers Starts => parts.Starts;
+
     public IEnumerable<PartitionInbox> Inboxes => _inboxes.Values;
 
     /// <summary>Events that are parked until a user replays or drops them.</summary>
@@ -75,7 +77,7 @@ internal sealed class EventQueues(
         var outbox = OutboxOf(inbox.Id);
         Announce(inbox, revision.Number, commit, skippedOrdinals, outbox);
         Announce(inbox, revision.Number, commit, skippedOrdinals, outbox: null);
-        outbox.Signal();
+        outbox.Signal(revision.Number);
     }
 
     /// <summary>

@@ -55,6 +55,9 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
 
     private volatile bool _isClosed;
 
+    // A former owner may have delivered the events of earlier revisions.
+    private ulong _firstNew = ulong.MaxValue;
+
     /// <summary>Whether <see cref="Stop"/> was called.</summary>
     public bool IsClosed => _isClosed;
 
@@ -114,8 +117,9 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     }
 
     /// <summary>Starts sending events. Called when new events have been added.</summary>
-    public void Signal()
+    public void Signal(ulong revision = ulong.MaxValue)
     {
+        Interlocked.CompareExchange(ref _firstNew, revision, ulong.MaxValue);
         if (Interlocked.Exchange(ref _state, 2) == 0)
         {
             parts.Tasks.Start(SendAsync);
@@ -237,7 +241,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             var left = page.TakeWhile(item => CommitOrder.Of(item.Position) <= CommitOrder.Of(last))
                 .ToList();
             var own = left.FindAll(item => item.Target?.Partition == target);
-            var accepted = await DeliverAsync(target, own);
+            var accepted = await DeliverAsync(target, own, isRetry: true);
             await DeleteAsync(accepted);
             if (own.Count > 0)
             {
@@ -358,7 +362,8 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     /// </summary>
     private async Task<List<EventPosition>> DeliverAsync(
         PartitionId target,
-        IEnumerable<StoredEvent> events
+        IEnumerable<StoredEvent> events,
+        bool isRetry = false
     )
     {
         var accept = new Commit();
@@ -372,6 +377,8 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             {
                 AddJobStatus(statuses, record, item.Target!.Value);
                 isDelayed = Accept(accept, item.Position, record, item.Target.Value);
+                var mayRepeat = isRetry || item.Position.Revision < _firstNew;
+                parts.Starts.Add(accept, item.Target.Value, record, mayRepeat);
             }
             else if (item.Record.Span is [>= EventRecordCodec.VersionWithTags, ..])
             {

@@ -30,6 +30,11 @@ internal sealed record EventParts
     /// <summary>Whether the host declares named limits. Workflow steps can use no others.</summary>
     public bool HasHostLimits { get; init; }
 
+    /// <summary>Whether the cancellations and terminations of workflows pass pauses and backlogs.</summary>
+    public bool PrefersStops { get; init; }
+
+    public required StartMarkers Starts { get; init; }
+
     /// <summary>Whether the events of a batch must have the same carried values and culture.</summary>
     public bool SeparatesTenants { get; init; }
 

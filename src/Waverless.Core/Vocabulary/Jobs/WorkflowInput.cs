@@ -69,11 +69,20 @@ internal sealed record WorkflowInput(
     string? Type = null
 )
 {
+    /// <summary>Type of a restart that replaces only a cancelled or terminated run.</summary>
+    public const string IfStopped = "stopped";
+
     private const char Separator = '\n';
     private const int Lines = 5;
 
     /// <summary>Whether the message can create a workflow.</summary>
     public bool IsStart => Kind is WorkflowInputKind.Start or WorkflowInputKind.Announce;
+
+    /// <summary>Whether the message replaces a workflow that has ended.</summary>
+    public bool Restarts =>
+        this
+            is { Kind: WorkflowInputKind.Start, Name: "again" }
+                or { Kind: WorkflowInputKind.Announce, Name: not "" };
 
     /// <summary>Returns whether an event's key describes a message to a workflow.</summary>
     public static bool IsIn(ReadOnlySpan<byte> key) => key.StartsWith("flow\n"u8);

@@ -94,6 +94,18 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Value of <see cref="Name"/> for a retry that does not count as an attempt.</summary>
     public const string Deferral = "/later";
 
+    /// <summary>End of <see cref="Name"/> at the start of a run with strict cancellation.</summary>
+    public const string Strict = "/strict";
+
+    /// <summary>Value of <see cref="Name"/> for a result that a lost branch does not receive yet.</summary>
+    public const string Withheld = "/withheld";
+
+    /// <summary>Value of <see cref="Name"/> for the error of a step that a cancellation has ended.</summary>
+    public const string Stopped = "/stopped";
+
+    /// <summary><see cref="StepOrigin.Request"/> of a step that began as clean-up. Otherwise 0.</summary>
+    public int Cleanup { get; init; }
+
     /// <summary>Name of the step or event.</summary>
     public string Name { get; init; } = "";
 
@@ -137,18 +149,20 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     public static HistoryItem Start(
         long timeMs,
         ReadOnlyMemory<byte> input,
-        bool? refusesLoss = true
+        bool? refusesLoss = true,
+        bool isStrict = false
     ) =>
         new(HistoryKind.Started, 0, timeMs)
         {
             Data = input,
             Type = WholeValues,
-            Name = refusesLoss switch
-            {
-                true => ExactValues,
-                false => LossyValues,
-                null => PartialValues,
-            },
+            Name =
+                refusesLoss switch
+                {
+                    true => ExactValues,
+                    false => LossyValues,
+                    null => PartialValues,
+                } + (isStrict ? Strict : ""),
         };
 
     /// <summary>Creates the final error of a step.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Text;
 using System.Text;
 using Waverless.Binary;
 
@@ -8,7 +9,8 @@ namespace Waverless.Workflows;
 /// <remarks>
 /// Format: version (1 byte), flags (1 byte), entries. Each entry begins with its kind (1 byte). Kind
 /// 0 holds the id of the event that produced the next items. All other kinds hold one history item.
-/// Strings and data are length-prefixed. Numbers are encoded as LEB128.
+/// Strings and data are length-prefixed. Numbers are encoded as LEB128. The name of a clean-up step
+/// ends with a line feed and its request number.
 /// </remarks>
 internal sealed class HistoryRecord
 {
@@ -48,7 +50,7 @@ internal sealed class HistoryRecord
         Write((ulong)item.Step);
         Write((ulong)item.TimeMs);
         Write((ulong)item.DueMs);
-        Write(item.Name);
+        Write(item.Cleanup == 0 ? item.Name : $"{item.Name}\n{item.Cleanup:x}");
         Write(item.Type ?? "");
         Write((ulong)item.Data.Length);
         _bytes.Write(item.Data.Span);
@@ -88,10 +90,18 @@ internal sealed class HistoryRecord
                 && Leb128.TryReadBytes(ref rest, out var data)
             )
             {
+                var end = name.IndexOf((byte)'\n');
+                var cleanup = 0;
+                if (end >= 0 && Utf8Parser.TryParse(name[(end + 1)..], out cleanup, out _, 'x'))
+                {
+                    name = name[..end];
+                }
+
                 items.Add(
                     new HistoryItem((HistoryKind)kind, (long)step, (long)timeMs)
                     {
                         DueMs = (long)dueMs,
+                        Cleanup = cleanup,
                         Name = Encoding.UTF8.GetString(name),
                         Type = type.IsEmpty ? null : Encoding.UTF8.GetString(type),
                         Data = stored.Slice(stored.Length - rest.Length - data.Length, data.Length),

@@ -64,6 +64,18 @@ internal static class WorkflowJson
                 json.WriteEndArray();
             }
 
+            if (workflow.Revoked is { } revoked)
+            {
+                json.WriteStartArray("revoked");
+                foreach (var range in revoked)
+                {
+                    json.WriteNumberValue(range.First);
+                    json.WriteNumberValue(range.Last);
+                }
+
+                json.WriteEndArray();
+            }
+
             if (workflow.Result is { } result)
             {
                 Write(json, "type", ResponseHead.Join(result.ContentType, result.Head));
@@ -96,6 +108,15 @@ internal static class WorkflowJson
                 EndedAt = Time(json, "ended"),
                 Undone = json.TryGetProperty("undoneFirst", out var first)
                     ? new StepRange(first.GetInt64(), json.GetProperty("undoneLast").GetInt64())
+                    : null,
+                Revoked = json.TryGetProperty("revoked", out var revoked)
+                    ?
+                    [
+                        .. revoked
+                            .EnumerateArray()
+                            .Chunk(2)
+                            .Select(ends => new StepRange(ends[0].GetInt64(), ends[^1].GetInt64())),
+                    ]
                     : null,
                 Key = Text(json, "key"),
                 Context = new()

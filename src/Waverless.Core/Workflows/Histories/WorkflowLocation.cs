@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
 
@@ -87,6 +88,42 @@ internal sealed class WorkflowLocation(
             : null;
         Home = Status is null ? Directory : Home;
         return this;
+    }
+
+    /// <summary>Returns the status that a queued start will create, or else <see cref="Status"/>.</summary>
+    /// <remarks>Call <see cref="ReadAsync(CancellationToken)"/> first.</remarks>
+    public async ValueTask<Workflow?> OrQueuedAsync(CancellationToken ct)
+    {
+        if (Status is { HasEnded: false })
+        {
+            return Status;
+        }
+
+        var plain = Status is null
+            ? await ReadAsync(Directory, StartMarkers.KeyOf(function.Function, id, false), ct)
+            : null;
+        var again = await ReadAsync(Directory, StartMarkers.KeyOf(function.Function, id, true), ct);
+
+        // A turn can have replaced a marker with the status.
+        await ReadAsync(ct);
+        return
+            Status is not { HasEnded: false }
+            && (Status is null ? plain ?? again : again) is { } marker
+            && EventRecord.Decode(marker.Value.Span) is { } start
+            && (
+                WorkflowInput.Of(start)?.Type != WorkflowInput.IfStopped
+                || Status is { WasStopped: true }
+            )
+            ? WorkflowRecords.Starting(
+                function,
+                id,
+                DateTimeOffset.FromUnixTimeMilliseconds(start.CreatedMs)
+            ) with
+            {
+                Key = start.PartitionKey,
+                Context = start.Context,
+            }
+            : Status;
     }
 
     /// <summary>Returns the status of a run that replaces the ended workflow.</summary>

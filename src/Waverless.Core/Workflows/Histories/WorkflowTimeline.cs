@@ -137,7 +137,7 @@ internal sealed class WorkflowTimeline
             HistoryKind.Failed => step with
             {
                 EndedAt = Time(item.TimeMs),
-                FailedAttempts = step.FailedAttempts + 1,
+                FailedAttempts = step.FailedAttempts + (item.Name == HistoryItem.Stopped ? 0 : 1),
                 Error = Encoding.UTF8.GetString(item.Data.Span),
                 StackTrace = StackTraceOf(step, item),
             },

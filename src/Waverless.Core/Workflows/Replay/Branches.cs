@@ -9,11 +9,31 @@ internal sealed class Branches(TurnScheduler scheduler, CancellationToken workfl
     /// <summary>Number of steps that cancelled branches can begin between two history items.</summary>
     private const int SkippedMax = WorkflowLimits.StepsMax;
 
-    private readonly AsyncLocal<CancellationToken> _branch = new();
+    private readonly AsyncLocal<(CancellationToken Token, int Number)> _branch = new();
     private (int Position, int Count) _skipped;
 
     /// <summary>Token of the branch that the calling code belongs to.</summary>
-    public CancellationToken Current => _branch.Value;
+    public CancellationToken Current => _branch.Value.Token;
+
+    /// <summary>Index of the calling code's branch in <see cref="Tasks"/>.</summary>
+    public int Number => _branch.Value.Number;
+
+    /// <summary>The branches that have begun. With strict cancellation, the whole code is first.</summary>
+    public List<Task?> Tasks { get; } = [];
+
+    /// <summary>Number of skipped steps that have thrown.</summary>
+    public int Thrown { get; private set; }
+
+    /// <summary>Starts a branch, which loses when its token is cancelled.</summary>
+    public T Start<T>(Func<T> branch, CancellationToken token)
+        where T : Task
+    {
+        var number = Tasks.Count;
+        Tasks.Add(null);
+        var task = InBranch(branch, number, token);
+        Tasks[number] = task;
+        return task;
+    }
 
     /// <inheritdoc cref="WorkflowContext.Race"/>
     public async Task<int> Race(params Func<Task>[] branches)
@@ -29,7 +49,7 @@ internal sealed class Branches(TurnScheduler scheduler, CancellationToken workfl
             )
             {
                 sources.Add(CancellationTokenSource.CreateLinkedTokenSource(Current));
-                tasks.Add(InBranch(branch, sources[^1].Token));
+                tasks.Add(Start(branch, sources[^1].Token));
             }
 
             winner = tasks.IndexOf(await TurnScheduler.ContinueInline(FirstOf(tasks)));
@@ -50,8 +70,12 @@ internal sealed class Branches(TurnScheduler scheduler, CancellationToken workfl
     public T Cancellable<T>(Func<T> begin, CancellationToken ct)
     {
         return !ct.CanBeCanceled || ct == workflowToken ? begin()
-            : !Current.CanBeCanceled ? InBranch(begin, ct)
-            : InBranch(begin, CancellationTokenSource.CreateLinkedTokenSource(Current, ct).Token);
+            : !Current.CanBeCanceled ? InBranch(begin, Number, ct)
+            : InBranch(
+                begin,
+                Number,
+                CancellationTokenSource.CreateLinkedTokenSource(Current, ct).Token
+            );
     }
 
     /// <summary>Returns a cancelled step for a branch that has lost or was cancelled.</summary>
@@ -63,18 +87,25 @@ internal sealed class Branches(TurnScheduler scheduler, CancellationToken workfl
         if (_skipped.Count <= SkippedMax)
         {
             // A separate continuation, so that only code that awaits the step receives its exception.
-            scheduler.Post(_ => TurnScheduler.Continue(() => skipped.Cancel(token)), null);
+            scheduler.Post(
+                _ =>
+                {
+                    Thrown++;
+                    TurnScheduler.Continue(() => skipped.Cancel(token));
+                },
+                null
+            );
         }
 
         return skipped;
     }
 
     /// <summary>Starts code whose steps, also its later ones, end when a token is cancelled.</summary>
-    private T InBranch<T>(Func<T> start, CancellationToken token)
+    private T InBranch<T>(Func<T> start, int number, CancellationToken token)
     {
         scheduler.EnsureCurrent();
         var outer = _branch.Value;
-        _branch.Value = token;
+        _branch.Value = (token, number);
         try
         {
             return start();

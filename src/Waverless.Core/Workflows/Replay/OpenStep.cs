@@ -68,6 +68,15 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Whether the workflow's code has stopped waiting for the step.</summary>
     public bool IsDropped { get; set; }
 
+    /// <summary>Whether the step belongs to cancelled code, but stays open until it has an outcome.</summary>
+    public bool IsStopping { get; set; }
+
+    /// <summary>Whether a stopping step must still run. Null until a turn has decided.</summary>
+    public bool? IsNeeded { get; set; }
+
+    /// <summary>Null without strict cancellation.</summary>
+    public StepOrigin? Origin { get; set; }
+
     /// <summary>
     /// Validates the data of an event. Returns an error message, or null if the data is valid. If
     /// this property is null, any data is accepted.

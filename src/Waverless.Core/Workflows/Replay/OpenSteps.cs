@@ -32,6 +32,21 @@ internal sealed class OpenSteps
     /// <summary>Steps that have ended since the caller last cleared this list.</summary>
     public List<OpenStep> Closed { get; } = [];
 
+    /// <summary>Stopping steps that a turn has not ended or revoked yet.</summary>
+    public List<OpenStep> Stopping { get; } = [];
+
+    /// <summary>Leaves it to the turn whether a step or call of cancelled code still runs.</summary>
+    public void Stop(OpenStep step)
+    {
+        if (!step.IsStopping && step.Item.Cleanup == 0)
+        {
+            step.IsStopping = true;
+            Stopping.Add(step);
+        }
+    }
+
+    public bool IsReady(long step) => _ready.ContainsKey(step);
+
     public bool Contains(long step) => _open.ContainsKey(step);
 
     public OpenStep? Find(long step) => _open.GetValueOrDefault(step);
@@ -113,7 +128,11 @@ internal sealed class OpenSteps
     /// </summary>
     public Task FinishNewStepsAsync(int inputs) =>
         Task.WhenAll(
-            _ready.Values.Where(step => step.InputsAtStart == inputs).Select(step => step.Ended)
+            _ready
+                .Values.Where(step =>
+                    step.InputsAtStart == inputs && step is { IsStopping: false, Item.Cleanup: 0 }
+                )
+                .Select(step => step.Ended)
         );
 
     /// <summary>Returns the step that should receive the named event.</summary>

@@ -17,6 +17,7 @@ internal sealed class TurnScheduler : SynchronizationContext
 
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _ready = new();
     private bool _isCancelling;
+    private int _spared;
 
     /// <summary>
     /// Whether the workflow's code was resumed from outside the workflow, for example after a bare
@@ -67,7 +68,9 @@ internal sealed class TurnScheduler : SynchronizationContext
     }
 
     /// <summary>Runs the code that cancels the pending steps, and the continuations of that code.</summary>
-    public void RunCancellation(Action cancel)
+    /// <param name="cancel">The code.</param>
+    /// <param name="isResult">Whether the code ends a step instead, whose awaiters miss nothing.</param>
+    public void RunCancellation(Action cancel, bool isResult = false)
     {
         void OnThrown(object? sender, FirstChanceExceptionEventArgs thrown)
         {
@@ -89,7 +92,11 @@ internal sealed class TurnScheduler : SynchronizationContext
         _isCancelling = true;
         try
         {
-            Run(cancel);
+            Run(() =>
+            {
+                cancel();
+                _spared = isResult ? _ready.Count : 0;
+            });
         }
         finally
         {
@@ -140,7 +147,7 @@ internal sealed class TurnScheduler : SynchronizationContext
             while (Take() is { } next)
             {
                 SetSynchronizationContext(this);
-                HasMissedCancellation = _isCancelling;
+                HasMissedCancellation = _isCancelling && _spared-- <= 0;
                 next.Callback(next.State);
             }
         }

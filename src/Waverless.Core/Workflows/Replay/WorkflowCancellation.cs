@@ -23,6 +23,9 @@ internal sealed class WorkflowCancellation(OpenSteps open)
 
     public CancellationToken Token => _cancellation.Token;
 
+    /// <summary>Whether the run has begun with <c>StrictCancellation</c>.</summary>
+    public bool IsStrict { get; set; }
+
     public bool IsRequested { get; private set; }
 
     /// <summary>Whether a cancellation waits for running steps and calls.</summary>
@@ -50,7 +53,11 @@ internal sealed class WorkflowCancellation(OpenSteps open)
             .ToHashSet();
         foreach (var step in open.All.ToList())
         {
-            if (
+            if (IsStrict && !abandonsCalls && step is not { IsWait: true, Item.Cleanup: 0 })
+            {
+                open.Stop(step);
+            }
+            else if (
                 abandonsCalls
                 || !(step.Item.Kind == HistoryKind.Call || awaited?.Contains(step.Number) == true)
             )
@@ -91,14 +98,11 @@ internal sealed class WorkflowCancellation(OpenSteps open)
     /// <summary>Cancels the token and the stopped steps.</summary>
     public void Deliver()
     {
-        var steps = _stopped!;
+        var steps = _stopped;
         _stopped = null;
         IsDelivered = true;
         _cancellation.Cancel();
-        foreach (var step in steps)
-        {
-            TurnScheduler.Continue(() => step.Cancel(CancellationToken.None));
-        }
+        Throw(steps);
     }
 
     /// <summary>Called when the code has ended. Returns whether its result must be discarded.</summary>
@@ -107,7 +111,12 @@ internal sealed class WorkflowCancellation(OpenSteps open)
     {
         isAbandoned |= _isAbandoned && IsPending;
         IsDelivered |= isAbandoned;
+        var steps = _stopped;
         _stopped = null;
+        Throw(IsStrict ? steps : null);
         return isAbandoned;
     }
+
+    private static void Throw(List<OpenStep>? steps) =>
+        steps?.ForEach(step => TurnScheduler.Continue(() => step.Cancel(CancellationToken.None)));
 }

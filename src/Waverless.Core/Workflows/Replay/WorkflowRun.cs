@@ -14,10 +14,6 @@ internal sealed class WorkflowRun
         "The code awaited a task that does not belong to the workflow. Use the methods of the "
         + "context, such as Sleep instead of Task.Delay, and do everything else in a step.";
 
-    private const string ForeignTokenMessage =
-        "A token of a wait was cancelled outside of the workflow's code. Pass only tokens that the "
-        + "workflow's own code cancels.";
-
     private readonly Func<ReadOnlyMemory<byte>, Task<InvocationResult>> _code;
     private readonly TurnScheduler _scheduler = new();
     private readonly UnreadEvents _events = new();
@@ -38,6 +34,7 @@ internal sealed class WorkflowRun
         Compensations = new(Cursor);
         Cancellation = new(Open);
         Branches = new(_scheduler, Cancellation.Token);
+        (Losers, Cleanup) = (new(this), new(this));
     }
 
     public List<HistoryItem> History { get; }
@@ -53,6 +50,22 @@ internal sealed class WorkflowRun
     public WorkflowCancellation Cancellation { get; }
 
     public Branches Branches { get; }
+
+    public LostBranches Losers { get; }
+
+    public CleanupSteps Cleanup { get; }
+
+    public TurnScheduler Scheduler => _scheduler;
+
+    /// <summary>Continues the code after the end of its history. Null unless this run is a trial.</summary>
+    public TrialRun? Trial
+    {
+        get => Cursor.Next is null ? field : null;
+        set;
+    }
+
+    /// <summary>Whether the run only shows what its code would do.</summary>
+    public bool IsTrial { get; init; }
 
     /// <summary>Lower bound for the timestamps of new steps, in Unix milliseconds.</summary>
     /// <remarks>
@@ -84,7 +97,7 @@ internal sealed class WorkflowRun
     public string? StackTrace => _failures?.GetStackTrace(Cancellation.IsDelivered);
 
     /// <summary>Reason why the workflow's code cannot continue. Null if it can.</summary>
-    public string? BlockedReason { get; private set; }
+    public string? BlockedReason { get; set; }
 
     /// <summary>
     /// Index of the first history item that does not match the workflow's code. Null if all items match.
@@ -123,6 +136,7 @@ internal sealed class WorkflowRun
     /// </summary>
     private bool HasMissedCancellation =>
         _scheduler.HasMissedCancellation
+        && Cancellation.IsDelivered
         && !_resumesBranches
         && !Serializer.IsPlain
         && Compensations.Cause is null;
@@ -145,8 +159,10 @@ internal sealed class WorkflowRun
     /// Passes all remaining history items to the workflow's code, and resumes the code after each
     /// one.
     /// </summary>
-    public void Advance()
+    /// <param name="first">Code of a trial that uses the scheduler before the remaining items.</param>
+    public void Advance(Action? first = null)
     {
+        first?.Invoke();
         while (BlockedReason is null && !HasEnded && Cursor.SkipChanges() is { } item)
         {
             if (item.IsStep)
@@ -156,11 +172,25 @@ internal sealed class WorkflowRun
             }
 
             Cursor.MoveNext();
-            _scheduler.Run(() => Receive(item));
+            Cleanup.OnInput();
+            if (IsTrial || Cancellation is { IsStrict: true, IsDelivered: true })
+            {
+                _scheduler.RunCancellation(
+                    () => Receive(item),
+                    Open.Find(item.Step) is not { Item.Cleanup: > 0 }
+                );
+            }
+            else
+            {
+                _scheduler.Run(() => Receive(item));
+            }
+
             if (Cancellation.IsPending && Open.IsEmpty && !HasEnded)
             {
                 _scheduler.RunCancellation(Cancellation.Deliver);
             }
+
+            Losers.Settle();
 
             if (_scheduler.WasResumedExternally)
             {
@@ -168,7 +198,7 @@ internal sealed class WorkflowRun
             }
         }
 
-        if (!HasEnded && Cursor.Position > 0 && Open.IsEmpty)
+        if (!HasEnded && !IsTrial && Cursor.Position > 0 && Open.IsEmpty)
         {
             BlockedReason ??= ForeignTaskMessage;
         }
@@ -177,7 +207,7 @@ internal sealed class WorkflowRun
     /// <summary>Adds an input to the history and passes it to the workflow's code.</summary>
     public void Add(HistoryItem input)
     {
-        History.Add(input);
+        History.Add(Losers.Withholds(input) ? input with { Name = HistoryItem.Withheld } : input);
         Advance();
     }
 
@@ -209,15 +239,25 @@ internal sealed class WorkflowRun
         }
 
         var token = Branches.Current;
-        if (
-            (token.IsCancellationRequested || HasMissedCancellation)
-            && kind is HistoryKind.Step or HistoryKind.Call or HistoryKind.Sleep or HistoryKind.Wait
-        )
+        var isAwaited =
+            kind is HistoryKind.Step or HistoryKind.Call or HistoryKind.Sleep or HistoryKind.Wait;
+        var isSkipped = isAwaited && (token.IsCancellationRequested || HasMissedCancellation);
+        var origin =
+            isAwaited && Cancellation.IsStrict
+                ? Cleanup.Trace(kind, name, create, isSkipped || Cancellation.IsPending)
+                : null;
+        if (Trial?.Begin(kind, origin) is { } tried)
+        {
+            return tried;
+        }
+
+        var isCleanup = origin is { Request: > 0 } && Cleanup.Allows(origin);
+        if (isSkipped && !isCleanup)
         {
             return Branches.Skip(kind, Cursor.Position, token);
         }
 
-        if (Cancellation.Intercept(kind) is { } stopped)
+        if (!isCleanup && Cancellation.Intercept(kind) is { } stopped)
         {
             return stopped;
         }
@@ -231,6 +271,7 @@ internal sealed class WorkflowRun
             item = new HistoryItem(kind, Cursor.LastStep + 1, Math.Max(NowMs, EarliestMs))
             {
                 Name = name,
+                Cleanup = isCleanup ? origin!.Request : 0,
             };
             item = create?.Invoke(item) ?? item;
             Cursor.Append(item);
@@ -243,6 +284,7 @@ internal sealed class WorkflowRun
 
         Cursor.MoveNext();
         var step = open?.Invoke(item) ?? new OpenStep(item);
+        Cleanup.OnBegun(step, origin);
         if (item.IsInstant)
         {
             step.End(item.IsRejected ? item with { Kind = HistoryKind.Failed, Type = null } : null);
@@ -255,7 +297,7 @@ internal sealed class WorkflowRun
         {
             step.InputsAtStart = Cursor.Inputs;
             Open.Add(step);
-            DropOnCancellation(step, token);
+            Losers.Watch(step, token);
         }
 
         return step;
@@ -274,9 +316,15 @@ internal sealed class WorkflowRun
         switch (item.Kind)
         {
             case HistoryKind.Started:
+                Cancellation.IsStrict = item.Name.EndsWith(
+                    HistoryItem.Strict,
+                    StringComparison.Ordinal
+                );
                 Serializer = new(IsPlain: item.Type != HistoryItem.WholeValues)
                 {
-                    Losses = item.Name switch
+                    Losses = item.Name[
+                        ..^(Cancellation.IsStrict ? HistoryItem.Strict.Length : 0)
+                    ] switch
                     {
                         HistoryItem.LossyValues => LossPolicy.Ignore,
                         HistoryItem.PartialValues => DefaultLosses,
@@ -330,7 +378,13 @@ internal sealed class WorkflowRun
             case HistoryKind.Fired:
                 End(step, null);
                 break;
-            case HistoryKind.Failed when Cancellation.IsPending:
+            case HistoryKind.Failed when step.IsDropped:
+                Losers.Throw(step);
+                break;
+            case HistoryKind.Completed when item.Name == HistoryItem.Withheld && step.IsDropped:
+                Losers.Withhold(step, item);
+                break;
+            case HistoryKind.Failed when Cancellation.IsPending && step.Item.Cleanup == 0:
                 // The workflow is being cancelled, so treat the failed step as cancelled. Such a step
                 // usually failed because its child workflow was cancelled too.
                 Cancellation.Stop(step);
@@ -344,6 +398,7 @@ internal sealed class WorkflowRun
     private void End(OpenStep step, HistoryItem? result)
     {
         Open.Close(step);
+        Cleanup.Cause = step.Origin;
         TurnScheduler.Continue(() => step.End(result));
     }
 
@@ -353,7 +408,7 @@ internal sealed class WorkflowRun
         string? error = null;
         try
         {
-            var returned = await _code(input);
+            var returned = await Losers.Start(() => _code(input));
             if (Open.HasReadySteps)
             {
                 await Open.FinishNewStepsAsync(Cursor.Inputs);
@@ -370,6 +425,8 @@ internal sealed class WorkflowRun
         {
             (result, error) = (null, error ?? OpenStep.CancelledText);
         }
+
+        await Losers.CloseAsync(hasFailed: error is not null);
 
         // Awaited here, because another asynchronous method would change the order of a replay.
         foreach (var undo in error is null ? [] : Compensations.Unwind(error))
@@ -402,29 +459,10 @@ internal sealed class WorkflowRun
             Cancellation.Request();
         }
 
-        Cancellation.StopSteps(abandonsCalls, running);
-    }
-
-    private void DropOnCancellation(OpenStep step, CancellationToken token)
-    {
-        if (!token.CanBeCanceled)
+        if (!Losers.IgnoresCancellation(abandonsCalls))
         {
-            return;
+            Cancellation.StopSteps(abandonsCalls, running);
         }
-
-        step.Registration = token.Register(() =>
-        {
-            if (!IsCurrent)
-            {
-                BlockedReason ??= ForeignTokenMessage;
-            }
-            else if (Open.Contains(step.Number))
-            {
-                step.IsDropped = true;
-                Open.Close(step);
-                TurnScheduler.Continue(() => step.Cancel(token));
-            }
-        });
     }
 
     /// <summary>Stops the workflow because its code does not match the recorded history.</summary>

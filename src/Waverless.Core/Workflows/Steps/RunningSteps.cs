@@ -25,6 +25,18 @@ internal sealed class RunningSteps
 
     public void Add(long step, StepAttempt attempt) => _running.Add(step, attempt);
 
+    public bool Contains(long step) => _running.ContainsKey(step);
+
+    /// <summary>Cancels the token of a step whose outcome still counts.</summary>
+    public void Cancel(long step)
+    {
+        if (_running.TryGetValue(step, out var attempt) && !attempt.IsAbandoned)
+        {
+            (HoldsConnection, attempt.IsAbandoned) = (false, true);
+            attempt.Cancel();
+        }
+    }
+
     /// <summary>Stops waiting for all attempts, and cancels those that outlast a timeout.</summary>
     public void DetachAll(TimeSpan timeout, TimeProvider time)
     {
@@ -62,11 +74,9 @@ internal sealed class RunningSteps
     /// <summary>Cancels a step whose outcome is no longer needed, and stops waiting for it.</summary>
     public void Abandon(long step)
     {
+        Cancel(step);
         if (_running.Remove(step, out var attempt))
         {
-            HoldsConnection = false;
-            attempt.IsAbandoned = true;
-            attempt.Cancel();
             attempt.Dispose();
             _ = ReleaseLaterAsync(attempt.Ended!);
         }

@@ -4,6 +4,7 @@ using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
+using Waverless.Kv;
 
 namespace Waverless.Workflows;
 
@@ -38,13 +39,14 @@ internal sealed class StepLoop(
     /// </summary>
     public async ValueTask<bool> RunAsync(StepRunner runner)
     {
-        var isInterrupted = false;
+        var (isInterrupted, stopper) = (false, new StepStopper(turn, journal, run, progress));
         try
         {
             while (true)
             {
                 var hadEnded = run.HasEnded;
                 await TakeMessagesAsync();
+                await stopper.StopAsync();
                 StopSteps(hadEnded);
                 if (run.Open.HasHeldSteps)
                 {
@@ -80,7 +82,7 @@ internal sealed class StepLoop(
                     continue;
                 }
 
-                await Running.WaitAsync(orForMessage: true);
+                await stopper.WaitAsync();
                 while (Running.TakeEnd() is { } end)
                 {
                     Failpoints.Hit(Failpoint.StepRan);
@@ -114,7 +116,11 @@ internal sealed class StepLoop(
             Running.DetachAll(turn.Call.Function.Limits.Timeout, turn.Host.Time);
         }
         else if (
-            progress.IsEnding || (run.Cancellation.IsPending && behaviors.InterruptCancelledSteps)
+            progress.IsEnding
+            || (
+                run.Cancellation is { IsPending: true, IsStrict: false }
+                && behaviors.InterruptCancelledSteps
+            )
         )
         {
             Running.CancelAll(abandons: isOver);
@@ -161,7 +167,7 @@ internal sealed class StepLoop(
         if (end.Writes?.Store is { IsConflicted: true })
         {
             await end.DiscardAsync(InvocationStatus.Conflict);
-            throw turn.Host.MarkConflicted();
+            return RetryConflicted(end.Outcome.Step, canContinue: Running.Count > 0);
         }
 
         var outcome = end.Outcome;
@@ -171,14 +177,17 @@ internal sealed class StepLoop(
         }
 
         outcome = TurnInputs.LimitOutcome(outcome, run.Cursor.Bytes, turn.NowMs);
-        if (outcome.Kind == HistoryKind.Retrying && run.Cancellation.IsPending)
+        var isStopped = run.Cancellation.IsStrict
+            ? run.Open.Find(outcome.Step)?.IsNeeded == false
+            : run.Cancellation.IsPending;
+        if (outcome.Kind == HistoryKind.Retrying && isStopped)
         {
             outcome = outcome with { Kind = HistoryKind.Failed, DueMs = 0 };
         }
 
         if (
             outcome.Kind != HistoryKind.Completed
-            && !run.Cancellation.IsPending
+            && !isStopped
             && !(outcome.IsDeferral && end.Thrown is null)
         )
         {
@@ -191,35 +200,54 @@ internal sealed class StepLoop(
             turn.Host.Reports.LogRetry(turn.Address, turn.Id, end.Name, trace);
         }
 
-        if (end.Middleware is not { } middleware)
-        {
-            await AcceptAsync(outcome, end.Writes);
-            return true;
-        }
-
+        var isParallel = end.Writes?.Store is not null && Running.Count > 0;
         var status =
             outcome.Kind == HistoryKind.Completed
                 ? InvocationStatus.Completed
                 : InvocationStatus.TooLarge;
         try
         {
-            await AcceptAsync(outcome, end.Writes);
-            await (end.Writes is null ? CommitHistoryAsync() : default);
+            await (
+                end.Writes is { } writes
+                    ? CommitWithStepAsync(outcome, writes, isParallel)
+                    : progress.AcceptAsync(outcome, null)
+            );
+            await (end is { Writes: null, Middleware: not null } ? CommitHistoryAsync() : default);
             return true;
         }
-        catch (Exception failure)
+        catch (InvocationRefusedException) when (end.Writes?.Store is { IsConflicted: true })
+        {
+            status = InvocationStatus.Conflict;
+            return RetryConflicted(outcome.Step, isParallel);
+        }
+        catch (Exception failure) when (end.Middleware is { } middleware)
         {
             status = middleware.StatusOf(failure);
             throw;
         }
         finally
         {
-            await middleware.ReportAsync(new(status, status == InvocationStatus.Completed));
+            await (
+                end.Middleware?.ReportAsync(new(status, status == InvocationStatus.Completed))
+                ?? default
+            );
         }
     }
 
-    private ValueTask AcceptAsync(HistoryItem outcome, StepScope? writes) =>
-        writes is null ? progress.AcceptAsync(outcome, null) : CommitWithStepAsync(outcome, writes);
+    /// <summary>Repeats only the step while other steps run, and otherwise the whole turn.</summary>
+    private bool RetryConflicted(long step, bool canContinue)
+    {
+        if (!canContinue)
+        {
+            throw turn.Host.MarkConflicted();
+        }
+
+        journal.Records.RemoveWaiting();
+        journal.Records.WriteTo(turn.Outbox.Batch.Commit);
+        journal.MustSave = true;
+        run.Open.Retry(run.Open.Find(step)!);
+        return true;
+    }
 
     private async ValueTask CommitHistoryAsync()
     {
@@ -230,10 +258,26 @@ internal sealed class StepLoop(
         }
     }
 
-    private async ValueTask CommitWithStepAsync(HistoryItem outcome, StepScope scope)
+    private async ValueTask CommitWithStepAsync(
+        HistoryItem outcome,
+        StepScope scope,
+        bool isParallel
+    )
     {
         try
         {
+            if (isParallel && outcome.Kind == HistoryKind.Completed)
+            {
+                // The code cannot forget a result, so the result waits until the commit has succeeded.
+                await progress.SaveAllAsync();
+                journal.Records.AppendWaiting($"step-{outcome.Step}", outcome);
+                await progress.CheckpointAsync(scope);
+                journal.Records.RemoveWaiting();
+                progress.Add(outcome);
+                journal.MustSave |= journal.History.Count > journal.Saved + 1;
+                return;
+            }
+
             // The step's result is committed together with the step's writes, and must
             // be the first history item in that commit. Commit all earlier history items first.
             await CommitHistoryAsync();
@@ -285,7 +329,7 @@ internal sealed class StepLoop(
             // complete the running one. No later input may overtake the cancellation.
             _hasWaitingCancellation |=
                 message.Kind == WorkflowInputKind.Cancel
-                && run.CanBeCancelled
+                && run is { CanBeCancelled: true, Cancellation.IsStrict: false }
                 && !turn.Host.Behaviors.InterruptCancelledSteps;
             if (
                 _hasWaitingCancellation
@@ -314,6 +358,22 @@ internal sealed class StepLoop(
             if (message.Kind == WorkflowInputKind.Terminate)
             {
                 progress.Termination = waiting.Record.Payload;
+            }
+            else if (
+                message.Restarts
+                && !run.Cancellation.IsRequested
+                && (
+                    message.Type == WorkflowInput.IfStopped
+                    || (turn.IsUrgent && message.Kind == WorkflowInputKind.Start)
+                )
+            )
+            {
+                // Otherwise, the restart would follow a later cancellation.
+                progress.Complete(waiting);
+                turn.Outbox.Batch.Commit.Delete(
+                    StartMarkers.KeyOf(lane.Function, turn.Id, restarts: true),
+                    KeyArea.System
+                );
             }
             else if (InputOf(message, waiting.Record) is { } item)
             {

@@ -49,7 +49,10 @@ internal sealed class StepRunner(
                 Permit = permit,
             };
             steps.Add(step.Number, attempt);
-            if (run.Cancellation.IsPending && turn.Host.Behaviors.InterruptCancelledSteps)
+            if (
+                run.Cancellation is { IsPending: true, IsStrict: false }
+                && turn.Host.Behaviors.InterruptCancelledSteps
+            )
             {
                 attempt.Cancel();
             }

@@ -52,10 +52,36 @@ internal sealed class TurnContext
 
     /// <summary>Whether the workflow's app, function or fairness key is paused.</summary>
     public bool IsPaused =>
-        Host.Rules.PauseCount > 0
+        (IsUrgent && Host.Source?.Lane.AreTriggersPaused == true)
+        || (
+            Host.Rules.PauseCount > 0
+            && (
+                Host.Rules.IsPaused(Address)
+                || (Call.FairnessKey is { } key && Host.Rules.IsPaused(Address, key))
+            )
+        );
+
+    /// <summary>Whether the message is a cancellation or termination, or one waits behind it.</summary>
+    public bool IsUrgent => Host.Source?.Event.Chain?.Stops > 0;
+
+    /// <summary>Whether an earlier attempt for the message may have started steps.</summary>
+    public bool MayHaveRun =>
+        Host.Source is var (lane, pending)
         && (
-            Host.Rules.IsPaused(Address)
-            || (Call.FairnessKey is { } key && Host.Rules.IsPaused(Address, key))
+            pending
+                is { MayHaveDuplicate: true }
+                    or { Record.Attempt: > 0 }
+                    or { Progress: not null }
+            || pending.Position.Revision < lane.Partition.FirstLiveRevision
+        );
+
+    /// <summary>Returns the first item of a history, which records the host's behaviors.</summary>
+    public HistoryItem StartWith(ReadOnlyMemory<byte> input) =>
+        HistoryItem.Start(
+            NowMs,
+            input,
+            Function.Behaviors.RefuseLossyValues,
+            Host.Behaviors.StrictCancellation
         );
 
     public long NowMs => Now.ToUnixTimeMilliseconds();

@@ -1,4 +1,5 @@
 using System.Text;
+using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
 
@@ -13,8 +14,12 @@ internal static class TurnInputs
     public static bool CanAffect(TurnContext turn, Workflow? status) =>
         turn.Input.Kind switch
         {
+            _ when turn.Input is { IsStart: true, Type: WorkflowInput.IfStopped } => status
+                is { WasStopped: true }
+                    or { WaitsFor: [WorkflowRecords.Restarting] },
+            WorkflowInputKind.Wake when turn.Input == StartMarkers.Check => false,
             WorkflowInputKind.Start => !IsOutdatedStart(turn, status),
-            WorkflowInputKind.Announce => status is null || WorkflowMessage.Restarts(turn.Input),
+            WorkflowInputKind.Announce => status is null || turn.Input.Restarts,
             WorkflowInputKind.Recheck => status?.State == WorkflowState.NeedsAttention,
             WorkflowInputKind.Rewind or WorkflowInputKind.Result or WorkflowInputKind.Failure =>
                 status is not null,

@@ -25,6 +25,10 @@ internal sealed class TurnProgress(
     /// </summary>
     private readonly List<Input> _progress = [];
 
+    /// <summary>Whether the steps that are ready at first may already have taken effect.</summary>
+    public bool IsRepeated { get; } =
+        turn.MayHaveRun && turn.Input.Kind != WorkflowInputKind.Cancel;
+
     public RunningSteps Running { get; } = new();
 
     /// <summary>Reason of a termination that has arrived. Null if there is none.</summary>
@@ -45,7 +49,12 @@ internal sealed class TurnProgress(
     {
         if (item.Kind == HistoryKind.Cancelled && run.CanBeCancelled)
         {
-            await journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
+            if (!run.Cancellation.IsStrict)
+            {
+                journal.ReportOpenCalls();
+                await journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
+            }
+
             if (turn.Host.Behaviors.ResumeCancelledBranches)
             {
                 item = item with { Name = HistoryItem.ResumedBranches };
@@ -63,11 +72,16 @@ internal sealed class TurnProgress(
     /// </summary>
     public void Add(HistoryItem item)
     {
+        if (item.Kind == HistoryKind.Failed)
+        {
+            turn.Outbox.Discard(item.Step);
+        }
+
         run.Add(item);
         foreach (var step in run.Open.Closed.ToArray())
         {
             Running.Abandon(step.Number);
-            if (step.IsDropped && step.Item.Child is not null)
+            if (step is { IsDropped: true, Item.Child: not null } && !run.Cancellation.IsStrict)
             {
                 turn.Outbox.SignalChild(step.Item, WorkflowInputKind.Cancel, default);
             }
@@ -173,12 +187,7 @@ internal sealed class TurnProgress(
 
             if (_taken.Remove(journal.Saved, out var message))
             {
-                turn.Outbox.Batch.Commit.Complete(
-                    turn.Host.Source!.Value.Lane.Utf8Function,
-                    message.State,
-                    message.Position
-                );
-                _completed.Add(message);
+                Complete(message);
             }
 
             journal.SaveNext(message?.Id.ToString() ?? cause ?? turn.Cause);
@@ -230,6 +239,17 @@ internal sealed class TurnProgress(
         _completed.Clear();
         _progress.RemoveAll(added => added.Position < journal.Saved);
         Failpoints.Hit(Failpoint.StepRecorded);
+    }
+
+    /// <summary>Completes a waiting message with the next checkpoint.</summary>
+    public void Complete(PendingEvent message)
+    {
+        turn.Outbox.Batch.Commit.Complete(
+            turn.Host.Source!.Value.Lane.Utf8Function,
+            message.State,
+            message.Position
+        );
+        _completed.Add(message);
     }
 
     private void Remember(Input added)

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
 
@@ -40,6 +41,43 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
             : new TurnRouter(turn, new(turn.Host.Engine, layout, turn.Address, turn.Id)).FindAsync(
                 local
             );
+    }
+
+    /// <summary>Deletes the markers of this message and of earlier starts with the next commit.</summary>
+    public static async ValueTask ClearMarkersAsync(TurnContext turn)
+    {
+        bool[] kinds =
+            turn.Input.IsStart ? [turn.Input.Restarts]
+            : turn.Input.Kind == WorkflowInputKind.Terminate || turn.Input == StartMarkers.Check
+                ? [false, true]
+            : [];
+        foreach (var restarts in kinds)
+        {
+            // A repartitioning can move a start to its workflow, but leaves the marker with the id.
+            var (layout, here) = (turn.Host.Function.App.Partitions, turn.Call.Home);
+            var at = layout.HasChanged ? layout.IdOfValue(turn.Id) : here;
+            var key = StartMarkers.KeyOf(
+                turn.Host.Source?.Lane.Function ?? turn.Address.Function,
+                turn.Id,
+                restarts
+            );
+            var store = new RecordReader(
+                turn.Host.Engine,
+                at,
+                at == here ? turn.Host.EventRevision : 0
+            );
+            var marker = await store.ReadEntryAsync(key, turn.StoppingToken);
+            if (marker is not null && at != here)
+            {
+                var commit = new Commit();
+                commit.Delete(key, KeyArea.System);
+                await turn.Host.TryCommitAsync(at, commit);
+            }
+            else if (marker?.Number <= turn.Host.EventRevision)
+            {
+                turn.Outbox.Batch.Commit.Delete(key, KeyArea.System);
+            }
+        }
     }
 
     /// <summary>Arranges the expiry of the pointer to a workflow that ends in this turn.</summary>
@@ -132,7 +170,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
 
         if (
             input.IsStart
-            && (status is null || (status.HasEnded && WorkflowMessage.Restarts(input)))
+            && (status is null || (status.HasEnded && input.Restarts))
             && TurnInputs.CanAffect(turn, status)
         )
         {

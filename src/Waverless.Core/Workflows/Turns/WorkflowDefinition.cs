@@ -32,6 +32,20 @@ internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
 
     public WorkflowCache Cache => cache;
 
+    /// <summary>Returns the <see cref="CleanupSteps.CreateTrial"/> of a workflow.</summary>
+    public Func<List<HistoryItem>, WorkflowRun> TrialsOf(WorkflowContext real) =>
+        history =>
+        {
+            var flow = new WorkflowContext(real.Function, real.Id);
+            var run = new WorkflowRun(history, 0, input => code(flow, input))
+            {
+                DefaultLosses = real.Turn.Run.DefaultLosses,
+                IsTrial = true,
+            };
+            flow.Turn = real.Turn.ForTrial(run);
+            return run;
+        };
+
     /// <summary>Returns the limits that attributes declare for the code of a step.</summary>
     public List<LimitUse> LimitsOf(Delegate step) =>
         step.Method is { DeclaringType: not null } method

@@ -208,7 +208,15 @@ internal static class WorkflowFunction
 
         var batch = new KvBatch();
         new WorkflowLocation(host.Engine, layout, context.Address, id).Assign(batch.Commit, run);
-        batch.Add(message with { IsFromWorkflow = true, IsBound = true, PartitionKey = key });
+        batch.Add(
+            message with
+            {
+                IsFromWorkflow = true,
+                IsBound = true,
+                PartitionKey = key,
+                Home = layout.IdOfValue(id),
+            }
+        );
         if (
             context.Behaviors.StrictTimers
             && context.Call

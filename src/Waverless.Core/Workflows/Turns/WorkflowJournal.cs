@@ -1,4 +1,6 @@
+using Waverless.Apps;
 using Waverless.Diagnostics;
+using Waverless.Events;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -15,6 +17,9 @@ internal sealed class WorkflowJournal(
     List<HistoryItem> history
 )
 {
+    /// <summary>Number of revoked ranges that the status keeps from earlier histories.</summary>
+    private const int EarlierRangesMax = 16;
+
     private static readonly TimeSpan OneMillisecond = TimeSpan.FromMilliseconds(1);
 
     // Error of the workflow before this turn, which was already logged.
@@ -105,23 +110,75 @@ internal sealed class WorkflowJournal(
     }
 
     /// <summary>Returns the calls of the child workflows that have not responded.</summary>
-    public IEnumerable<HistoryItem> FindOpenChildren()
+    public IEnumerable<HistoryItem> FindOpenChildren() =>
+        FindOpenCalls().Where(call => call.Child is not null);
+
+    /// <summary>Keeps the waiting calls of a step and of all later steps from running.</summary>
+    public void RevokeFrom(long firstStep)
     {
-        var ended = History.Where(item => !item.IsStep).Select(item => item.Step).ToHashSet();
-        return History.Where(call => call.Child is not null && !ended.Contains(call.Step));
+        List<HistoryItem> calls =
+        [
+            .. FindOpenCalls().Where(call => call.Child is null && call.Step >= firstStep),
+        ];
+        if (calls is [var first, ..] && turn.Host.Behaviors.StrictCancellation)
+        {
+            var current = Status.Revoked?.Where(range => range.Last > Status.LastStep) ?? [];
+            Revoke(calls, current.Append(new(first.Step, calls[^1].Step)));
+        }
+        else
+        {
+            ReportOpenCalls();
+        }
+    }
+
+    /// <summary>Replaces the revoked steps of this history, and removes calls from their queues.</summary>
+    public void Revoke(IEnumerable<HistoryItem> calls, IEnumerable<StepRange> ranges)
+    {
+        var earlier = Status.Revoked?.Where(range => range.Last <= Status.LastStep) ?? [];
+        Status = Status with { Revoked = [.. earlier.TakeLast(EarlierRangesMax), .. ranges] };
+        MustSave = IsStatusOutdated = true;
+        foreach (var call in calls.Where(call => call.Child is null).DistinctBy(call => call.Name))
+        {
+            var target = FunctionAddress.Parse(call.Name);
+            new SweepRequest(
+                CallOwners.NameOf(turn.Address.App, turn.Id),
+                target.App,
+                target.Function
+            ).AddTo(turn.Outbox.Batch.Commit);
+        }
+    }
+
+    public void ReportOpenCalls()
+    {
+        if (
+            !turn.Host.Behaviors.StrictCancellation
+            && FindOpenCalls().Any(call => call.Child is null)
+        )
+        {
+            turn.Host.Behaviors.Traps.Report(
+                nameof(turn.Host.Behaviors.StrictCancellation),
+                $"A workflow of '{turn.Address}' was stopped, but its waiting calls still run."
+            );
+        }
     }
 
     /// <summary>
     /// Cancels or terminates each child workflow. A child may receive the message twice if the node stops
     /// during this method.
     /// </summary>
-    public async ValueTask SignalChildrenAsync(
+    public ValueTask SignalChildrenAsync(
         WorkflowInputKind kind,
         ReadOnlyMemory<byte> reason,
         long firstStep = 0
+    ) => SignalAsync(FindOpenChildren().Where(call => call.Step >= firstStep), kind, reason);
+
+    public async ValueTask SignalAsync(
+        IEnumerable<HistoryItem> children,
+        WorkflowInputKind kind,
+        ReadOnlyMemory<byte> reason
     )
     {
-        foreach (var call in FindOpenChildren().Where(call => call.Step >= firstStep))
+        foreach (var call in children)
         {
             turn.Outbox.SignalChild(call, kind, reason);
             if (turn.Outbox.Batch.Messages.Count >= WorkflowLimits.MessagesPerCommit)
@@ -177,6 +234,14 @@ internal sealed class WorkflowJournal(
 
     public InvocationSecrets Secrets() =>
         WorkflowMask.SecretsOf(turn.Host.Catalog, turn.Address, WorkflowTimeline.Of(History));
+
+    private IEnumerable<HistoryItem> FindOpenCalls()
+    {
+        var ended = History.Where(item => !item.IsStep).Select(item => item.Step).ToHashSet();
+        return History.Where(call =>
+            call is { Kind: HistoryKind.Call, IsRejected: false } && !ended.Contains(call.Step)
+        );
+    }
 
     /// <summary>
     /// Caches a workflow in memory if a later turn can resume the workflow without a replay.

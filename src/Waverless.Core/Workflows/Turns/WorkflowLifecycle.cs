@@ -29,7 +29,10 @@ internal sealed class WorkflowLifecycle(
         {
             if (isPaused)
             {
-                turn.Outbox.SendSelf(new(WorkflowInputKind.Wake), TimeSpan.FromMilliseconds(1));
+                turn.Outbox.SendSelf(
+                    new(WorkflowInputKind.Wake),
+                    TimeSpan.FromMilliseconds(turn.IsUrgent ? 0 : 1)
+                );
             }
 
             journal.PutUnfinished(run);
@@ -62,10 +65,7 @@ internal sealed class WorkflowLifecycle(
     /// </summary>
     public void Block(WorkflowRun run, List<HistoryItem> inputs)
     {
-        foreach (var item in inputs.Skip(journal.Records.Waiting.Count))
-        {
-            journal.Records.AppendWaiting(turn.Cause, item);
-        }
+        Keep(inputs);
 
         // If the code does not match the history, check again later. Matching code can become
         // available after a deployment, or after the partition moves to another node.
@@ -83,6 +83,15 @@ internal sealed class WorkflowLifecycle(
         if (!isRecheck || journal.Status.Error != run.BlockedReason)
         {
             journal.PutUnfinished(run);
+        }
+    }
+
+    /// <summary>Stores the new inputs without passing them to the code.</summary>
+    public void Keep(List<HistoryItem> inputs)
+    {
+        foreach (var item in inputs.Skip(journal.Records.Waiting.Count))
+        {
+            journal.Records.AppendWaiting(turn.Cause, item);
         }
     }
 
@@ -108,6 +117,7 @@ internal sealed class WorkflowLifecycle(
             timers.Discard(step.Number, step.DueAt?.ToUnixTimeMilliseconds() ?? 0);
         }
 
+        journal.RevokeFrom(0);
         await timers.DeleteTimeoutsAsync();
         End(WorkflowState.Terminated, Encoding.UTF8.GetString(reason.Span), null);
     }
@@ -126,7 +136,10 @@ internal sealed class WorkflowLifecycle(
             : DateTimeOffset.FromUnixTimeMilliseconds(turn.Input.Step);
         var status = journal.Status.HasEnded ? journal.Status.Restarted(now) : journal.Status;
         journal.Put(status with { WaitsFor = ["start"] });
-        if (delay is { } time && status.CreatedAt > now)
+        if (
+            delay is { } time
+            && (status.CreatedAt > now || turn.Input.Type == WorkflowInput.IfStopped)
+        )
         {
             // The new run must be younger than the ended run, which makes the sender's start look outdated.
             turn.Outbox.SendSelf(
@@ -175,7 +188,8 @@ internal sealed class WorkflowLifecycle(
         var later = history
             .Skip(cut)
             .Where(item =>
-                item.Kind == HistoryKind.Raised || (!item.IsStep && steps.Contains(item.Step))
+                item.Kind == HistoryKind.Raised
+                || (!item.IsStep && steps.Contains(item.Step) && item.Name != HistoryItem.Stopped)
             );
         if (turn.Input.Step == 0)
         {
@@ -262,10 +276,7 @@ internal sealed class WorkflowLifecycle(
     private void ContinueAsNew(WorkflowRun run, ReadOnlyMemory<byte> next)
     {
         journal.Records.RemoveAll();
-        journal.Records.AppendWaiting(
-            turn.Cause,
-            HistoryItem.Start(turn.NowMs, next, turn.Function.Behaviors.RefuseLossyValues)
-        );
+        journal.Records.AppendWaiting(turn.Cause, turn.StartWith(next));
         foreach (var unread in run.Unread)
         {
             journal.Records.AppendWaiting(turn.Cause, unread);

@@ -34,9 +34,17 @@ internal static class WorkflowMessage
             ? delay
             : null;
 
-    /// <summary>Returns whether an input replaces a workflow that has ended.</summary>
-    public static bool Restarts(WorkflowInput input) =>
-        input == Restart || RestartDelayOf(input) is not null;
+    /// <summary>Converts a start to one that replaces only a cancelled or terminated run.</summary>
+    public static Message AfterStop(Message start, long nowMs)
+    {
+        var input =
+            start.Options.Delay > TimeSpan.Zero ? Announce(nowMs, start.Options.Delay) : Restart;
+        return start with
+        {
+            Options = start.Options with { Delay = TimeSpan.Zero },
+            Request = (input with { Type = WorkflowInput.IfStopped }).Encode(),
+        };
+    }
 
     /// <summary>Creates the message that starts a workflow.</summary>
     /// <exception cref="ArgumentException">The address, the id or the delay is invalid.</exception>

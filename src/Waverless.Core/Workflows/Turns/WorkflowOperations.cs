@@ -22,6 +22,10 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     public IServiceProvider? StepServices =>
         run.IsCurrent ? null : StepScope.Of(turn.Function)?.Services;
 
+    /// <summary>Returns the operations for a trial of the same workflow.</summary>
+    public WorkflowOperations ForTrial(WorkflowRun trial) =>
+        new(turn, journal, trial) { IsReplaying = true };
+
     /// <inheritdoc cref="TurnContext.ScopeOf"/>
     public IServiceProvider ScopeOf(Type? type) => turn.ScopeOf(type);
 

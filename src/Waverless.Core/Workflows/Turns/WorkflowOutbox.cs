@@ -42,6 +42,11 @@ internal sealed class WorkflowOutbox(FunctionAddress address, PartitionId partit
     /// <summary>Keeps the messages and writes of a new step until the step is saved.</summary>
     public void Hold(long step, KvBatch effects) => _effects.Add(step, effects);
 
+    /// <summary>Returns whether the message of a call has not been sent yet.</summary>
+    public bool Holds(long step) => _effects.ContainsKey(step);
+
+    public void Discard(long step) => _effects.Remove(step);
+
     /// <summary>Adds the effects of a history item to the batch. Returns false if it is full.</summary>
     /// <param name="item">The item that is being saved.</param>
     /// <param name="isForced">Whether to add the effects even to a full batch.</param>

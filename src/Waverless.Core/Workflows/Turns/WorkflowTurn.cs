@@ -19,6 +19,9 @@ internal sealed class WorkflowTurn(
     WorkflowLifecycle lifecycle
 )
 {
+    private bool EndsBeforeStart =>
+        turn.IsUrgent && journal is { History: [], Status.Continuations: 0 };
+
     /// <summary>Loads the workflow that a message belongs to, and continues the workflow.</summary>
     /// <exception cref="InvocationRefusedException">
     /// The store failed or rejected the commit. The message must be processed again.
@@ -32,11 +35,19 @@ internal sealed class WorkflowTurn(
         try
         {
             var store = new RecordReader(turn.Host.Engine, turn.Call.Home, turn.Host.EventRevision);
-            var stored = await store.ReadRecordAsync(
+            var stored = await store.ReadEntryAsync(
                 WorkflowRecords.KeyOf(turn.Address.Function, turn.Id),
                 turn.StoppingToken
             );
-            var status = stored is { } json ? WorkflowJson.Read(turn.Address, turn.Id, json) : null;
+            var status = stored is { } json
+                ? WorkflowJson.Read(turn.Address, turn.Id, json.Value)
+                : null;
+
+            // A host can restart the id while messages to the ended run are still waiting.
+            var precedesStatus =
+                stored?.Number > turn.Host.EventRevision
+                || (status is { HasEnded: true } && turn.Input.Kind != WorkflowInputKind.Wake);
+            await TurnRouter.ClearMarkersAsync(turn);
             if (TurnRouter.IsNeeded(turn.Host.Function.App))
             {
                 status = await TurnRouter.RouteAsync(turn, status);
@@ -49,8 +60,20 @@ internal sealed class WorkflowTurn(
                 turn.Call.PartitionKey = status.Key;
             }
 
-            if (!TurnInputs.CanAffect(turn, status))
+            if (
+                !TurnInputs.CanAffect(turn, status)
+                || (
+                    precedesStatus
+                    && !turn.Input.IsStart
+                    && status?.WaitsFor is [WorkflowRecords.Restarting]
+                )
+            )
             {
+                if (turn.Outbox.Batch.Commit.OperationCount > 0)
+                {
+                    await turn.Function.CommitAsync(turn.Outbox.Batch);
+                }
+
                 return InvocationResult.Completed();
             }
 
@@ -159,7 +182,7 @@ internal sealed class WorkflowTurn(
     {
         if (
             journal.Status.WaitsFor is [WorkflowRecords.Restarting]
-            || (journal.Status.HasEnded && WorkflowMessage.Restarts(turn.Input))
+            || (journal.Status.HasEnded && turn.Input.Restarts)
         )
         {
             loaded = null;
@@ -183,11 +206,23 @@ internal sealed class WorkflowTurn(
                 WorkflowLifecycle.RetriedReason.ToArray(),
                 firstStep: turn.Input.Step
             );
+            journal.RevokeFrom(turn.Input.Step);
         }
 
         if (!Receive(out var inputs))
         {
             return loaded;
+        }
+
+        if (
+            turn.Host.Source?.Event.Chain?.Terminations > 0
+            || (EndsBeforeStart && (!turn.MayHaveRun || turn.IsPaused))
+        )
+        {
+            // A waiting message ends the workflow. The inputs remain for a retry.
+            lifecycle.Keep(inputs);
+            journal.Put(journal.Status);
+            return null;
         }
 
         loaded = Resume(loaded);
@@ -226,7 +261,11 @@ internal sealed class WorkflowTurn(
 
         // The loop also receives the replies that wait behind this one, so that they share a commit.
         var isReply = turn.Input.Kind is WorkflowInputKind.Result or WorkflowInputKind.Failure;
-        if (!progress.IsEnding && (run.Open.HasReadySteps || run.Open.HasHeldSteps || isReply))
+        var mustStop = turn.IsUrgent || run.Open.Stopping.Count > 0 || run.Losers.DelaySuccess;
+        if (
+            !progress.IsEnding
+            && (run.Open.HasReadySteps || run.Open.HasHeldSteps || isReply || mustStop)
+        )
         {
             runner = new StepRunner(turn, definition, run, progress.Running);
             isPaused = !await new StepLoop(turn, journal, timers, run, progress).RunAsync(runner);
@@ -287,7 +326,7 @@ internal sealed class WorkflowTurn(
             case WorkflowInputKind.Rewind when journal.HasStarted:
                 inputs = lifecycle.Rewind(inputs);
                 return true;
-            case WorkflowInputKind.Cancel when !journal.HasStarted:
+            case WorkflowInputKind.Cancel when !journal.HasStarted || EndsBeforeStart:
                 lifecycle.End(WorkflowState.Cancelled, OpenStep.CancelledText, null);
                 return false;
             case WorkflowInputKind.Timer when timers.IsOfEarlierWorkflow(turn.Input, turn.Event):
@@ -320,7 +359,7 @@ internal sealed class WorkflowTurn(
 
         if (
             received is { Kind: HistoryKind.Raised or HistoryKind.Cancelled }
-            && turn.IsPaused
+            && turn is { IsPaused: true, IsUrgent: false }
             && turn.Event.FairnessKey != turn.Call.FairnessKey
             && turn.Host.Source?.Event.Progress is null
         )
@@ -361,14 +400,7 @@ internal sealed class WorkflowTurn(
             journal.IsStatusOutdated = true;
         }
 
-        inputs.Insert(
-            0,
-            HistoryItem.Start(
-                turn.NowMs,
-                turn.Event.Payload,
-                turn.Function.Behaviors.RefuseLossyValues
-            )
-        );
+        inputs.Insert(0, turn.StartWith(turn.Event.Payload));
         return true;
     }
 
@@ -389,6 +421,7 @@ internal sealed class WorkflowTurn(
             {
                 DefaultLosses = turn.Function.Behaviors.DefaultLosses,
             };
+            run.Cleanup.CreateTrial = definition.TrialsOf(flow);
             loaded = new LoadedWorkflow(journal.Records, run, flow);
         }
 
@@ -410,6 +443,7 @@ internal sealed class WorkflowTurn(
     private async ValueTask<LoadedWorkflow> AbandonAsync(int at)
     {
         await journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
+        journal.RevokeFrom(0);
         journal.Truncate(at);
         journal.History.Add(new HistoryItem(HistoryKind.Abandoned, 0, turn.NowMs));
         var loaded = Resume(null);

@@ -164,7 +164,7 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
         if (result.Status == CommitStatus.ConditionFailed && result.FailedCondition < reads)
         {
             joined!.Run.Transaction!.RecordConflict(reads - result.FailedCondition);
-            throw MarkConflicted();
+            throw joined.Run.Transaction.MarkConflicted();
         }
 
         if (!result.IsCommitted)

@@ -8,6 +8,7 @@ namespace Waverless.Invocations;
 internal sealed class StepTransaction : IStepTransaction
 {
     private readonly InvocationHost _host;
+    private bool _wasConflicted;
 
     public StepTransaction(InvocationRun turn, InvocationHosts node, CancellationToken ct)
     {
@@ -35,7 +36,7 @@ internal sealed class StepTransaction : IStepTransaction
 
     public bool HasWrites => Run.Transaction is { HasWrites: true };
 
-    public bool IsConflicted => Run.Transaction is { IsConflicted: true };
+    public bool IsConflicted => _wasConflicted || Run.Transaction is { IsConflicted: true };
 
     /// <summary>Returns the writes, with conditions for the reads.</summary>
     public ValueTask<Commit> CompleteAsync(bool hasSql)
@@ -64,6 +65,7 @@ internal sealed class StepTransaction : IStepTransaction
             Run.Contention.RecordUses(Run, turns, HasWrites);
         }
 
+        _wasConflicted = IsConflicted;
         Run.ReleaseLocks();
         _host.Close();
     }

@@ -17,7 +17,7 @@ internal readonly ref struct MessageAppender(
     string app,
     PartitionId partition,
     Commit commit,
-    ICompletionSource completions,
+    EventQueues completions,
     CommitOrigin origin,
     long nowMs,
     TimeSpan retention,
@@ -130,6 +130,16 @@ internal readonly ref struct MessageAppender(
         if (message.Job is { } job && elsewhere is null)
         {
             jobs.Enqueued(commit, home, target.Function, record, job, dueMs);
+        }
+
+        // A start with a partition already has a status.
+        if (elsewhere is null && message.Home is null)
+        {
+            completions.Starts.Add(
+                commit,
+                new(home, target.Function, state, dueMs, priority),
+                record
+            );
         }
 
         if (options.IdempotencyKey is not null)

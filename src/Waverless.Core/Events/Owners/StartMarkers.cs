@@ -1,0 +1,58 @@
+using System.Text;
+using Waverless.Apps;
+using Waverless.Jobs;
+using Waverless.Kv;
+
+namespace Waverless.Events;
+
+/// <summary>
+/// Makes a queued start visible by the id of its workflow. The commit that queues the start in the id's
+/// partition also stores its record without the input. The turn that receives the start deletes the record.
+/// </summary>
+/// <param name="catalog">Deployed apps.</param>
+/// <param name="isUnderstood">Returns whether all nodes delete the records.</param>
+internal sealed class StartMarkers(AppCatalog catalog, Func<bool> isUnderstood)
+{
+    /// <summary>The message that only deletes outdated markers.</summary>
+    public static WorkflowInput Check { get; } = new(WorkflowInputKind.Wake, Name: "markers");
+
+    /// <summary>Returns the key of a marker. A plain start must not replace that of a restart.</summary>
+    public static byte[] KeyOf(string function, string id, bool restarts) =>
+        Encoding.UTF8.GetBytes($"workflow-start/{function}/{id}/{(restarts ? "again" : "")}");
+
+    /// <summary>Adds a marker to a commit if the event is a start.</summary>
+    /// <remarks>The store skips a repeated event but not its marker, so a check must follow.</remarks>
+    public void Add(Commit commit, OutboxTarget target, EventRecord record, bool mayRepeat = false)
+    {
+        var (home, function, state, _, priority) = target;
+        if (
+            state != EventState.Ready
+            || !WorkflowInput.IsStartIn(record.Key.Span)
+            || WorkflowInput.Of(record) is not { } start
+        )
+        {
+            return;
+        }
+
+        var id = Encoding.UTF8.GetString(record.OrderingKey.Span);
+        var layout = catalog.Current.Apps.GetValueOrDefault(home.App)?.Partitions;
+        if (layout?.PartitionOfValue(id) != home.Number || !isUnderstood())
+        {
+            return;
+        }
+
+        record = record with { Payload = default, Source = null, Cascade = default };
+        commit.Put(KeyOf(function, id, start.Restarts), record.ToBytes(), KeyArea.System);
+        if (mayRepeat)
+        {
+            var (lane, check) = (
+                Encoding.UTF8.GetBytes(function),
+                record with
+                {
+                    Key = Check.Encode(),
+                }
+            );
+            commit.AddEvent(EventCondition.Always, default, null, lane, state, 0, priority, check);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+using System.Text;
+using Waverless.Events;
+using Waverless.Jobs;
+using Waverless.Kv;
+
+namespace Waverless.Workflows;
+
+/// <summary>Ends the calls that their workflows have revoked. A step number is never used again.</summary>
+internal sealed class CallOwners(CommitPipeline commits) : IEventOwner
+{
+    public const string StoppedText = "The workflow no longer needed this step.";
+
+    public static string NameOf(string app, string id) => $"workflow/{app}/{id}";
+
+    public string? NameOf(PendingEvent pending) =>
+        pending.Job?.Caller is { } caller && commits.Jobs.Behaviors.StrictCancellation
+            ? NameOf(caller.Workflow.App, caller.Id)
+            : null;
+
+    public async ValueTask<Commit?> FindEndAsync(FunctionLane lane, PendingEvent pending)
+    {
+        var caller = pending.Job!.Caller!;
+        if (!commits.Catalog.Apps.TryGetValue(caller.Workflow.App, out var app))
+        {
+            return null;
+        }
+
+        var location = new WorkflowLocation(
+            commits.Engine,
+            app.Partitions,
+            caller.Workflow,
+            caller.Id
+        );
+        if ((await location.ReadAsync(default)).Status?.HasRevoked(caller.Step) != true)
+        {
+            return null;
+        }
+
+        var commit = new Commit();
+        commits
+            .Jobs.Reachable(caller)
+            .Reply(
+                commit,
+                lane.Partition.Id,
+                hasSucceeded: false,
+                null,
+                Encoding.UTF8.GetBytes(StoppedText),
+                pending.Record,
+                commits.Jobs.NowMs
+            );
+        return commit;
+    }
+}

@@ -1,0 +1,214 @@
+namespace Waverless.Workflows;
+
+/// <summary>Identifies a step across runs that take different paths. A pause is named by its time.</summary>
+internal readonly record struct StepKey(int Branch, HistoryKind Kind, string Name, long PauseMs);
+
+/// <summary>The place at which the code has requested a step.</summary>
+internal sealed class StepOrigin
+{
+    public required StepKey Key { get; init; }
+
+    /// <summary>Index of the step in the history.</summary>
+    public required int Position { get; init; }
+
+    /// <summary>Index of the input that resumed the code.</summary>
+    public required int Input { get; init; }
+
+    /// <summary>The step that the input ended, or else the step that began last.</summary>
+    public required StepOrigin? Cause { get; init; }
+
+    /// <summary>Number among the requests of cancelled code since the input. 0 for other code.</summary>
+    public required int Request { get; init; }
+
+    /// <summary>In a lost branch, the number of those requests that had thrown.</summary>
+    public required int Thrown { get; init; }
+}
+
+/// <summary>
+/// Decides which steps of cancelled code are clean-up. .NET does not show whether code is in a
+/// <c>finally</c> block. A step is clean-up if an earlier exception would have led to the step, and an
+/// exception at the step would not. The history records the decision.
+/// </summary>
+internal sealed class CleanupSteps(WorkflowRun run)
+{
+    /// <summary>Number of earlier steps at which a trial throws.</summary>
+    private const int CausesMax = 8;
+
+    /// <summary>Number of trials for one input. Each trial replays the history.</summary>
+    private const int TrialsMax = 64;
+
+    private Dictionary<
+        (int Position, int Refused),
+        Dictionary<StepKey, (int All, int Cleanup)>
+    >? _trials;
+    private int _newTrials;
+    private int _input;
+    private int _skips;
+
+    /// <summary>Creates a run of the same code for a history, without effects.</summary>
+    public Func<List<HistoryItem>, WorkflowRun>? CreateTrial { get; set; }
+
+    public List<StepOrigin> Begun { get; } = [];
+
+    public StepOrigin? Cause { get; set; }
+
+    /// <summary>Number of steps that cancelled code has requested since the last input.</summary>
+    public int Requests { get; private set; }
+
+    /// <summary>Number of those requests that had thrown before the latest request.</summary>
+    public int Thrown { get; private set; }
+
+    public void OnInput()
+    {
+        (_input, Cause) = (run.Cursor.Position - 1, Begun.LastOrDefault());
+        Requests = Thrown = _newTrials = 0;
+
+        // A result can change the path of the clean-up.
+        if (
+            _trials?.Count > TrialsMax
+            || (
+                _trials is not null
+                && !run.History[_input].Data.IsEmpty
+                && run.Open.Find(run.History[_input].Step)
+                    is { Item.Cleanup: > 0 }
+                        or { IsNeeded: true }
+            )
+        )
+        {
+            _trials = null;
+        }
+    }
+
+    public StepOrigin Trace(
+        HistoryKind kind,
+        string name,
+        Func<HistoryItem, HistoryItem>? create,
+        bool isCancelled
+    )
+    {
+        if (isCancelled && _skips != run.Branches.Thrown)
+        {
+            (_skips, Thrown) = (run.Branches.Thrown, Requests);
+        }
+
+        var pauseMs = kind == HistoryKind.Sleep ? create!(new(kind, 0, 0)).DueMs : 0;
+        return new()
+        {
+            Key = new(run.Branches.Number, kind, name, pauseMs),
+            Position = run.Cursor.Position,
+            Input = _input,
+            Cause = Cause,
+            Request = isCancelled ? ++Requests : 0,
+            Thrown = run.Branches.Current.IsCancellationRequested ? Thrown : 0,
+        };
+    }
+
+    public void OnBegun(OpenStep step, StepOrigin? origin)
+    {
+        if (origin is not null)
+        {
+            Begun.Add(step.Origin = origin);
+        }
+    }
+
+    /// <summary>Returns whether a step that cancelled code requests may begin.</summary>
+    public bool Allows(StepOrigin step) =>
+        run.Cursor.Next is { } recorded
+            ? recorded.Cleanup == step.Request
+            : !run.IsTrial && CreateTrial is not null && (Contains(step) || PrecedesCleanup(step));
+
+    /// <summary>Returns whether a requested or open step is clean-up.</summary>
+    public bool Contains(StepOrigin step)
+    {
+        foreach (var (position, refused) in PlacesBefore(step))
+        {
+            var reached = Try(position, refused)?.GetValueOrDefault(step.Key).Cleanup;
+            if (
+                reached > 0
+                && reached
+                    - Begun.Count(one =>
+                        one.Position >= position
+                        && one.Position < step.Position
+                        && one.Key == step.Key
+                    )
+                    is > 0
+                        and var left
+                && left > CountAfter(step)
+            )
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns whether a step leads to clean-up steps that its exception would skip.</summary>
+    private bool PrecedesCleanup(StepOrigin step) =>
+        step is { Request: 1, Input: > 0, Key.Kind: HistoryKind.Step or HistoryKind.Call }
+        && Try(step.Input, TrialRun.AllRequests)
+            ?.Any(one =>
+                one is { Key.Kind: HistoryKind.Step, Value.Cleanup: > 0 }
+                && one.Key.Branch == step.Key.Branch
+                && Try(step.Position, refused: 1)?.ContainsKey(one.Key) == false
+                && Try(step.Position, refused: 0)?.ContainsKey(one.Key) == true
+            ) == true;
+
+    private IEnumerable<(int Position, int Refused)> PlacesBefore(StepOrigin step)
+    {
+        var left = CausesMax;
+        for (var one = step; one is { Input: > 0 } && left > 0; one = one.Cause)
+        {
+            if (one.Cause is not { Request: > 0 } || one.Cause.Key.Branch != one.Key.Branch)
+            {
+                left--;
+                yield return (one.Input, TrialRun.AllRequests);
+            }
+
+            if (one.Thrown > 0)
+            {
+                yield return (one.Position, one.Thrown);
+            }
+        }
+
+        // Task.WhenAny hides the exception of a task, but not that of the method that begins a pause.
+        if (
+            run.Cancellation.IsDelivered
+            && Begun.FindLast(one => one is { Key.Kind: HistoryKind.Sleep, Request: 0 })
+                is { } pause
+        )
+        {
+            yield return (pause.Position, TrialRun.AtOnce);
+        }
+    }
+
+    /// <summary>Returns how often the code reaches the name of a step if that step throws.</summary>
+    private int? CountAfter(StepOrigin step)
+    {
+        if (step.Request == 0)
+        {
+            var next = run.History.FindIndex(step.Position, item => !item.IsStep);
+            return Try(next < 0 ? run.History.Count : next, TrialRun.AllRequests)
+                ?.GetValueOrDefault(step.Key)
+                .All;
+        }
+
+        // Parallel steps share the trial of the first one.
+        return Begun is [.., { Request: > 0 } last] && last.Input == step.Input
+            ? 0
+            : Try(step.Position, step.Request)?.GetValueOrDefault(step.Key).All;
+    }
+
+    private Dictionary<StepKey, (int All, int Cleanup)>? Try(int position, int refused)
+    {
+        if (
+            !(_trials ??= []).TryGetValue((position, refused), out var steps)
+            && _newTrials++ < TrialsMax
+        )
+        {
+            steps = _trials[(position, refused)] = new TrialRun(run, position, refused).Cancel();
+        }
+
+        return steps;
+    }
+}

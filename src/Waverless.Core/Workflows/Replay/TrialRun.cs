@@ -1,0 +1,132 @@
+namespace Waverless.Workflows;
+
+/// <summary>Replays part of a history, and shows which steps the code begins after an exception.</summary>
+internal sealed class TrialRun
+{
+    /// <summary>Refuses all requests of cancelled code, as the real run did.</summary>
+    public const int AllRequests = int.MaxValue;
+
+    /// <summary>Throws from the method that begins the next step.</summary>
+    public const int AtOnce = -1;
+
+    /// <summary>The result of a step that has not run.</summary>
+    public static readonly HistoryItem Default = new(HistoryKind.Completed, 0, 0);
+
+    private readonly List<OpenStep> _steps = [];
+    private readonly WorkflowRun _real;
+    private readonly int _refused;
+    private bool _hasThrown;
+
+    /// <param name="real">The run whose code and history the trial uses.</param>
+    /// <param name="position">Number of history items to replay.</param>
+    /// <param name="refused">Number of requests of cancelled code that throw after the last input.</param>
+    public TrialRun(WorkflowRun real, int position, int refused)
+    {
+        (_real, _refused) = (real, refused);
+        Run = real.Cleanup.CreateTrial!(real.History.GetRange(0, position));
+        Run.Trial = this;
+        Run.Advance();
+    }
+
+    public WorkflowRun Run { get; }
+
+    /// <summary>Returns a step that has no effect. Null if the run must refuse the step.</summary>
+    public OpenStep? Begin(HistoryKind kind, StepOrigin? origin)
+    {
+        var step = OpenStep.Unrecorded(kind);
+        if (origin is null)
+        {
+            return step;
+        }
+
+        if (!_hasThrown && _refused == AtOnce)
+        {
+            _hasThrown = true;
+            throw new OperationCanceledException(OpenStep.CancelledText);
+        }
+
+        if (
+            !_hasThrown
+            && origin.Request <= _refused
+            && (origin.Request > 0 || !Run.Cancellation.IsDelivered)
+        )
+        {
+            return origin.Request > 0 ? null : step;
+        }
+
+        if (Run.Scheduler.HasMissedCancellation)
+        {
+            return Run.Branches.Skip(kind, 0, default);
+        }
+
+        step.Origin = origin;
+        _steps.Add(step);
+        return step;
+    }
+
+    /// <summary>Lets all open steps throw, and counts the steps that follow.</summary>
+    public Dictionary<StepKey, (int All, int Cleanup)> Cancel()
+    {
+        Dictionary<StepKey, (int All, int Cleanup)> counts = [];
+        Run.Advance(() => counts = ThrowAndCount());
+        return counts;
+    }
+
+    private Dictionary<StepKey, (int All, int Cleanup)> ThrowAndCount()
+    {
+        var (branches, wasCancelled) = (
+            Run.Branches.Tasks.Count,
+            Run.Cancellation.IsRequested || (_refused != AtOnce && Run.Losers.HaveAllLost)
+        );
+        _hasThrown = true;
+        Run.Scheduler.RunCancellation(() =>
+        {
+            Run.Cancellation.Deliver();
+            Run.Open.All.ToList().ForEach(Run.Losers.Throw);
+        });
+
+        var later = _real
+            .History.Skip(Run.History.Count)
+            .Where(item => item.Kind is HistoryKind.Completed or HistoryKind.Failed)
+            .ToLookup(item => item.Step);
+        var known = _real
+            .Cleanup.Begun.Where(one => one.Position >= Run.History.Count)
+            .ToLookup(
+                one => one.Key,
+                one => later[_real.History[one.Position].Step].FirstOrDefault()
+            );
+        var counts = new Dictionary<StepKey, (int All, int Cleanup)>();
+        for (var index = 0; index < Math.Min(_steps.Count, WorkflowLimits.StepsMax); index++)
+        {
+            var step = _steps[index];
+            var before = counts.GetValueOrDefault(step.Origin!.Key).All;
+            var result = known[step.Origin.Key].ElementAtOrDefault(before) ?? Default;
+            counts[step.Origin.Key] = (before + 1, 0);
+            Run.Scheduler.RunCancellation(
+                () => TurnScheduler.Continue(() => step.End(result)),
+                isResult: true
+            );
+        }
+
+        return counts.ToDictionary(
+            one => one.Key,
+            one => (one.Value.All, IsCleanup(one.Key) ? one.Value.All : 0)
+        );
+
+        // Code that swallows the exception does not clean up. After a real cancellation, however, its steps
+        // would run anyway. A branch can also fail because of a default result.
+        bool IsCleanup(StepKey key)
+        {
+            var branch = key.Branch < branches ? key.Branch : 0;
+            return Run.Branches.Tasks[branch] is { IsCompleted: true } code
+                && _steps.Count <= WorkflowLimits.StepsMax
+                && (
+                    code.IsCanceled
+                    || (
+                        key.Kind is HistoryKind.Step or HistoryKind.Call
+                        && (branch == 0 ? wasCancelled : code.IsFaulted)
+                    )
+                );
+        }
+    }
+}

@@ -1,0 +1,143 @@
+using Waverless.Jobs;
+
+namespace Waverless.Workflows;
+
+/// <summary>Ends the waiting steps, calls and children of cancelled code, unless they are clean-up.</summary>
+/// <remarks>A replay lists the stopping steps again, so the work of a failed commit is repeated.</remarks>
+internal sealed class StepStopper(
+    TurnContext turn,
+    WorkflowJournal journal,
+    WorkflowRun run,
+    TurnProgress progress
+)
+{
+    private bool _sparesReadySteps = progress.IsRepeated;
+
+    /// <summary>Time left for the step of a lost branch. The turn must end within its timeout.</summary>
+    private TimeSpan Grace =>
+        (turn.Call.Function.Limits.Timeout * 0.9)
+        - turn.Host.Time.GetElapsedTime(turn.Call.StartTimestamp);
+
+    /// <summary>Waits for a step or a message, or until a lost step must be abandoned.</summary>
+    public Task WaitAsync()
+    {
+        var signal = progress.Running.WaitAsync(orForMessage: true);
+        return run.Open.Stopping.Exists(step => step.IsDropped) && !progress.IsEnding
+            ? LimitAsync()
+            : signal;
+
+        async Task LimitAsync()
+        {
+            using var ended = new CancellationTokenSource();
+            var time = TimeSpan.FromMilliseconds(Math.Max(0, Grace.TotalMilliseconds) + 1);
+            await Task.WhenAny(signal, Task.Delay(time, turn.Host.Time, ended.Token));
+            ended.Cancel();
+        }
+    }
+
+    public async ValueTask StopAsync()
+    {
+        while (!progress.IsEnding && (run.Open.Stopping.Count > 0 || run.Losers.DelaySuccess))
+        {
+            var ended = await SelectAsync();
+            if (ended is [] && run.Losers.DelaySuccess && !run.Losers.HaveCleanup(null))
+            {
+                ended = [.. run.Open.All.Where(step => step.IsNeeded == false)];
+            }
+
+            if (ended is [])
+            {
+                break;
+            }
+
+            foreach (var step in ended.Where(step => run.Open.Contains(step.Number)))
+            {
+                // A retry of the workflow runs a stopped step, but cannot send a call again.
+                var name = step.Code is null ? "" : HistoryItem.Stopped;
+                await progress.AcceptAsync(
+                    HistoryItem.Failure(step.Number, turn.NowMs, CallOwners.StoppedText) with
+                    {
+                        Name = name,
+                    },
+                    null
+                );
+            }
+        }
+
+        _sparesReadySteps = false;
+    }
+
+    /// <summary>Revokes the calls that were sent, and returns the steps that end without running.</summary>
+    private async ValueTask<List<OpenStep>> SelectAsync()
+    {
+        var (ended, revoked) = (new List<OpenStep>(), new List<HistoryItem>());
+        var steps = run.Open.Stopping.FindAll(step => run.Open.Contains(step.Number));
+        run.Open.Stopping.Clear();
+        foreach (
+            var same in steps.Where(step => step.IsNeeded is null).GroupBy(step => step.Origin!.Key)
+        )
+        {
+            var first = same.First();
+            var isCleanup =
+                (first.Code is not null || !journal.Status.HasRevoked(first.Number))
+                && run.Cleanup.Contains(first.Origin!);
+            same.ToList().ForEach(step => step.IsNeeded = isCleanup);
+        }
+
+        foreach (var step in steps.Where(step => step.IsNeeded == false))
+        {
+            if (step.Code is null && !turn.Outbox.Holds(step.Number))
+            {
+                revoked.AddRange(journal.Status.HasRevoked(step.Number) ? [] : [step.Item]);
+            }
+            else if (
+                progress.Running.Contains(step.Number)
+                    ? !step.IsDropped || Grace > TimeSpan.Zero
+                    : _sparesReadySteps && run.Open.IsReady(step.Number)
+            )
+            {
+                run.Open.Stopping.Add(step);
+                if (step.IsDropped || turn.Host.Behaviors.InterruptCancelledSteps)
+                {
+                    progress.Running.Cancel(step.Number);
+                }
+            }
+            else
+            {
+                ended.Add(step);
+            }
+        }
+
+        if (revoked.Count > 0)
+        {
+            await journal.SignalAsync(
+                revoked.Where(call => call.Child is not null),
+                WorkflowInputKind.Cancel,
+                default
+            );
+            journal.Revoke(revoked, RevokedRanges());
+        }
+
+        return ended;
+    }
+
+    private List<StepRange> RevokedRanges()
+    {
+        var (ranges, continues) = (new List<StepRange>(), false);
+        foreach (var call in run.Open.All.Where(step => step.Item.Kind == HistoryKind.Call))
+        {
+            if (call.IsNeeded == false && continues)
+            {
+                ranges[^1] = ranges[^1] with { Last = call.Number };
+            }
+            else if (call.IsNeeded == false)
+            {
+                ranges.Add(new(call.Number, call.Number));
+            }
+
+            continues = call.IsNeeded == false;
+        }
+
+        return ranges;
+    }
+}
