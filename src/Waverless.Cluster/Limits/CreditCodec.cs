@@ -59,6 +59,7 @@ internal static class CreditCodec
             HasCalls = report.HasCalls,
             IsIdle = report.IsIdle,
             Hold = report.Hold,
+            KeyHold = report.KeyHold,
             Pause = report.Pause,
             IsProbing = report.IsProbing,
             Resumed = report.Resumed,
@@ -78,6 +79,7 @@ internal static class CreditCodec
             HasCalls = report.HasCalls,
             IsIdle = report.IsIdle,
             Hold = report.Hold,
+            KeyHold = report.KeyHold,
             Pause = report.Pause,
             IsProbing = report.IsProbing,
             Resumed = report.Resumed,
@@ -96,6 +98,7 @@ internal static class CreditCodec
             IsContended = grant.IsContended,
             IsUnsettled = grant.IsUnsettled,
             Hold = grant.Hold,
+            KeyHold = grant.KeyHold,
             IsOpen = grant.IsOpen,
             CanProbe = grant.CanProbe,
         };
@@ -111,6 +114,7 @@ internal static class CreditCodec
             IsContended = grant.IsContended,
             IsUnsettled = grant.IsUnsettled,
             Hold = grant.Hold,
+            KeyHold = grant.KeyHold,
             IsOpen = grant.IsOpen,
             CanProbe = grant.CanProbe,
         };

@@ -111,6 +111,9 @@ internal sealed record Behaviors
     /// <summary>Whether a full backlog accepts debounced work that replaces waiting work.</summary>
     public bool MergeAtQuota { get; init; }
 
+    /// <summary>Whether the records of a removed or changed set of keys are deleted.</summary>
+    public bool DeleteUnusedSets { get; init; }
+
     /// <summary>Whether the host's JSON options apply to all HTTP requests, and only to them.</summary>
     public bool UseHostJson { get; init; }
 

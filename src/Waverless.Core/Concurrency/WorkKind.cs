@@ -89,6 +89,9 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
             "Functions that wait for a set are delayed."
         );
 
+    public static WorkKind SetCleanup { get; } =
+        new("set_cleanup", "Deleting the unused sets of app", "Their records use space.");
+
     public static WorkKind EventRead { get; } =
         new("event_read", "Reading the events of", "The events are delayed.");
 

@@ -195,7 +195,8 @@ internal sealed class AppRemover(
         var served = numbers.Where(IsServed).ToList();
         if (
             served.Contains(0)
-            && node.Rules is not { IsLoaded: true, Count: 0, Limits.IsEmpty: true }
+            && node.Rules
+                is not { IsLoaded: true, Count: 0, Limits.IsEmpty: true, Resumes.IsEmpty: true }
         )
         {
             await confirm();

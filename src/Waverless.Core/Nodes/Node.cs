@@ -321,6 +321,7 @@ internal sealed class Node : IAsyncDisposable
 
         await StopAsync(new CancellationToken(canceled: true));
         _timers.Deadlines.Dispose();
+        _timers.Sets?.Dispose();
         Clock.Dispose();
         Events.Dispose();
         Warming.Dispose();

@@ -29,6 +29,9 @@ internal sealed record NodeSettings
 
     public long BacklogHardMax { get; init; } = Backlog.HardMaxDefault;
 
+    /// <summary>Time in which a trigger for a set of keys can return, and keeps its records.</summary>
+    public TimeSpan UnusedSetDelay { get; init; } = TimeSpan.FromHours(1);
+
     /// <summary>Maximum size of the streamed payloads in memory. See <c>PayloadBudget</c>.</summary>
     public long BufferedBytesMax { get; init; } = long.MaxValue;
 

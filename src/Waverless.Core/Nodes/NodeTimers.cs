@@ -44,6 +44,7 @@ internal sealed class NodeTimers
         Setup = new TimerSetup(deadlines);
         Missing = new MissingFunctions(deadlines);
         Clock = new ClockGuard(deadlines);
+        Sets = parts.Settings.Behaviors.DeleteUnusedSets ? new(node, events.Queues) : null;
         node.Rules.Resumed += Setup.OnResumed;
         node.RuleStore.Loaded += Deadlines.OnRulesLoaded;
     }
@@ -56,10 +57,14 @@ internal sealed class NodeTimers
 
     public ClockGuard Clock { get; }
 
+    /// <summary>Null if unused sets of keys are kept.</summary>
+    public SetCleanup? Sets { get; }
+
     /// <summary>Called when the functions of an app or the owner of its data have changed.</summary>
     public void OnAppChanged(string app)
     {
         Setup.OnDeployed(app);
+        Sets?.Schedule(app);
 
         // Skip the check during startup. It would report the functions of apps that are not deployed
         // yet as missing.

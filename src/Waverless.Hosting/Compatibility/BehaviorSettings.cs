@@ -92,6 +92,11 @@ internal static class BehaviorSettings
                 options.Compatibility.UseHostJson,
                 isLatest
             ),
+            DeleteUnusedSets = Choose(
+                nameof(Behaviors.DeleteUnusedSets),
+                options.Compatibility.DeleteUnusedSets,
+                isLatest
+            ),
             MergeAtQuota = Choose(
                 nameof(Behaviors.MergeAtQuota),
                 options.Compatibility.MergeAtQuota,

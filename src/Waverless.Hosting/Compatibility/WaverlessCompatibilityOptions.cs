@@ -99,6 +99,10 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? MergeAtQuota { get; set; }
 
+    /// <summary>Whether the records of a removed or changed set of keys are deleted.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? DeleteUnusedSets { get; set; }
+
     /// <summary>Whether the host's JSON options apply to all HTTP requests, and only to them.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? UseHostJson { get; set; }

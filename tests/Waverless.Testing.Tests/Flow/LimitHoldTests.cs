@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Flow;
+using Waverless.Hosting;
 using Waverless.Kv;
 using Waverless.Testing.Workflows;
 using Waverless.Workflows;
@@ -140,6 +141,85 @@ public sealed class LimitHoldTests
         await flow.AdvanceAsync(24 * Hour);
 
         Assert.Equal("\"failed\"", await flow.ResultAsync(id));
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(9)]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.CircuitOpened, LogId.DeadLetter)]
+    public async Task One_success_exposes_a_group_of_poison_messages(int count)
+    {
+        _failure = text => text[1] == '1' ? new IOException() : null;
+        await using var host = await StartAsync(limit => limit.CircuitBreaker(3, Hour / 2));
+        var keys = "abcdefghi"[..count];
+        await SendAsync(host, [.. keys.SelectMany(key => new[] { $"{key}1", $"{key}2" })]);
+        await host.AdvanceAsync(14 * Hour);
+        Assert.Empty(_runs);
+
+        await Assert.ThrowsAsync<FailedEventsException>(async () =>
+        {
+            await host.Store("app").EnqueueTextAsync("send", "z2");
+            await host.AdvanceAsync(96 * Hour);
+        });
+
+        Assert.Equal($"{keys}z", string.Concat(_runs.Order().Select(text => text[0])));
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public async Task A_step_waits_for_its_requested_delay_or_a_resume(bool isForKey, bool resumes)
+    {
+        var runs = 0;
+        await using var flow = await FlowHost.StartAsync(
+            async (context, _) =>
+                await context.Step(
+                    "send",
+                    () =>
+                        Task.FromResult(
+                            ++runs > 1
+                                ? "sent"
+                                : throw new RetryLaterException(Hour) { IsForKey = isForKey }
+                        ),
+                    new() { Limits = [new("api")] }
+                ),
+            w => w.UseDefaults("1.2").AddLimit("api", limit => limit.Concurrency(2))
+        );
+        await flow.BeginAsync();
+        await flow.AdvanceAsync(Hour / 2);
+        Assert.Equal(1, runs);
+
+        await (resumes ? flow.Host.Flow.ResumeLimitAsync("api") : default);
+        await flow.AdvanceAsync(resumes ? TimeSpan.FromSeconds(1) : Hour / 2);
+
+        Assert.Equal(2, runs);
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(8, true)]
+    public async Task A_key_passes_a_backlog_only_within_FairKeysMax(int keysMax, bool passes)
+    {
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+        {
+            w.Services.Configure<WaverlessOptions>(options => options.FairKeysMax = keysMax);
+            w.AddFunction(
+                "app/send",
+                (string text) => _runs.Enqueue(text),
+                f => f.OnMessage().Concurrency(1)
+            );
+        });
+        await host.Flow.PauseAsync(FlowTarget.ForApp("app"));
+        foreach (var key in Enumerable.Repeat("a", 600).Append("b"))
+        {
+            await host.Store("app").EnqueueTextAsync("send", key, new() { FairnessKey = key });
+        }
+
+        await host.Flow.ResumeAsync(FlowTarget.ForApp("app"));
+        await host.RunUntilIdleAsync();
+
+        Assert.Equal((601, passes), (_runs.Count, _runs.Take(300).Contains("b")));
     }
 
     /// <summary>The first letter of a text is its fairness key and its ordering key.</summary>

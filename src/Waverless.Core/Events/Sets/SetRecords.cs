@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Kv;
@@ -54,6 +55,14 @@ internal record struct SetHeader(
     long CheckMs
 )
 {
+    private const int FixedBytes = 29;
+
+    /// <summary>Returns the declaration in a header. Null if an earlier release has written it.</summary>
+    public static KeySet? SetOf(ReadOnlySpan<byte> bytes) =>
+        bytes.Length > FixedBytes
+            ? KeySet.Parse(Encoding.UTF8.GetString(bytes[FixedBytes..]))
+            : null;
+
     public static SetHeader Decode(ReadOnlySpan<byte> bytes) =>
         bytes.IsEmpty
             ? new(0, -1, false, 0, 0)
@@ -65,9 +74,10 @@ internal record struct SetHeader(
                 BinaryPrimitives.ReadInt64LittleEndian(bytes[21..])
             );
 
-    public readonly byte[] Encode()
+    public readonly byte[] Encode(KeySet set)
     {
-        var bytes = new byte[29];
+        var bytes = new byte[FixedBytes + Encoding.UTF8.GetByteCount(set.Text)];
+        Encoding.UTF8.GetBytes(set.Text, bytes.AsSpan(FixedBytes));
         BinaryPrimitives.WriteInt64LittleEndian(bytes, Members);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(8), Count);
         bytes[12] = IsComplete ? (byte)1 : (byte)0;

@@ -91,7 +91,8 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
         _header = SetHeader.Decode(await store.GetAsync(HeaderKey, isGuard: true));
     }
 
-    private void SaveHeader() => store.Set(HeaderKey, _header.Members > 0 ? _header.Encode() : []);
+    private void SaveHeader() =>
+        store.Set(HeaderKey, _header.Members > 0 ? _header.Encode(Keys) : []);
 
     private async ValueTask ChangeAsync(IGrouping<KvKey, SetChange> changes)
     {
@@ -325,7 +326,7 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
     {
         if (store.IsFull)
         {
-            store.Set(HeaderKey, _header.Encode());
+            store.Set(HeaderKey, _header.Encode(Keys));
             await store.FlushAsync();
             await OpenAsync();
         }

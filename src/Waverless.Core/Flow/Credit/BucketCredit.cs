@@ -233,6 +233,8 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
             HasCalls = bucket.WaitingCalls > 0,
             IsIdle = isIdle,
             Hold = _hasNews ? Math.Max(0, bucket.HeldUntil - now) : 0,
+            KeyHold =
+                _hasNews && bucket.Key is null ? Math.Max(0, bucket.Limit.KeysHeldUntil - now) : 0,
             Circuit = _circuit,
             Pause = LimitParts.TicksOf(bucket.Breaker?.Pause ?? default),
             IsProbing = bucket.Probe is not null,
@@ -260,6 +262,10 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
         if (!_hasNews && report.Resumed == bucket.Limit.Resumed)
         {
             bucket.HeldUntil = Math.Max(bucket.HeldUntil, grant.Hold > 0 ? now + grant.Hold : 0);
+            bucket.Limit.KeysHeldUntil = Math.Max(
+                bucket.Limit.KeysHeldUntil,
+                grant.KeyHold > 0 ? now + grant.KeyHold : 0
+            );
             bucket.OpenedAt = bucket.IsOpen ? bucket.OpenedAt : now;
             (bucket.IsOpen, _canProbe) = (
                 grant.IsOpen && bucket.Breaker is not null,
@@ -301,7 +307,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
     /// <summary>Keeps the news of a report that may not have arrived.</summary>
     public void OnFailed()
     {
-        if (_report is { Hold: > 0 } or { Circuit: not CircuitChange.None })
+        if (_report is { Hold: > 0 } or { KeyHold: > 0 } or { Circuit: not CircuitChange.None })
         {
             Publish(_circuit == CircuitChange.None ? _report.Circuit : _circuit);
         }

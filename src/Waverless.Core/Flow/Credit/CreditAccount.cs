@@ -15,6 +15,7 @@ internal sealed class CreditAccount
     private readonly CreditPool _rate;
     private CreditClaim? _prober;
     private long _heldUntil;
+    private long _keysHeldUntil;
     private long _pause;
     private long _resumed;
     private bool _isOpen;
@@ -37,6 +38,7 @@ internal sealed class CreditAccount
     public bool IsEmpty(long now) =>
         _starts.Cost == 0
         && !_claims.Exists(claim => claim.HasCredit)
+        && _keysHeldUntil <= now
         && _heldUntil + (_isOpen ? LimitBucket.CircuitIdleMax : 0) <= now;
 
     /// <summary>Applies a report, and adds the claims whose nodes should report to a list.</summary>
@@ -140,7 +142,7 @@ internal sealed class CreditAccount
             Write(entry.At, entry.Cost);
         }
 
-        Write(_resumed);
+        Write(_resumed, _keysHeldUntil);
         return bytes.ToArray();
 
         void Write(params ReadOnlySpan<long> numbers)
@@ -182,8 +184,9 @@ internal sealed class CreditAccount
             account._starts.Add(Read(), Read());
         }
 
-        // Earlier releases ignore and omit this value.
+        // Earlier releases ignore and omit these values.
         account._resumed = reader.BaseStream.Position < record.Length ? Read() : 0;
+        account._keysHeldUntil = reader.BaseStream.Position < record.Length ? Read() : 0;
         return account;
 
         long Read() => reader.Read7BitEncodedInt64();
@@ -221,10 +224,10 @@ internal sealed class CreditAccount
     /// <summary>Returns whether the hold or the circuit has changed.</summary>
     private bool ApplyCircuit(CreditClaim claim, CreditReport report, long now)
     {
-        var before = (_heldUntil, _isOpen);
+        var before = (_heldUntil, _keysHeldUntil, _isOpen);
         if (report.Resumed > _resumed)
         {
-            (_resumed, _heldUntil) = (report.Resumed, Math.Min(_heldUntil, now));
+            (_resumed, _heldUntil, _keysHeldUntil) = (report.Resumed, Math.Min(_heldUntil, now), 0);
         }
 
         if (_isOpen && report.Pause < _pause)
@@ -233,6 +236,7 @@ internal sealed class CreditAccount
         }
 
         _pause = report.Pause;
+        _keysHeldUntil = Math.Max(_keysHeldUntil, report.KeyHold > 0 ? now + report.KeyHold : 0);
         _heldUntil = Math.Max(_heldUntil, report.Hold > 0 ? now + report.Hold : 0);
         _isOpen =
             _pause > 0
@@ -254,7 +258,7 @@ internal sealed class CreditAccount
             _prober?.TurnEnd = now + CreditTimes.SilenceTimeout;
         }
 
-        return before != (_heldUntil, _isOpen);
+        return before != (_heldUntil, _keysHeldUntil, _isOpen);
     }
 
     private CreditGrant Grant(CreditClaim claim, long now)
@@ -308,6 +312,7 @@ internal sealed class CreditAccount
             IsContended = isContended,
             IsUnsettled = IsOverdrawn || _rate.IsSetAside || (isContended && mayYield),
             Hold = Math.Max(0, _heldUntil - now),
+            KeyHold = Math.Max(0, _keysHeldUntil - now),
             IsOpen = _isOpen,
             CanProbe = _prober == claim,
         };

@@ -90,6 +90,9 @@ internal sealed record CreditReport(BucketId Bucket)
     /// <summary>Time for which all nodes must start no runs.</summary>
     public long Hold { get; init; }
 
+    /// <summary>Time for which all nodes must also ask for the credit of keys.</summary>
+    public long KeyHold { get; init; }
+
     public CircuitChange Circuit { get; init; }
 
     /// <summary>Pause of the circuit breaker. 0 if there is none.</summary>
@@ -124,6 +127,8 @@ internal sealed record CreditGrant
     public bool IsUnsettled { get; init; }
 
     public long Hold { get; init; }
+
+    public long KeyHold { get; init; }
 
     public bool IsOpen { get; init; }
 

@@ -37,8 +37,12 @@ internal sealed class LimitBucket(LimitState limit, string? key)
     private const long ExcusedMax = 12 * TimeSpan.TicksPerHour;
     private const int FailingMax = 100;
 
-    // The events and steps that have failed since the last success, with the time of their first failure.
+    // The events and steps that have failed, with the time of their first failure.
     private Dictionary<object, long>? _failing;
+
+    // Since the last success: the first failure, and the number of additions to _failing.
+    private long? _failingSince;
+    private long _newlyFailing;
 
     public LimitState Limit => limit;
 
@@ -127,7 +131,8 @@ internal sealed class LimitBucket(LimitState limit, string? key)
         }
 
         var isShared =
-            parts.Peers is not null && (SlotsMax > 0 || RateMax > 0 || Breaker is not null);
+            parts.Peers is not null
+            && (isKey || SlotsMax > 0 || RateMax > 0 || Breaker is not null);
         if (isShared || CreditTimes.IsLong(Window.Span))
         {
             Credit ??= new BucketCredit(this, isShared);
@@ -198,24 +203,27 @@ internal sealed class LimitBucket(LimitState limit, string? key)
     }
 
     /// <summary>Records a failure. Returns whether too little other work has failed for an outage.</summary>
+    /// <remarks>Work that has failed both before and after a success is no sign of an outage.</remarks>
     public bool IsPoison(object work, long now)
     {
-        var outage = Math.Clamp(Breaker!.Failures, 2, FailingMax);
-        if ((_failing ??= []).Count < outage)
+        if ((_failing ??= []).Count == FailingMax && !_failing.ContainsKey(work))
         {
-            _failing.TryAdd(work, now);
+            _failing.Clear();
         }
 
-        return _failing.Count < outage && now - _failing[work] >= ExcusedMax;
+        _newlyFailing += _failing.TryAdd(work, now) ? 1 : 0;
+        var since = Math.Max(_failing[work], _failingSince ??= now);
+        return _newlyFailing < Math.Clamp(Breaker!.Failures, 2, FailingMax)
+            && now - since >= ExcusedMax;
     }
 
-    public void ClearFailures() => (Failures, _failing) = (0, null);
+    public void ClearFailures() => (Failures, _newlyFailing, _failingSince) = (0, 0, null);
 
-    public bool CanForget(long now)
+    public bool CanForget(long now, bool findsPoison)
     {
         Window.Trim(now);
         var memory =
-            _failing is not null ? ExcusedMax
+            findsPoison && _failing is not null ? ExcusedMax
             : IsOpen || Failures > 0 ? CircuitIdleMax
             : 0;
         return Running == 0

@@ -26,6 +26,9 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, string key,
     /// <summary>Time for which the circuit had been open at the reported failure.</summary>
     public TimeSpan Outage { get; private set; }
 
+    /// <summary>Whether a limit enforces the delay that the run has requested.</summary>
+    public bool HasHeldBack { get; private set; }
+
     /// <summary>Returns the circuit's pause if the reported failure must not use an attempt.</summary>
     /// <param name="work">Identifies the event or step.</param>
     /// <param name="attempt">Number of the attempt.</param>
@@ -38,9 +41,7 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, string key,
         && (
             _isAttempt == false
             || (
-                isLast
-                && attempt > 1
-                && _failuresInRow >= Math.Clamp(_breaker.Failures, 2, attempt)
+                isLast && attempt > 1 && _failuresInRow >= Math.Clamp(_breaker.Failures, 2, attempt)
             )
         )
             ? _breaker.Pause
@@ -146,6 +147,14 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, string key,
                     }
 
                     Hold(bucket, delay, CircuitChange.None);
+                    HasHeldBack = true;
+                    if (isForKey && total.Limit is { HasKeys: false } limit)
+                    {
+                        limit.KeysHeldUntil = Math.Max(limit.KeysHeldUntil, bucket.HeldUntil);
+                        total.Credit?.Publish(CircuitChange.None);
+                        limiter.Parts.Holds?.UpdateKeys(limit);
+                        limiter.Review(total, limiter.Parts.Now);
+                    }
                 }
             }
         }

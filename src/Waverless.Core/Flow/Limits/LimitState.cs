@@ -45,6 +45,9 @@ internal sealed class LimitState
     /// <summary>Version of the last resume by an operator. 0 if there was none.</summary>
     public long Resumed { get; set; }
 
+    /// <summary>Time until which keys have buckets without per-key values, because one is held.</summary>
+    public long KeysHeldUntil { get; set; }
+
     public long StartedCost { get; set; }
 
     public long Refusals { get; set; }
@@ -88,7 +91,7 @@ internal sealed class LimitState
             return false;
         }
 
-        Resumed = version;
+        (Resumed, KeysHeldUntil) = (version, 0);
         foreach (var bucket in Buckets)
         {
             bucket.HeldUntil = 0;
@@ -128,7 +131,7 @@ internal sealed class LimitState
     {
         foreach (var (key, bucket) in _keys)
         {
-            if (bucket.CanForget(now))
+            if (bucket.CanForget(now, _parts.Behaviors.EndLimitHolds))
             {
                 bucket.IsOpen = false;
                 _keys.Remove(key);

@@ -355,7 +355,7 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
                 return Park(limit, cost, waiter, now);
             }
 
-            if (limit.HasKeys || limit.Find(key)?.HeldUntil > now)
+            if (limit.HasKeys || limit.KeysHeldUntil > now)
             {
                 if (limit.GetOrAdd(key, now) is not { } bucket)
                 {

@@ -14,6 +14,7 @@ internal sealed class StoredHolds(LimitParts parts)
     private const int HoldsMax = 1024;
 
     private const byte Format = 1;
+    private const string AnyKey = "/*";
     private const string Subject = "named limits";
 
     private static readonly PartitionId Partition = new(PartitionId.MetadataApp, 0);
@@ -49,6 +50,11 @@ internal sealed class StoredHolds(LimitParts parts)
     /// <summary>Applies the stored hold to a new bucket.</summary>
     public void Restore(LimitBucket bucket, long now)
     {
+        if (bucket.Key is null)
+        {
+            bucket.Limit.KeysHeldUntil = _holds.GetValueOrDefault(IdOf(bucket) + AnyKey).Until;
+        }
+
         if (now < _restoreUntil && HoldOf(bucket) is var hold && now < hold.KeptUntil)
         {
             // The breaker can have another pause than before the restart.
@@ -65,6 +71,9 @@ internal sealed class StoredHolds(LimitParts parts)
             Set(bucket, HoldOf(bucket) with { Until = bucket.HeldUntil, IsOpen = bucket.IsOpen });
         }
     }
+
+    public void UpdateKeys(LimitState limit) =>
+        Set(limit.Total, new(limit.KeysHeldUntil, 0, false), AnyKey);
 
     /// <summary>Ends the holds of a limit, also those that no bucket has restored. Takes the lock.</summary>
     public void End(string limit)
@@ -127,9 +136,9 @@ internal sealed class StoredHolds(LimitParts parts)
 
     private Hold HoldOf(LimitBucket bucket) => _holds.GetValueOrDefault(IdOf(bucket));
 
-    private void Set(LimitBucket bucket, Hold hold)
+    private void Set(LimitBucket bucket, Hold hold, string suffix = "")
     {
-        var (id, now) = (IdOf(bucket), parts.Now);
+        var (id, now) = (IdOf(bucket) + suffix, parts.Now);
         foreach (var (other, old) in _holds)
         {
             if (old.Span == 0 && old.KeptUntil <= now)

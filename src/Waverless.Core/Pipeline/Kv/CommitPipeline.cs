@@ -223,7 +223,11 @@ internal sealed class CommitPipeline(
         var result = commit.HasTransfers
             ? Queues.Order.AfterDeliveryAsync(partition, settling)
             : settling;
-        return delayed > 0 && origin.IsRoot && commit.Transaction is null
+        return
+            delayed > 0
+            && Jobs.Behaviors.MergeAtQuota
+            && origin.IsRoot
+            && commit.Transaction is null
             ? this.OrMergeAsync(result, partition, home, commit, mark, origin, ct)
             : result;
     }

@@ -127,7 +127,13 @@ internal sealed class StepRunner(
         catch (Exception failure) when (Throttle.Of(failure, turn.Host.Time) is { } later)
         {
             attempt.Permit?.Report(later.ToResult(), turn.Call.Function.Retry);
-            outcome = Deferral(step, later, "");
+
+            // The step spends a long delay in the queue of its limits, where a resume reaches it.
+            var queues =
+                attempt.Permit is { HasHeldBack: true }
+                && turn.Host.Behaviors.EndLimitHolds
+                && later.Delay > Throttle.Default.Delay;
+            outcome = Deferral(step, queues ? Throttle.Default : later, "");
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

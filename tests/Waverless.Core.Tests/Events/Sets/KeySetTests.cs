@@ -169,6 +169,96 @@ public sealed class KeySetTests
         Assert.Equal(1, runs);
     }
 
+    [Theory]
+    [InlineData(true, 3)]
+    [InlineData(false, 6)]
+    public void The_records_of_a_changed_set_are_deleted_after_a_delay(bool deletes, int left) =>
+        _sim.Run(async () =>
+        {
+            _sim.Settings = new()
+            {
+                UnusedSetDelay = TimeSpan.FromSeconds(20),
+                Behaviors = new() { DeleteUnusedSets = deletes },
+            };
+            await BootAsync(f => f.OnAllKeys("a", "b"));
+            await WriteAsync("a", "b");
+            await BootAsync(f => f.OnAllKeys("a", "c"));
+            await WriteAsync("c");
+            await _sim.Loop.DelayAsync(19);
+            Assert.Equal(6, await CountRecordsAsync(_node.Node.Engine));
+
+            await _sim.Loop.DelayAsync(2);
+
+            Assert.Equal(left, await CountRecordsAsync(_node.Node.Engine));
+        });
+
+    [Fact]
+    public void A_trigger_that_returns_after_a_crash_in_the_cleanup_counts_correctly() =>
+        _sim.Run(async () =>
+        {
+            _sim.Settings = new()
+            {
+                UnusedSetDelay = TimeSpan.FromSeconds(20),
+                Behaviors = new() { DeleteUnusedSets = true },
+            };
+            await BootAsync(f => f.OnAllParts("p_{}", 101));
+            await WriteAsync([.. Enumerable.Range(0, 100).Select(i => $"p_{i}")]);
+            await BootAsync(f => f.OnMessage());
+            _node.Engine.Answer = (_, commit, result) =>
+                commit.ConditionCount > 1 ? new(CommitStatus.Unknown, default) : result;
+            await _sim.Loop.DelayAsync(21);
+
+            await BootAsync(f => f.OnAllParts("p_{}", 101));
+            Assert.InRange(await CountRecordsAsync(_node.Node.Engine), 1, 100);
+            await WriteAsync("p_1");
+            Assert.Empty(_runs);
+            await WriteAsync("p_last");
+            Assert.Single(_runs);
+        });
+
+    [Fact]
+    [ExpectsLog(Faults.Peers)]
+    public void A_set_keeps_its_records_while_any_host_declares_it()
+    {
+        var sim = new ClusterSim(1, 2, loop => new SimDatabase(loop));
+        sim.Settings = sim.Settings with
+        {
+            UnusedSetDelay = TimeSpan.FromSeconds(20),
+            Behaviors = new() { DeleteUnusedSets = true },
+        };
+        sim.Functions = node =>
+            new(
+                [
+                    FunctionRegistration.ForDelegate(
+                        "app/f",
+                        () => 0,
+                        f => f.OnAllKeys("a", $"b{node.Id}")
+                    ),
+                ],
+                _ => 1
+            );
+        sim.Run(async () =>
+        {
+            await sim.Loop.DelayAsync(10);
+            await sim.Nodes[1].SetAsync("app", "b1", "");
+            await sim.Nodes[2].SetAsync("app", "b2", "");
+            await sim.Loop.DelayAsync(45);
+            Assert.Equal(4, await CountRecordsAsync(sim.Nodes[1].Node.Engine));
+
+            await sim.Nodes[2].Node.StopAsync(default);
+            await sim.Loop.DelayAsync(90);
+            Assert.Equal(2, await CountRecordsAsync(sim.Nodes[1].Node.Engine));
+        });
+    }
+
+    private static async Task<int> CountRecordsAsync(IStorageEngine engine)
+    {
+        var all = KvRange.Prefix("workflow-set/", 1_000);
+        return (await engine.ScanAsync(new("app", 0), all, ReadOptions.System, default))
+            .Entries
+            .Count;
+    }
+
     private static AppManifest Read(string condition)
     {
         var yaml = $$"""

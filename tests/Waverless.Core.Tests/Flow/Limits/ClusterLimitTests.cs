@@ -288,18 +288,24 @@ public sealed class ClusterLimitTests(ITestOutputHelper output)
         );
 
     [Theory]
-    [InlineData(null)]
-    [InlineData(5)]
+    [InlineData(null, false)]
+    [InlineData(null, true)]
+    [InlineData(5, true)]
     [ExpectsLog(Faults.Peers)]
-    public void A_resume_ends_only_earlier_holds_on_all_nodes(int? perKey) =>
+    public void A_resume_ends_only_earlier_holds_on_all_nodes(int? perKey, bool isForKey) =>
         Run(
             new() { Concurrency = 9, ConcurrencyPerKey = perKey },
             async () =>
             {
                 for (var round = 0; round < 2; round++)
                 {
-                    (await On(2).CallAsync("a")).Permit!.RetryLater(FromHours(9));
+                    (await On(2).CallAsync("a")).Permit!.RetryLater(
+                        FromHours(9),
+                        isForKey && perKey is null
+                    );
                     await _sim.Loop.DelayAsync(1);
+                    Assert.Equal(0, await On(3).BurstAsync(1, "a"));
+                    Assert.Equal(isForKey ? 1 : 0, await On(3).BurstAsync(1, "b"));
                     _sim.Crash(1);
                     await _sim.BootAsync(1);
                     await _sim.ConvergedAsync();

@@ -123,14 +123,16 @@ public sealed class LimiterTests
             }
         );
 
-    [Fact]
+    [Theory]
+    [InlineData(5)]
+    [InlineData(null)]
     [ExpectsLog(LogId.CircuitOpened)]
-    public void A_requested_delay_and_an_open_circuit_survive_a_crash() =>
+    public void A_requested_delay_and_an_open_circuit_survive_a_crash(int? perKey) =>
         Run(
-            new() { ConcurrencyPerKey = 5, CircuitBreaker = new(1, FromMinutes(1)) },
+            new() { ConcurrencyPerKey = perKey, CircuitBreaker = new(1, FromMinutes(1)) },
             async limiter =>
             {
-                (await limiter.CallAsync("a")).Permit!.RetryLater(FromMinutes(1));
+                (await limiter.CallAsync("a")).Permit!.RetryLater(FromMinutes(1), perKey is null);
                 (await limiter.CallAsync(limit: "other")).Permit!.Failed();
                 await _sim.DelayAsync(30_000);
                 _node.Crash();
