@@ -81,7 +81,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
     }
 
     /// <summary>Arranges the expiry of the pointer to a workflow that ends in this turn.</summary>
-    public static void ReleasePointer(TurnContext turn, Workflow status)
+    public static async ValueTask ReleasePointerAsync(TurnContext turn, Workflow status)
     {
         var layout = turn.Host.Function.App.Partitions;
 
@@ -91,6 +91,19 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
             && (layout.HasChanged || layout.IdOfValue(turn.Id) != turn.Call.Home)
         )
         {
+            // A message could wait until the status has expired. The pointer would then stand in for it.
+            var location = new WorkflowLocation(turn.Host.Engine, layout, turn.Address, turn.Id);
+            if (
+                turn is { IsUrgent: true, IsPaused: true }
+                && await location.ReadAsync(turn.StoppingToken)
+                    is { Pointer: not null, IsStored: true }
+                && location.Status!.CreatedAt == status.CreatedAt
+                && await new TurnRouter(turn, location).TryExpirePointerAsync(status)
+            )
+            {
+                return;
+            }
+
             turn.Outbox.SendSelf(
                 new(WorkflowInputKind.Release, status.CreatedAt.ToUnixTimeMilliseconds()),
                 TimeSpan.Zero
@@ -247,6 +260,11 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
             return true;
         }
 
+        return await TryExpirePointerAsync(status);
+    }
+
+    private async ValueTask<bool> TryExpirePointerAsync(Workflow status)
+    {
         var commit = location.IfUnchanged();
         commit.PutFor(
             location.PointerKey,

@@ -14,6 +14,9 @@ internal sealed class WorkflowLifecycle(
 {
     public static ReadOnlySpan<byte> RetriedReason => "The parent workflow was retried."u8;
 
+    /// <summary>Whether this turn has ended the workflow.</summary>
+    public bool HasEnded { get; private set; }
+
     /// <summary>
     /// Adds the workflow's new status to the turn's commit. The workflow may be unfinished, ended, or
     /// about to restart with <c>ContinueAsNew</c>.
@@ -234,7 +237,7 @@ internal sealed class WorkflowLifecycle(
         );
         journal.Records.Rewrite();
         turn.Host.OnCommitted(() => ReportEnd(error));
-        TurnRouter.ReleasePointer(turn, journal.Status);
+        HasEnded = true;
         if (journal.Status.Parent is not { } parent)
         {
             return;

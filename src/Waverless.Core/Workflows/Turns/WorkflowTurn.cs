@@ -104,6 +104,9 @@ internal sealed class WorkflowTurn(
                 timers,
                 lifecycle
             ).ContinueAsync(loaded);
+            await (
+                lifecycle.HasEnded ? TurnRouter.ReleasePointerAsync(turn, journal.Status) : default
+            );
             return await journal.CommitAsync(definition.Cache, loaded);
         }
         catch (StorageException failure)

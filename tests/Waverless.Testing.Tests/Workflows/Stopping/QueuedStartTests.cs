@@ -96,6 +96,20 @@ public sealed class QueuedStartTests
     }
 
     [Fact]
+    public async Task A_workflow_that_ends_in_a_pause_expires_in_that_pause()
+    {
+        await using var host = await StartHostAsync("1.2", isKeyed: true);
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+        await host.Flow.PauseAsync(Shop);
+        await StartAsync(host, "host", 1);
+
+        await workflows.TerminateAsync(Flow, "1");
+        await host.AdvanceAsync(TimeSpan.FromDays(40));
+
+        Assert.Null(await workflows.FindAsync(Flow, "1"));
+    }
+
+    [Fact]
     public async Task A_restart_before_a_cancellation_has_no_effect()
     {
         await using var s = new ScriptedFlow();
