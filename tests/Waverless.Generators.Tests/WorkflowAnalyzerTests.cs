@@ -105,6 +105,10 @@ public sealed class WorkflowAnalyzerTests
     )]
     [InlineData("flow.OnFailure(() => flow.Step(id, () => bank.PayAsync(id)));")]
     [InlineData("await Flows.Notify(flow, id).ConfigureAwait(false);")]
+    [InlineData("var g = new SemaphoreSlim(1); await g.WaitAsync().ConfigureAwait(false);")]
+    [InlineData("_ = Task.WhenEach(flow.Call(id));")]
+    [InlineData("var g = new SemaphoreSlim(1); await g.WaitAsync(flow.CancellationToken);")]
+    [InlineData("await Ask().ConfigureAwait(false); async Task Ask() => await flow.Call(id);")]
     [InlineData(
         "await Flows.Twice(() => flow.Call(id)); await Flows.Both(flow.Call(id), flow.Sleep(day));"
     )]

@@ -83,12 +83,6 @@ public static class WorkflowMistakes
             },
             { "WVL035", "_ = id.GetHashCode();", "id.GetHashCode()", "SHA256" },
             {
-                "WVL036",
-                "var g = new SemaphoreSlim(1); await g.WaitAsync().ConfigureAwait(false);",
-                "g.WaitAsync().ConfigureAwait(false)",
-                "remove it"
-            },
-            {
                 "WVL032",
                 "foreach (var one in ids) try { await flow.Step(one, Pay); } catch (Exception) { }",
                 "catch",
@@ -139,27 +133,9 @@ public static class WorkflowMistakes
             },
             {
                 "WVL036",
-                "_ = Task.WhenEach(flow.Call(id));",
-                "Task.WhenEach(flow.Call(id))",
-                "WhenAny"
-            },
-            {
-                "WVL036",
                 "var s = new CancellationTokenSource(); await s.CancelAsync();",
                 "s.CancelAsync()",
                 "'Cancel'"
-            },
-            {
-                "WVL036",
-                "var g = new SemaphoreSlim(1); await g.WaitAsync(flow.CancellationToken);",
-                "g.WaitAsync(flow.CancellationToken)",
-                "without a token"
-            },
-            {
-                "WVL036",
-                "await Ask().ConfigureAwait(false); async Task Ask() => await flow.Call(id);",
-                "Ask().ConfigureAwait(false)",
-                "remove it"
             },
             { "WVL024", "Thread.Sleep(1);", "Thread.Sleep(1)", "flow.Sleep" },
             { "WVL024", "_ = new PeriodicTimer(day);", "new PeriodicTimer(day)", "flow.Sleep" },

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Microsoft.CodeAnalysis.Operations;
 
 namespace Waverless.Generators.Workflows;
@@ -14,7 +13,8 @@ internal static class UnrecordedWaits
     public static Diagnostic? Check(IOperation operation, string flow, WorkflowCode code) =>
         MemberUse.Of(operation) is not { } use ? null
         : FixOfThread(use, flow) is { } fix ? use.Report(Rules.WorkflowThread, fix)
-        : FixOfContinuation(use) is { } advice ? use.Report(Rules.ResumesElsewhere, advice)
+        : use is { Type: "System.Threading.CancellationTokenSource", Member.Name: "CancelAsync" }
+            ? use.Report(Rules.ResumesElsewhere, "use 'Cancel'")
         : FixOfBlocking(use, code) is { } instead ? use.Report(Rules.WorkflowBlocks, instead)
         : null;
 
@@ -48,41 +48,6 @@ internal static class UnrecordedWaits
                 $"for a timeout, use '{flow}.Race' or 'Task.WhenAny' with '{flow}.Sleep(time)'",
             _ => null,
         };
-
-    private static string? FixOfContinuation(MemberUse use) =>
-        $"{use.Type}.{use.Member.Name}" switch
-        {
-            "System.Threading.SemaphoreSlim.WaitAsync" when use.Parameters.Any() =>
-                "call it without a token",
-            "System.Threading.CancellationTokenSource.CancelAsync" => "use 'Cancel'",
-            $"{Task}.WhenEach" => "use 'Task.WhenAny' in a loop",
-            $"{Task}.ConfigureAwait"
-                when use.Arguments is [{ Value.ConstantValue.Value: false }]
-                    && MemberUse.Of(use.Receiver)?.Type == "System.Threading.SemaphoreSlim" =>
-                "remove it",
-            $"{Task}.ConfigureAwait" when LeavesWorkflow(use) =>
-                "remove it, or add it to each await in the called method",
-            _ => null,
-        };
-
-    /// <summary>
-    /// Returns whether <c>ConfigureAwait(false)</c> follows a method that awaits without it. The caller
-    /// then continues on the thread pool.
-    /// </summary>
-    private static bool LeavesWorkflow(MemberUse use) =>
-        use.Arguments is [{ Value.ConstantValue.Value: false }]
-        && use.Receiver?.WithoutConversions() is IInvocationOperation call
-        && call.TargetMethod.DeclaringSyntaxReferences.SelectMany(source =>
-                source
-                    .GetSyntax()
-                    .DescendantNodes(node => node is not AnonymousFunctionExpressionSyntax)
-            )
-            .OfType<AwaitExpressionSyntax>()
-            .Any(awaited =>
-                !awaited
-                    .Expression.ToString()
-                    .EndsWith("ConfigureAwait(false)", StringComparison.Ordinal)
-            );
 
     private static bool IsTimeout(IParameterSymbol parameter) =>
         parameter.Type is { Name: "TimeSpan" } or { SpecialType: SpecialType.System_Int32 };

@@ -12,12 +12,19 @@ internal sealed class TurnScheduler : SynchronizationContext
     // Marks the methods that have received the cancellation of a scheduler's workflow.
     private static readonly AsyncLocal<TurnScheduler> CancelledBy = new();
 
+    // Marks all methods of a scheduler's workflow.
+    private static readonly AsyncLocal<TurnScheduler> Owner = new();
+
     [ThreadStatic]
     private static TurnScheduler? t_current;
 
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _ready = new();
+    private Queue<object>? _diverted;
+    private PoolDiversion? _pool;
     private bool _isCancelling;
     private int _spared;
+
+    public TurnScheduler() => SetWaitNotificationRequired();
 
     /// <summary>
     /// Whether the workflow's code was resumed from outside the workflow, for example after a bare
@@ -51,6 +58,23 @@ internal sealed class TurnScheduler : SynchronizationContext
         throw new NotSupportedException("Workflow code cannot wait synchronously.");
 
     public override SynchronizationContext CreateCopy() => this;
+
+    // Code that blocks, such as the constructor of a service, can depend on work that it has queued.
+    public override int Wait(IntPtr[] waitHandles, bool waitAll, int millisecondsTimeout)
+    {
+        if (IsCurrent)
+        {
+            SortDiverted();
+        }
+
+        return base.Wait(waitHandles, waitAll, millisecondsTimeout);
+    }
+
+    /// <summary>Keeps continuations off the thread pool until the result is disposed.</summary>
+    public IDisposable? Divert() => _pool = PoolDiversion.Begin();
+
+    /// <summary>Makes the calling method, and all methods that it calls, code of the workflow.</summary>
+    public void Adopt() => Owner.Value = this;
 
     /// <summary>
     /// Runs workflow code and its continuations until all of them have completed or are waiting.
@@ -118,8 +142,8 @@ internal sealed class TurnScheduler : SynchronizationContext
     }
 
     /// <summary>
-    /// Resumes the code that awaits a step. Clears the synchronization context first. Otherwise, code
-    /// that uses <c>ConfigureAwait(false)</c> would resume on the thread pool.
+    /// Resumes the code that awaits a step. Clears the synchronization context first. Code that uses
+    /// <c>ConfigureAwait(false)</c> then resumes at once, which is the order that histories record.
     /// </summary>
     public static void Continue(Action end)
     {
@@ -153,6 +177,7 @@ internal sealed class TurnScheduler : SynchronizationContext
         }
         finally
         {
+            SortDiverted();
             t_current = outer;
             SetSynchronizationContext(around);
         }
@@ -178,11 +203,40 @@ internal sealed class TurnScheduler : SynchronizationContext
         }
     }
 
+    /// <summary>Keeps the continuations of the workflow, and passes other work to the thread pool.</summary>
+    private void SortDiverted()
+    {
+        while (_pool?.Take() is { } item)
+        {
+            if (PoolDiversion.ContextOf(item) is { } context ? Owns(context) : PoolDiversion.IsCombinator(item))
+            {
+                (_diverted ??= []).Enqueue(item);
+            }
+            else
+            {
+                PoolDiversion.Release(item);
+            }
+        }
+    }
+
+    private bool Owns(ExecutionContext context)
+    {
+        var isOwn = false;
+        ExecutionContext.Run(context, _ => isOwn = Owner.Value == this, null);
+        return isOwn;
+    }
+
     private (SendOrPostCallback Callback, object? State)? Take()
     {
+        SortDiverted();
+        if (_diverted?.TryDequeue(out var item) == true)
+        {
+            return (PoolDiversion.Run, item);
+        }
+
         lock (_ready)
         {
-            return _ready.TryDequeue(out var next) ? next : null;
+            return !WasResumedExternally && _ready.TryDequeue(out var next) ? next : null;
         }
     }
 }

@@ -162,6 +162,7 @@ internal sealed class WorkflowRun
     /// <param name="first">Code of a trial that uses the scheduler before the remaining items.</param>
     public void Advance(Action? first = null)
     {
+        using var diversion = _scheduler.Divert();
         first?.Invoke();
         while (BlockedReason is null && !HasEnded && Cursor.SkipChanges() is { } item)
         {
@@ -406,6 +407,7 @@ internal sealed class WorkflowRun
     {
         InvocationResult? result = null;
         string? error = null;
+        _scheduler.Adopt();
         try
         {
             var returned = await Losers.Start(() => _code(input));

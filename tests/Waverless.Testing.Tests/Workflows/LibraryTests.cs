@@ -1,0 +1,84 @@
+using System.Collections.Concurrent;
+using Waverless.Workflows;
+
+#pragma warning disable WVL024, WVL026, WVL028 // The workflows await code that the analyzer cannot follow.
+
+namespace Waverless.Testing.Workflows;
+
+public sealed class LibraryTests
+{
+    private readonly ConcurrentQueue<string> _ran = [];
+
+    public static TheoryData<string> Shapes => [.. LibraryShapes.All.Keys];
+
+    [Theory]
+    [MemberData(nameof(Shapes))]
+    public async Task A_library_that_awaits_steps_replays_in_the_same_order(string shape)
+    {
+        await using var flow = await FlowHost.StartAsync(
+            (context, mix) =>
+                LibraryShapes.All[shape](async name =>
+                {
+                    await context.Sleep(TimeSpan.FromSeconds(name[0])).ConfigureAwait(mix[0] == 't');
+                    return await context.Step(name, () => Note(name)).ConfigureAwait(mix[1] == 't');
+                })
+        );
+
+        foreach (var mix in new[] { "tt", "tf", "ft", "ff" })
+        {
+            _ran.Clear();
+            var id = await flow.BeginAsync(mix);
+            await flow.AdvanceAsync(TimeSpan.FromMinutes(5));
+
+            Assert.Equal(("\"ab\"", "ab"), (await flow.ResultAsync(id), string.Concat(_ran)));
+        }
+    }
+
+    [Theory]
+    [InlineData("run")]
+    [InlineData("delay")]
+    [ExpectsLog(LogId.WorkflowStuck)]
+    public async Task A_library_that_awaits_a_thread_or_timer_stops_the_workflow(string kind)
+    {
+        await using var flow = await FlowHost.StartAsync(
+            (context, _) =>
+                LibraryShapes.All["loop"](async name =>
+                {
+                    if (name == "b")
+                    {
+                        await (kind == "run" ? Task.Run(() => { }) : Task.Delay(60_000)).ConfigureAwait(false);
+                    }
+
+                    return await context.Step(name, () => Note(name));
+                })
+        );
+
+        var stopped = await flow.FindAsync(await flow.BeginAsync());
+
+        Assert.Equal((WorkflowState.NeedsAttention, "a"), (stopped.State, string.Concat(_ran)));
+    }
+
+    [Fact]
+    public async Task Other_code_that_a_workflow_resumes_runs_outside_the_workflow()
+    {
+        var signal = new TaskCompletionSource();
+        var other = ObserveAsync();
+        await using var flow = await FlowHost.StartAsync((_, _) => Note($"{signal.TrySetResult()}"));
+
+        await flow.BeginAsync();
+
+        Assert.Null(await other);
+
+        async Task<SynchronizationContext?> ObserveAsync()
+        {
+            await signal.Task.ConfigureAwait(false);
+            return SynchronizationContext.Current;
+        }
+    }
+
+    private Task<string> Note(string name)
+    {
+        _ran.Enqueue(name);
+        return Task.FromResult(name);
+    }
+}
