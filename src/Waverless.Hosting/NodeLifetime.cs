@@ -2,6 +2,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Waverless.Concurrency;
 using Waverless.Diagnostics.Runs;
+using Waverless.Hosting.Health;
 using Waverless.Hosting.Joining;
 using Waverless.Hosting.Views;
 using Waverless.Nodes;
@@ -34,6 +35,7 @@ internal sealed class NodeLifetime(
     {
         CallerContext.Leave();
         drain.ExtendShutdownTimeout(services);
+        var replays = new ReplayCheck(node, time);
         await start.OpenAsync(cancellationToken);
         var step = TimeSpan.FromSeconds(RunLimits.StepSeconds);
         _sampleTimer = time.CreateTimer(_ => node.Runs.Tick(), null, step, step);
@@ -52,6 +54,7 @@ internal sealed class NodeLifetime(
         void OnStarted()
         {
             node.StartEvents();
+            replays.Start();
             settings.CheckFeatures();
         }
     }

@@ -189,6 +189,9 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
             "Calls wait for the app to start, or fail if it cannot start."
         );
 
+    public static WorkKind Replay { get; } =
+        new("replay", "Replaying the workflows of", "These workflows stop at their next event.");
+
     public static WorkKind UsageSave { get; } =
         new(
             "usage_save",

@@ -1,4 +1,5 @@
 using Waverless.Concurrency;
+using Waverless.Kv.Messages;
 using Waverless.Timers;
 using Waverless.Workflows;
 
@@ -20,7 +21,7 @@ internal sealed class NodeTimers
                 await new WorkflowLocation(
                     parts.Engine,
                     function.App.Partitions,
-                    function.Address,
+                    await WorkflowNames.FindAsync(writes.Commits, function.Address, id, default),
                     id
                 ).ReadAsync(default)
                     is { Status.HasEnded: false },

@@ -31,6 +31,14 @@ internal sealed class LayoutSurvey(LayoutStore store)
                 || (
                     (
                         await FindMovingAsync(PartitionLayout.Single, declared) is not null
+                        || await store
+                            .AllAsync(0, KeyArea.System, KvRange.Prefix("workflow-start/"))
+                            .AnyAsync(marker =>
+                                WorkPlacement.OfPointer(
+                                    declared.ToPartitioner(store.App, 0, []),
+                                    marker.Key.Span
+                                ) > 0
+                            )
                         || await HasMovingWorkflowAsync(declared.ToPartitioner(store.App, 0, []))
                     ) && !await IsSpreadAsync(declared.Count)
                 );

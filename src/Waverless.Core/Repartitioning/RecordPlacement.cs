@@ -56,6 +56,15 @@ internal sealed class RecordPlacement(
             return await OfTimerAsync(key, entry);
         }
 
+        if (TimerKeys.WorkflowOf([]) is var started && key.Span.StartsWith(started))
+        {
+            var scope = TimerKeys.ScopeOf(key.Span[started.Length..]);
+            return
+            [
+                To(scope is null ? at % _to.Count : _to.PartitionOfValue(scope), area, key, entry),
+            ];
+        }
+
         if (BlobKeys.KindOf(key.Span) is not BlobRecord.None)
         {
             return await OfBlobAsync(key, entry);

@@ -50,7 +50,8 @@ internal static class TimerKeys
     public static byte[] AlarmOf(ReadOnlySpan<byte> timer) => [.. Alarm, .. timer[Timer.Length..]];
 
     /// <summary>Returns the key that stores the id of the last workflow that a timer has started.</summary>
-    public static byte[] WorkflowOf(ReadOnlySpan<byte> timer) => [.. "started/"u8, .. timer];
+    public static byte[] WorkflowOf(ReadOnlySpan<byte> timer) =>
+        [.. "workflow-started/"u8, .. timer];
 
     /// <summary>Returns the key of the timer to which an alarm belongs.</summary>
     public static byte[] TimerOfAlarm(ReadOnlySpan<byte> alarm) =>

@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Kv;
 
@@ -12,6 +13,7 @@ internal static class TimerReplacement
     /// <summary>Commits. Unchanged timers keep their occurrences, and others lose their events.</summary>
     public static ValueTask<CommitResult> CommitAsync(
         IStorageEngine engine,
+        CatalogSnapshot catalog,
         PartitionId partition,
         Commit commit,
         CancellationToken ct
@@ -36,11 +38,12 @@ internal static class TimerReplacement
 
         return changes is null
             ? engine.CommitAsync(partition, commit, ct)
-            : CompareAsync(engine, partition, commit, [.. changes.Values], ct);
+            : CompareAsync(engine, catalog, partition, commit, [.. changes.Values], ct);
     }
 
     private static async ValueTask<CommitResult> CompareAsync(
         IStorageEngine engine,
+        CatalogSnapshot catalog,
         PartitionId partition,
         Commit commit,
         Change[] changes,
@@ -57,7 +60,14 @@ internal static class TimerReplacement
                     .AllEndedAsync();
                 foreach (var (change, (value, number)) in chunk.Zip(stored))
                 {
-                    Add(commit, partition.App, change, TimerRecord.Decode(value.Span), number);
+                    Add(
+                        commit,
+                        catalog,
+                        partition.App,
+                        change,
+                        TimerRecord.Decode(value.Span),
+                        number
+                    );
                 }
             }
 
@@ -82,6 +92,7 @@ internal static class TimerReplacement
 
     private static void Add(
         Commit commit,
+        CatalogSnapshot catalog,
         string app,
         Change change,
         TimerRecord? old,
@@ -92,6 +103,11 @@ internal static class TimerReplacement
         if (!wasDeleted && old is not { When.At: null })
         {
             return;
+        }
+
+        if (!wasDeleted && catalog.CurrentOf(new(app, old!.Function)).Function == timer!.Function)
+        {
+            old = old with { Function = timer.Function };
         }
 
         if (!wasDeleted && old!.IsSameAs(timer! with { Context = old.Context }))

@@ -101,6 +101,8 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     {
         var (address, id) = (message.Target, message.Options.OrderingKey!);
         var deployed = WorkflowMessage.EnsureDeployed(commits.Catalog, address);
+        address = await WorkflowNames.FindAsync(commits, address, id, ct);
+        message = message with { Target = address };
         var restarts = message.Request.Span.SequenceEqual(Restart);
         if (restarts)
         {
@@ -170,10 +172,12 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         start = start with { Home = home };
         run = run with { Context = sender.Lasting.Named(start.Options.FairnessKey).For(run.Key) };
         List<Message> messages = [start];
-        if (start.Options.Delay > TimeSpan.Zero)
+        var isDelayed = start.Options.Delay > TimeSpan.Zero;
+        if (isDelayed || run.WaitsFor is [WorkflowRecords.Restarting])
         {
+            run = run with { IsReserved = true };
             messages[0] = start with { Request = WorkflowMessage.StartOf(run.CreatedAt).Encode() };
-            if (home != location.Directory)
+            if (isDelayed && home != location.Directory)
             {
                 // Lists show a workflow when its first message has stored the status in its partition.
                 messages.Add(
@@ -214,7 +218,8 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         var address = AddressOf(function);
         await commits.OpenAsync(ready, address.App, ct);
         await FollowOutboxAsync(address, id, ct);
-        var location = await LocationOf(address, id).ReadAsync(ct);
+        var stored = await WorkflowNames.FindAsync(commits, address, id, ct);
+        var location = await LocationOf(stored, id).ReadAsync(ct);
         var status = await location.OrQueuedAsync(ct);
         if (status is null && commits.Outbox is { } outbox)
         {
@@ -245,7 +250,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         var address = AddressOf(function);
         await commits.OpenAsync(ready, address.App, ct);
         var signal = WorkflowInput.SignalOf(
-            address.Function,
+            (await WorkflowNames.FindAsync(commits, address, id, ct)).Function,
             id,
             LocationOf(address, id).Directory
         );
@@ -365,7 +370,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
 
         var payload = input?.ToArray() ?? default(ReadOnlyMemory<byte>);
         var message = ControlMessage(function, id, WorkflowInputKind.Rewind, number, payload);
-        return await RestartAsync(message, ct);
+        return await RestartAsync(message with { Target = workflow.Function }, ct);
     }
 
     /// <summary>

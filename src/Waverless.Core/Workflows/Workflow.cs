@@ -29,6 +29,9 @@ public sealed record Workflow
     /// <summary>Priority of the start, and its fairness key unless that is the partition key.</summary>
     internal WorkContext Context { get; init; }
 
+    /// <summary>Whether only the start with the run's creation time may begin the run.</summary>
+    internal bool IsReserved { get; init; }
+
     /// <summary>State of the workflow.</summary>
     public WorkflowState State { get; init; }
 

@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.History;
 using Waverless.Nodes;
+using Waverless.Runtime;
 using Waverless.Storage;
 
 namespace Waverless.Simulation;
@@ -68,7 +69,8 @@ internal sealed class Sim
         return node;
     }
 
-    public SimNode Build() => new(this, new SimEngine(this, _disk), ++_boots);
+    public SimNode Build(IFunctionRuntime? runtime = null) =>
+        new(this, new SimEngine(this, _disk), ++_boots, runtime);
 
     public Task DelayAsync(int milliseconds) =>
         Loop.DelayAsync(TimeSpan.FromMilliseconds(milliseconds));

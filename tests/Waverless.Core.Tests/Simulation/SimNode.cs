@@ -3,6 +3,7 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Nodes;
+using Waverless.Runtime;
 
 namespace Waverless.Simulation;
 
@@ -12,7 +13,7 @@ internal sealed class SimNode
     private readonly Sim _sim;
     private readonly LoopScheduler _scheduler;
 
-    public SimNode(Sim sim, SimEngine engine, int boot)
+    public SimNode(Sim sim, SimEngine engine, int boot, IFunctionRuntime? runtime = null)
     {
         _sim = sim;
         _scheduler = new LoopScheduler(sim.Loop);
@@ -23,7 +24,7 @@ internal sealed class SimNode
             new NodeParts
             {
                 Engine = engine,
-                Runtimes = [sim.Runtime],
+                Runtimes = [runtime ?? sim.Runtime],
                 Threads = new SimThreads(_scheduler),
                 Time = sim.Time,
                 Scheduler = _scheduler,

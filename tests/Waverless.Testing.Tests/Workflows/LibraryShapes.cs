@@ -10,19 +10,29 @@ internal static class LibraryShapes
     public static Dictionary<string, Func<Func<string, Task<string>>, Task<string>>> All { get; } =
         new()
         {
-            ["loop"] = async run => await Wrap(run, "a").ConfigureAwait(false) + await Wrap(run, "b"),
-            ["value"] = async run => await Value(run, "a") + await Value(run, "b").ConfigureAwait(false),
-            ["pooled"] = async run => await Pooled(run, "a") + await Pooled(run, "b").ConfigureAwait(false),
+            ["loop"] = async run =>
+                await Wrap(run, "a").ConfigureAwait(false) + await Wrap(run, "b"),
+            ["value"] = async run =>
+                await Value(run, "a") + await Value(run, "b").ConfigureAwait(false),
+            ["pooled"] = async run =>
+                await Pooled(run, "a") + await Pooled(run, "b").ConfigureAwait(false),
             ["all"] = run => Join(name => Wrap(run, name)),
-            ["any"] = run => Join(async name => await await Task.WhenAny(run(name)).ConfigureAwait(false)),
+            ["any"] = run =>
+                Join(async name => await await Task.WhenAny(run(name)).ConfigureAwait(false)),
             ["stream"] = async run =>
-                string.Concat(await Stream(run).Where(one => one != "").ToListAsync().ConfigureAwait(false)),
+                string.Concat(
+                    await Stream(run).Where(one => one != "").ToListAsync().ConfigureAwait(false)
+                ),
             ["each"] = async run =>
-                string.Concat(await Task.WhenAll(await Task.WhenEach(Names.Select(run)).ToListAsync())),
+                string.Concat(
+                    await Task.WhenAll(await Task.WhenEach(Names.Select(run)).ToListAsync())
+                ),
             ["shared"] = run =>
             {
                 var first = Wrap(run, "a");
-                return Join(async name => await first.ConfigureAwait(false) == name ? name : await run(name));
+                return Join(async name =>
+                    await first.ConfigureAwait(false) == name ? name : await run(name)
+                );
             },
             ["semaphore"] = async run =>
             {

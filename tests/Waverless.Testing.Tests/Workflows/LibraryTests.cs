@@ -19,7 +19,9 @@ public sealed class LibraryTests
             (context, mix) =>
                 LibraryShapes.All[shape](async name =>
                 {
-                    await context.Sleep(TimeSpan.FromSeconds(name[0])).ConfigureAwait(mix[0] == 't');
+                    await context
+                        .Sleep(TimeSpan.FromSeconds(name[0]))
+                        .ConfigureAwait(mix[0] == 't');
                     return await context.Step(name, () => Note(name)).ConfigureAwait(mix[1] == 't');
                 })
         );
@@ -46,7 +48,9 @@ public sealed class LibraryTests
                 {
                     if (name == "b")
                     {
-                        await (kind == "run" ? Task.Run(() => { }) : Task.Delay(60_000)).ConfigureAwait(false);
+                        await (
+                            kind == "run" ? Task.Run(() => { }) : Task.Delay(60_000)
+                        ).ConfigureAwait(false);
                     }
 
                     return await context.Step(name, () => Note(name));
@@ -63,7 +67,9 @@ public sealed class LibraryTests
     {
         var signal = new TaskCompletionSource();
         var other = ObserveAsync();
-        await using var flow = await FlowHost.StartAsync((_, _) => Note($"{signal.TrySetResult()}"));
+        await using var flow = await FlowHost.StartAsync(
+            (_, _) => Note($"{signal.TrySetResult()}")
+        );
 
         await flow.BeginAsync();
 

@@ -169,10 +169,8 @@ public sealed class WorkflowMistakeTests
         Assert.Equal("\"ab\"", await flow.ResultAsync("1"));
     }
 
-    [Theory]
-    [InlineData(true, "cannot have former names")]
-    [InlineData(false, "neither Commit(CommitMode.Immediate) nor Batch")]
-    public async Task Settings_that_would_lose_progress_are_rejected(bool isRenamed, string error)
+    [Fact]
+    public async Task Settings_that_would_lose_progress_are_rejected()
     {
         var rejected = await Assert.ThrowsAsync<ArgumentException>(() =>
             WaverlessTestHost.StartAsync(
@@ -180,12 +178,12 @@ public sealed class WorkflowMistakeTests
                     waverless.AddWorkflow(
                         "app/flow",
                         (WorkflowContext _, int _) => Task.CompletedTask,
-                        f => _ = isRenamed ? f.FormerNames("old") : f.Commit(CommitMode.Immediate)
+                        f => f.Commit(CommitMode.Immediate)
                     ),
                 Ct
             )
         );
 
-        Assert.Contains(error, rejected.Message);
+        Assert.Contains("neither Commit(CommitMode.Immediate) nor Batch", rejected.Message);
     }
 }

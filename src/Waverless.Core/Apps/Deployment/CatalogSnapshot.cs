@@ -25,6 +25,7 @@ internal sealed class CatalogSnapshot
         var before = last.Apps.GetValueOrDefault(name);
         Version = last.Version + 1;
         Apps = after is null ? last.Apps.Without(name) : last.Apps.With(name, after);
+        RenamedWorkflows = last.RenamedWorkflows - CountRenamed(before) + CountRenamed(after);
         _keySets = last._keySets - (before?.KeySets.Length ?? 0) + (after?.KeySets.Length ?? 0);
         (_users, _triggers) = (last._users, last._triggers);
         var (named, watched) = (new HashSet<string>(), new HashSet<string> { name });
@@ -54,6 +55,9 @@ internal sealed class CatalogSnapshot
 
     /// <summary>Number of changes made to the catalog so far.</summary>
     public ulong Version { get; }
+
+    /// <summary>Number of workflow functions that have former names.</summary>
+    public int RenamedWorkflows { get; }
 
     /// <summary>Deployed apps by name.</summary>
     public AppTable<DeployedApp> Apps { get; }
@@ -102,6 +106,15 @@ internal sealed class CatalogSnapshot
 
     /// <summary>Returns a new snapshot without the given app.</summary>
     public CatalogSnapshot Without(string name) => new(this, name, null);
+
+    /// <summary>Returns the current address of a function, which can have been renamed.</summary>
+    public FunctionAddress CurrentOf(FunctionAddress address) =>
+        TryFind(address.App, address.Function, out var found) ? found.Address : address;
+
+    private static int CountRenamed(DeployedApp? app) =>
+        app?.Manifest.Functions.Count(one =>
+            one is { IsWorkflow: true, FormerNames.IsEmpty: false }
+        ) ?? 0;
 
     /// <summary>Adds the other apps whose keys an app names, and those on which it has triggers.</summary>
     private static void AddOwners(DeployedApp? app, HashSet<string> named, HashSet<string> watched)

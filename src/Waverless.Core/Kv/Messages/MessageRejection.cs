@@ -105,7 +105,14 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
                 : ValidateSize(found, target, payloadBytes);
         }
 
-        if (sender is not null && !sender.Manifest.Sends.Contains(target))
+        if (
+            sender is not null
+            && !sender.Manifest.Sends.Contains(target)
+            && !(
+                found.Manifest.IsWorkflow
+                && sender.Manifest.Sends.Select(catalog.CurrentOf).Contains(found.Address)
+            )
+        )
         {
             return new MessageRejection(
                 InvocationStatus.PermissionDenied,

@@ -127,9 +127,14 @@ internal sealed class CommitPipeline(
         var bound = origin is { Messages.Count: > 0 } or { Timers.Count: > 0 }
             ? Binder.Bind(Catalog, app, commit, origin)
             : origin;
-        var committing = FormerRecords.MayContain(this, app, bound.Messages ?? [])
-            ? CommitFreshAsync(app, home, commit, bound, ct)
-            : CommitCoreAsync(app, home, commit, bound, ct);
+        var committing =
+            FormerRecords.MayContain(this, app, bound.Messages ?? [])
+            || (
+                Catalog.RenamedWorkflows > 0
+                && bound.Messages?.Any(WorkflowNames.NamesOnlyId) == true
+            )
+                ? CommitFreshAsync(app, home, commit, bound, ct)
+                : CommitCoreAsync(app, home, commit, bound, ct);
         return metrics.Watch(app, committing, began, bytes);
     }
 
@@ -141,7 +146,8 @@ internal sealed class CommitPipeline(
         CancellationToken ct
     )
     {
-        var fresh = await FormerRecords.WithoutDuplicatesAsync(this, app, origin.Messages!, ct);
+        var messages = await WorkflowNames.ResolveAsync(this, app, origin.Messages!, ct);
+        var fresh = await FormerRecords.WithoutDuplicatesAsync(this, app, messages, ct);
         return await CommitCoreAsync(app, home, commit, origin with { Messages = fresh }, ct);
     }
 
@@ -213,7 +219,7 @@ internal sealed class CommitPipeline(
             commit.SystemCount > 0
             && Jobs.Behaviors.StrictTimers
             && origin is { IsRoot: false } or { Timers: not null }
-                ? TimerReplacement.CommitAsync(engine, partition, commit, ct)
+                ? TimerReplacement.CommitAsync(engine, snapshot, partition, commit, ct)
                 : engine.CommitAsync(partition, commit, ct);
         var settling =
             delayed > 0 || touched is not null

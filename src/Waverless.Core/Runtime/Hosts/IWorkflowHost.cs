@@ -42,6 +42,9 @@ internal interface IWorkflowHost
     /// <summary>The event of the invocation and its lane. Null if another node owns the event.</summary>
     (FunctionLane Lane, PendingEvent Event)? Source { get; }
 
+    /// <summary>Name to which the event was sent, which can be a former name.</summary>
+    FunctionAddress Target { get; }
+
     /// <summary>Metrics and log entries of workflows.</summary>
     WorkflowReports Reports { get; }
 

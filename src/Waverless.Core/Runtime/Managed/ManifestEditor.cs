@@ -266,14 +266,6 @@ internal readonly struct ManifestEditor(FunctionAddress address, FunctionManifes
     /// </summary>
     public FunctionManifest SetWorkflow()
     {
-        if (manifest.FormerNames.Length > 0)
-        {
-            throw Invalid(
-                "A workflow cannot have former names, because running workflows are stored under their "
-                    + "name. Add the same code under both names until the old workflows have ended."
-            );
-        }
-
         if (manifest.Commit == CommitMode.Immediate || manifest.Batch is not null)
         {
             throw Invalid(

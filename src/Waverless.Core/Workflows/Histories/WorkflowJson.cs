@@ -49,6 +49,7 @@ internal static class WorkflowJson
 
             Write(json, "fairnessKey", workflow.Context.FairnessKey);
             Write(json, "key", workflow.Key);
+            Write(json, "start", workflow.IsReserved ? "reserved" : null);
             Write(json, "anchor", workflow.Anchor);
             Write(json, "error", workflow.Error);
             Write(json, "stack", workflow.StackTrace);
@@ -130,6 +131,7 @@ internal static class WorkflowJson
                         ? priority.GetByte()
                         : EventPosition.NormalPriority,
                 },
+                IsReserved = Text(json, "start") is not null,
                 Anchor = Text(json, "anchor"),
                 Error = Text(json, "error"),
                 StackTrace = Text(json, "stack"),

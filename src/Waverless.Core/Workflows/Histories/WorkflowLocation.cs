@@ -26,6 +26,9 @@ internal sealed class WorkflowLocation(
     private KvEntry? _inDirectory;
     private KvEntry? _atHome;
 
+    // History of the run that a restart replaces. A repartitioning could mix it with that of the new run.
+    private WorkflowRecords? _replaced;
+
     public KeyPartitioner Layout => layout;
 
     public PartitionId Directory { get; } = layout.IdOfValue(id);
@@ -71,6 +74,7 @@ internal sealed class WorkflowLocation(
     /// <exception cref="StorageException">The store failed.</exception>
     public async ValueTask<WorkflowLocation> ReadAsync(CancellationToken ct)
     {
+        _replaced = null;
         _atHome = _inDirectory = await ReadAsync(Directory, _statusKey, ct);
         Pointer = HasPointers(layout) ? await ReadAsync(Directory, PointerKey, ct) : null;
         var pointed = Parse(Pointer);
@@ -112,7 +116,8 @@ internal sealed class WorkflowLocation(
             && EventRecord.Decode(marker.Value.Span) is { } start
             && (
                 WorkflowInput.Of(start)?.Type != WorkflowInput.IfStopped
-                || Status is { WasStopped: true }
+                || Status is null or { WasStopped: true }
+                || Status.EndedAt?.ToUnixTimeMilliseconds() < start.CreatedMs
             )
             ? WorkflowRecords.Starting(
                 function,
@@ -132,7 +137,7 @@ internal sealed class WorkflowLocation(
         // Step numbers are never reused, and the new run may be in a partition without this history.
         var next = Status!.Restarted(now);
         var history = HasPointers(layout)
-            ? await new WorkflowRecords(function.Function, id).LoadAsync(new(engine, Home), ct)
+            ? await (_replaced = new(function.Function, id)).LoadAsync(new(engine, Home), ct)
             : [];
         return next with
         {
@@ -163,7 +168,7 @@ internal sealed class WorkflowLocation(
         }
         else if (_inDirectory is not null)
         {
-            commit.Delete(_statusKey, KeyArea.System);
+            Remove(commit, withHistory: Home == Directory);
         }
 
         if (!isHere)
@@ -186,7 +191,7 @@ internal sealed class WorkflowLocation(
         Require(commit, _statusKey, _atHome);
         if (status is null)
         {
-            commit.Delete(_statusKey, KeyArea.System);
+            Remove(commit, withHistory: true);
         }
         else
         {
@@ -202,6 +207,16 @@ internal sealed class WorkflowLocation(
 
     public static byte[] PointerTo(Workflow run) =>
         WorkflowJson.Write(run with { Result = null, Error = null, StackTrace = null });
+
+    private void Remove(Commit commit, bool withHistory)
+    {
+        commit.Delete(_statusKey, KeyArea.System);
+        if (withHistory)
+        {
+            _replaced?.RemoveAll();
+            _replaced?.WriteTo(commit);
+        }
+    }
 
     private static void Require(Commit commit, byte[] key, KvEntry? read)
     {

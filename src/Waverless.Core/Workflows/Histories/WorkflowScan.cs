@@ -36,7 +36,7 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
         {
             try
             {
-                if (await ScanAsync(partition, key, ct) is { } end)
+                if (await ScanAsync(partition, NamesIn(catalog, partition.App), key, ct) is { } end)
                 {
                     return new WorkflowPage(_found, $"{partition.App}/{PlaceOf(partition)}/{end}");
                 }
@@ -59,13 +59,14 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
     /// </summary>
     private async ValueTask<string?> ScanAsync(
         PartitionId partition,
+        string[]? names,
         string? before,
         CancellationToken ct
     )
     {
         var prefix =
             WorkflowRecords.Prefix
-            + (query.Function is { } function ? $"{function}/{query.IdPrefix}" : "");
+            + (names is [var function] ? $"{function}/{query.IdPrefix}" : "");
         var range = KvRange.Prefix(prefix) with { Reverse = true, Limit = 100 };
         if (before is not null)
         {
@@ -82,6 +83,7 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
                 if (
                     HasId(key)
                     && Read(partition, entry) is { } workflow
+                    && names?.Contains(workflow.Function.Function) != false
                     && (query.State is null || query.State == workflow.State)
                 )
                 {
@@ -105,6 +107,12 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
             range = range.ContinueAt(next);
         }
     }
+
+    private string[]? NamesIn(CatalogSnapshot catalog, string app) =>
+        query.Function is not { } name ? null
+        : catalog.TryFind(app, name, out var found)
+            ? [found.Manifest.Name, .. found.Manifest.FormerNames]
+        : [name];
 
     private bool HasId(string key) =>
         query.IdPrefix is not { } start

@@ -18,12 +18,22 @@ internal sealed class PoolDiversion : IDisposable
     private const string Locals = Pool + "ThreadLocals" + Library;
     private const string LocalQueue = Pool + "+WorkStealingQueue" + Library;
     private const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
-    private const string PooledMethod = "System.Runtime.CompilerServices.PoolingAsyncValueTaskMethodBuilder`1.StateMachineBox";
+    private const string PooledMethod =
+        "System.Runtime.CompilerServices.PoolingAsyncValueTaskMethodBuilder`1.StateMachineBox";
 
-    private static readonly FieldInfo? ThreadLocals = Type.GetType(Locals)?.GetField("threadLocals");
-    private static readonly FieldInfo? AwaiterAction = Type.GetType("System.Threading.Tasks.AwaitTaskContinuation" + Library)?.GetField("m_action", Hidden);
-    private static readonly FieldInfo? WrappedAction = Type.GetType("System.Runtime.CompilerServices.AsyncMethodBuilderCore+ContinuationWrapper" + Library)?.GetField("_continuation", Hidden);
-    private static readonly Type? Combinator = Type.GetType("System.Threading.Tasks.CompletionActionInvoker" + Library);
+    private static readonly FieldInfo? ThreadLocals = Type.GetType(Locals)
+        ?.GetField("threadLocals");
+    private static readonly FieldInfo? AwaiterAction = Type.GetType(
+            "System.Threading.Tasks.AwaitTaskContinuation" + Library
+        )
+        ?.GetField("m_action", Hidden);
+    private static readonly FieldInfo? WrappedAction = Type.GetType(
+            "System.Runtime.CompilerServices.AsyncMethodBuilderCore+ContinuationWrapper" + Library
+        )
+        ?.GetField("_continuation", Hidden);
+    private static readonly Type? Combinator = Type.GetType(
+        "System.Threading.Tasks.CompletionActionInvoker" + Library
+    );
     private static readonly bool IsSupported = Probe();
 
     [ThreadStatic]
@@ -35,7 +45,10 @@ internal sealed class PoolDiversion : IDisposable
 
     private PoolDiversion()
     {
-        var pool = typeof(ThreadPool).GetField("s_workQueue", BindingFlags.Static | BindingFlags.NonPublic);
+        var pool = typeof(ThreadPool).GetField(
+            "s_workQueue",
+            BindingFlags.Static | BindingFlags.NonPublic
+        );
         _locals = NewLocals(pool!.GetValue(null)!);
         _queue = Type.GetType(Locals)!.GetField("workStealingQueue")!.GetValue(_locals)!;
         Unregister(null, _queue);
@@ -70,12 +83,18 @@ internal sealed class PoolDiversion : IDisposable
 
     /// <summary>Returns the context of the asynchronous method that an item resumes, or null.</summary>
     [DynamicDependency("Context", PooledMethod, "System.Private.CoreLib")]
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The dependency keeps the field.")]
+    [UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2075",
+        Justification = "The dependency keeps the field."
+    )]
     public static ExecutionContext? ContextOf(object item)
     {
         // With a debugger or task tracing, the method is wrapped.
         var method = Unwrap(Unwrap(item, AwaiterAction), WrappedAction);
-        var state = method is Task task ? StateOf(task) : method?.GetType().GetField("Context")?.GetValue(method);
+        var state = method is Task task
+            ? StateOf(task)
+            : method?.GetType().GetField("Context")?.GetValue(method);
         return state as ExecutionContext;
     }
 
@@ -96,10 +115,13 @@ internal sealed class PoolDiversion : IDisposable
     }
 
     /// <summary>Passes a work item on to the thread pool.</summary>
-    public static void Release(object item) => ThreadPool.UnsafeQueueUserWorkItem(Run, item, preferLocal: false);
+    public static void Release(object item) =>
+        ThreadPool.UnsafeQueueUserWorkItem(Run, item, preferLocal: false);
 
     private static object? Unwrap(object? item, FieldInfo? action) =>
-        action?.DeclaringType!.IsInstanceOfType(item) == true ? ((Action)action.GetValue(item)!).Target : item;
+        action?.DeclaringType!.IsInstanceOfType(item) == true
+            ? ((Action)action.GetValue(item)!).Target
+            : item;
 
     private static bool Probe()
     {
@@ -127,7 +149,10 @@ internal sealed class PoolDiversion : IDisposable
     );
 
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
-    private static extern object? TrySteal([UnsafeAccessorType(LocalQueue)] object queue, ref bool isContended);
+    private static extern object? TrySteal(
+        [UnsafeAccessorType(LocalQueue)] object queue,
+        ref bool isContended
+    );
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_stateObject")]
     private static extern ref object? StateOf(Task task);

@@ -114,7 +114,8 @@ internal sealed class TrialRun
         );
 
         // Code that swallows the exception does not clean up. After a real cancellation, however, its steps
-        // would run anyway. A branch can also fail because of a default result.
+        // would run anyway. A branch can also fail because of a default result, and WhenAll prefers
+        // the failure of a step to the cancellation.
         bool IsCleanup(StepKey key)
         {
             var branch = key.Branch < branches ? key.Branch : 0;
@@ -124,7 +125,12 @@ internal sealed class TrialRun
                     code.IsCanceled
                     || (
                         key.Kind is HistoryKind.Step or HistoryKind.Call
-                        && (branch == 0 ? wasCancelled : code.IsFaulted)
+                        && (
+                            branch == 0
+                                ? wasCancelled
+                                    || code.Exception?.InnerException is StepFailedException
+                                : code.IsFaulted
+                        )
                     )
                 );
         }

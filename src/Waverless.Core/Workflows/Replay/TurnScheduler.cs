@@ -208,7 +208,11 @@ internal sealed class TurnScheduler : SynchronizationContext
     {
         while (_pool?.Take() is { } item)
         {
-            if (PoolDiversion.ContextOf(item) is { } context ? Owns(context) : PoolDiversion.IsCombinator(item))
+            if (
+                PoolDiversion.ContextOf(item) is { } context
+                    ? Owns(context)
+                    : PoolDiversion.IsCombinator(item)
+            )
             {
                 (_diverted ??= []).Enqueue(item);
             }

@@ -219,13 +219,15 @@ internal sealed class WorkflowRun
     /// <param name="name">Name of the step.</param>
     /// <param name="create">Adds the details to a new step.</param>
     /// <param name="open">Creates the <see cref="OpenStep"/> for the step's history item.</param>
+    /// <param name="isAlias">Returns whether another recorded name means the same step.</param>
     /// <exception cref="InvalidOperationException">The caller is not the workflow's code.</exception>
     /// <exception cref="InvocationRefusedException">The history is too long.</exception>
     public OpenStep Begin(
         HistoryKind kind,
         string name,
         Func<HistoryItem, HistoryItem>? create = null,
-        Func<HistoryItem, OpenStep>? open = null
+        Func<HistoryItem, OpenStep>? open = null,
+        Predicate<string>? isAlias = null
     )
     {
         EnsureCurrent();
@@ -277,7 +279,7 @@ internal sealed class WorkflowRun
             item = create?.Invoke(item) ?? item;
             Cursor.Append(item);
         }
-        else if (item.Kind != kind || item.Name != name)
+        else if (item.Kind != kind || (item.Name != name && isAlias?.Invoke(item.Name) != true))
         {
             Diverge(HistoryItem.Describe(kind, name));
             return OpenStep.Unrecorded(kind);

@@ -4,7 +4,6 @@ using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
-using Waverless.Kv;
 
 namespace Waverless.Workflows;
 
@@ -370,9 +369,11 @@ internal sealed class StepLoop(
             {
                 // Otherwise, the restart would follow a later cancellation.
                 progress.Complete(waiting);
-                turn.Outbox.Batch.Commit.Delete(
-                    StartMarkers.KeyOf(lane.Function, turn.Id, restarts: true),
-                    KeyArea.System
+                await TurnRouter.ClearMarkerAsync(
+                    turn,
+                    restarts: true,
+                    waiting.Record,
+                    waiting.Position.Revision
                 );
             }
             else if (InputOf(message, waiting.Record) is { } item)

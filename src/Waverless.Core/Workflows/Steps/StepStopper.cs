@@ -116,6 +116,7 @@ internal sealed class StepStopper(
                 default
             );
             journal.Revoke(revoked, RevokedRanges());
+            turn.Outbox.SendSelf(WorkflowMessage.Sweep, TimeSpan.FromSeconds(1));
         }
 
         return ended;

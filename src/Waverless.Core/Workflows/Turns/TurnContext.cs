@@ -21,6 +21,7 @@ internal sealed class TurnContext
             ?? throw new NotSupportedException("This host does not support workflows.");
         Id = Encoding.UTF8.GetString(Event.OrderingKey.Span);
         Cause = Call.EventId.ToString();
+        Address = Host.Target;
         Outbox = new(Address, Call.Home, Id) { StartKey = Call.PartitionKey };
     }
 
@@ -48,7 +49,8 @@ internal sealed class TurnContext
 
     public EventRecord Event => Call.Event!;
 
-    public FunctionAddress Address => Call.Address;
+    /// <summary>Name under which the workflow is stored.</summary>
+    public FunctionAddress Address { get; }
 
     /// <summary>Whether the workflow's app, function or fairness key is paused.</summary>
     public bool IsPaused =>

@@ -14,9 +14,21 @@ internal static class TurnInputs
     public static bool CanAffect(TurnContext turn, Workflow? status) =>
         turn.Input.Kind switch
         {
+            WorkflowInputKind.Start
+                when status is { IsReserved: true, HasEnded: false }
+                    && ParentOf(turn.Input) is null => turn.Input.Step
+                == status.CreatedAt.ToUnixTimeMilliseconds(),
             _ when turn.Input is { IsStart: true, Type: WorkflowInput.IfStopped } => status
-                is { WasStopped: true }
-                    or { WaitsFor: [WorkflowRecords.Restarting] },
+                is null
+                    or { WasStopped: true }
+                    or { WaitsFor: [WorkflowRecords.Restarting] }
+                || (
+                    status is { WaitsFor: ["start"], IsReserved: false }
+                    && (
+                        turn.Input.Step == 0
+                        || turn.Input.Step == status.CreatedAt.ToUnixTimeMilliseconds()
+                    )
+                ),
             WorkflowInputKind.Wake when turn.Input == StartMarkers.Check => false,
             WorkflowInputKind.Start => !IsOutdatedStart(turn, status),
             WorkflowInputKind.Announce => status is null || turn.Input.Restarts,

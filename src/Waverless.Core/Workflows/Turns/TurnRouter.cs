@@ -53,29 +53,40 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
             : [];
         foreach (var restarts in kinds)
         {
-            // A repartitioning can move a start to its workflow, but leaves the marker with the id.
-            var (layout, here) = (turn.Host.Function.App.Partitions, turn.Call.Home);
-            var at = layout.HasChanged ? layout.IdOfValue(turn.Id) : here;
-            var key = StartMarkers.KeyOf(
-                turn.Host.Source?.Lane.Function ?? turn.Address.Function,
-                turn.Id,
-                restarts
-            );
-            var store = new RecordReader(
-                turn.Host.Engine,
-                at,
-                at == here ? turn.Host.EventRevision : 0
-            );
-            var marker = await store.ReadEntryAsync(key, turn.StoppingToken);
-            if (marker is not null && at != here)
+            await ClearMarkerAsync(turn, restarts, turn.Event, turn.Host.EventRevision);
+        }
+    }
+
+    /// <summary>Deletes a marker, unless a start that follows a message has replaced the marker.</summary>
+    public static async ValueTask ClearMarkerAsync(
+        TurnContext turn,
+        bool restarts,
+        EventRecord message,
+        ulong revision
+    )
+    {
+        // A marker stays with the id when a repartitioning moves its start, or a turn forwards its restart.
+        var (layout, here) = (turn.Host.Function.App.Partitions, turn.Call.Home);
+        var isStart = WorkflowInput.IsStartIn(message.Key.Span);
+        var at = layout.HasChanged || (restarts && isStart) ? layout.IdOfValue(turn.Id) : here;
+        var key = StartMarkers.KeyOf(turn.Address.Function, turn.Id, restarts);
+        var store = new RecordReader(turn.Host.Engine, at, at == here ? revision : 0);
+        if (await store.ReadEntryAsync(key, turn.StoppingToken) is not { } marker)
+        {
+            return;
+        }
+
+        // The revisions of different partitions cannot be compared.
+        var markedMs = EventRecord.Decode(marker.Value.Span)?.CreatedMs ?? 0;
+        var hasMoved =
+            at != here || (layout.Former is [var former, ..] && markedMs <= former.EndedMs);
+        if (hasMoved ? markedMs < message.CreatedMs + (isStart ? 1 : 0) : marker.Number <= revision)
+        {
+            var commit = at == here ? turn.Outbox.Batch.Commit : new();
+            commit.DeleteIfRevision(key, marker.Number, KeyArea.System);
+            if (at != here)
             {
-                var commit = new Commit();
-                commit.Delete(key, KeyArea.System);
                 await turn.Host.TryCommitAsync(at, commit);
-            }
-            else if (marker?.Number <= turn.Host.EventRevision)
-            {
-                turn.Outbox.Batch.Commit.Delete(key, KeyArea.System);
             }
         }
     }

@@ -94,9 +94,10 @@ internal static class WorkflowFunction
         return FunctionRegistration.ForContext(
             address,
             context =>
-                WorkflowInput.Of(context.Call.Event) is { } input
-                    ? WorkflowTurn.RunAsync(new TurnContext(context, input), definition)
-                    : StartAsync(context, readRequest),
+                WorkflowInput.Of(context.Call.Event) is not { } input
+                    ? StartAsync(context, readRequest)
+                : context.Call.IsDryRun ? DryTurn.RunAsync(new(context, input), code)
+                : WorkflowTurn.RunAsync(new TurnContext(context, input), definition),
             configure + (builder => builder.Workflow())
         );
     }

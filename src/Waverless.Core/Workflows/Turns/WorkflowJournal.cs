@@ -137,6 +137,13 @@ internal sealed class WorkflowJournal(
         var earlier = Status.Revoked?.Where(range => range.Last <= Status.LastStep) ?? [];
         Status = Status with { Revoked = [.. earlier.TakeLast(EarlierRangesMax), .. ranges] };
         MustSave = IsStatusOutdated = true;
+        Sweep(calls);
+    }
+
+    /// <summary>Removes calls from their queues. Null for all revoked calls without a response.</summary>
+    public void Sweep(IEnumerable<HistoryItem>? calls = null)
+    {
+        calls ??= FindOpenCalls().Where(call => Status.HasRevoked(call.Step));
         foreach (var call in calls.Where(call => call.Child is null).DistinctBy(call => call.Name))
         {
             var target = FunctionAddress.Parse(call.Name);

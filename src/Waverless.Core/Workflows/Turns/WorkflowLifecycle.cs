@@ -139,17 +139,24 @@ internal sealed class WorkflowLifecycle(
             : DateTimeOffset.FromUnixTimeMilliseconds(turn.Input.Step);
         var status = journal.Status.HasEnded ? journal.Status.Restarted(now) : journal.Status;
         journal.Put(status with { WaitsFor = ["start"] });
+    }
+
+    /// <summary>Stores the status of a run whose start is delayed.</summary>
+    public void Announce()
+    {
+        var (input, createdAt) = (turn.Input, journal.Status.CreatedAt);
+        journal.Put(journal.Status with { WaitsFor = ["start"], IsReserved = input.Step != 0 });
+
+        // The new run must be younger than the ended run, which makes the sender's start look outdated.
         if (
-            delay is { } time
-            && (status.CreatedAt > now || turn.Input.Type == WorkflowInput.IfStopped)
+            WorkflowMessage.RestartDelayOf(input) is { } delay
+            && (
+                createdAt.ToUnixTimeMilliseconds() > input.Step
+                || input.Type == WorkflowInput.IfStopped
+            )
         )
         {
-            // The new run must be younger than the ended run, which makes the sender's start look outdated.
-            turn.Outbox.SendSelf(
-                WorkflowMessage.StartOf(status.CreatedAt),
-                time,
-                turn.Event.Payload
-            );
+            turn.Outbox.SendSelf(WorkflowMessage.StartOf(createdAt), delay, turn.Event.Payload);
         }
     }
 

@@ -17,6 +17,9 @@ internal static class WorkflowMessage
     /// <summary>A start that replaces a workflow that has ended.</summary>
     public static WorkflowInput Restart { get; } = new(WorkflowInputKind.Start, Name: "again");
 
+    /// <summary>Repeats a sweep, which misses calls in a crash or in an outbox.</summary>
+    public static WorkflowInput Sweep { get; } = new(WorkflowInputKind.Wake, Name: "sweep");
+
     /// <summary>Returns a delayed start that applies only to the status with a creation time.</summary>
     public static WorkflowInput StartOf(DateTimeOffset createdAt) =>
         new(WorkflowInputKind.Start, createdAt.ToUnixTimeMilliseconds());

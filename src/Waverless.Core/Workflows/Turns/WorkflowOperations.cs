@@ -238,7 +238,10 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                     Type = child,
                     Data = payload.Length <= WorkflowLimits.CallInputBytesMax ? payload : default,
                 };
-            }
+            },
+            isAlias: recorded =>
+                turn.Host.Catalog.CurrentOf(TargetOf(recorded))
+                == turn.Host.Catalog.CurrentOf(target)
         );
     }
 

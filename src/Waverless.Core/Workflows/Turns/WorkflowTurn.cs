@@ -47,12 +47,13 @@ internal sealed class WorkflowTurn(
             var precedesStatus =
                 stored?.Number > turn.Host.EventRevision
                 || (status is { HasEnded: true } && turn.Input.Kind != WorkflowInputKind.Wake);
-            await TurnRouter.ClearMarkersAsync(turn);
             if (TurnRouter.IsNeeded(turn.Host.Function.App))
             {
                 status = await TurnRouter.RouteAsync(turn, status);
                 if (status is null)
                 {
+                    var isUndecided = turn.Input.Restarts && turn.Outbox.Batch.Messages.Count > 0;
+                    await (isUndecided ? default : TurnRouter.ClearMarkersAsync(turn));
                     await turn.Function.CommitAsync(turn.Outbox.Batch);
                     return InvocationResult.Completed();
                 }
@@ -60,6 +61,7 @@ internal sealed class WorkflowTurn(
                 turn.Call.PartitionKey = status.Key;
             }
 
+            await TurnRouter.ClearMarkersAsync(turn);
             if (
                 !TurnInputs.CanAffect(turn, status)
                 || (
@@ -161,6 +163,7 @@ internal sealed class WorkflowTurn(
     {
         var loaded =
             cache.Take(turn.Id) is { } cached
+            && cached.Context.Function == turn.Address
             && turn.Input.Kind != WorkflowInputKind.Rewind
             && await cached.Records.AreStoredAsync(store, turn.StoppingToken)
                 ? cached
@@ -324,7 +327,10 @@ internal sealed class WorkflowTurn(
             case WorkflowInputKind.Start:
                 return Start(inputs);
             case WorkflowInputKind.Announce:
-                journal.Put(journal.Status with { WaitsFor = ["start"] });
+                lifecycle.Announce();
+                return false;
+            case WorkflowInputKind.Wake when turn.Input == WorkflowMessage.Sweep:
+                journal.Sweep();
                 return false;
             case WorkflowInputKind.Rewind when journal.HasStarted:
                 inputs = lifecycle.Rewind(inputs);

@@ -68,9 +68,6 @@ internal sealed class WorkflowReader(
                 ? "a workflow handles one message at a time; remove [Batch]"
             : settings.Any(one => one.Key == "Commit" && IsImmediate(one.Value))
                 ? "a workflow commits its progress with each message; remove CommitMode.Immediate"
-            : settings.Any(one => one is { Key: "FormerNames", Value.IsNull: false })
-                ? "running workflows are stored under their name; remove FormerNames, and declare a "
-                    + "method for each name"
             : null;
     }
 

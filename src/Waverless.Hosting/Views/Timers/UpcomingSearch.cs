@@ -94,7 +94,9 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
         {
             var kind =
                 (_kind is not null || node.Parts.Settings.Behaviors.HideWorkflowTimers)
-                && app.Functions.Any(one => one.IsWorkflow && one.Name == function)
+                && app.Functions.Any(one =>
+                    one.IsWorkflow && (one.Name == function || one.FormerNames.Contains(function))
+                )
                     ? UpcomingRun.Workflow
                     : UpcomingRun.Message;
             if (

@@ -38,6 +38,13 @@ internal sealed class CancelledWorkflows
         }
 
         await host.AdvanceAsync(Second * 5);
+        var records = await ExportAsync(host);
+        await host.AdvanceAsync(Second * 60);
+        return records;
+    }
+
+    public static async Task<string[]> ExportAsync(WaverlessTestHost host)
+    {
         var page = await host
             .Services.GetRequiredService<IStorageEngine>()
             .ScanAsync(
@@ -46,7 +53,6 @@ internal sealed class CancelledWorkflows
                 new ReadOptions(0, KeyArea.System),
                 default
             );
-        await host.AdvanceAsync(Second * 60);
         return
         [
             .. page.Entries.Select(one =>
@@ -55,8 +61,7 @@ internal sealed class CancelledWorkflows
         ];
     }
 
-    /// <summary>Stores records, replays all workflows, and returns their states and further steps.</summary>
-    public async Task<string[]> ContinueAsync(WaverlessTestHost host, string[] records)
+    public static async Task ImportAsync(WaverlessTestHost host, string[] records)
     {
         var commit = new Commit();
         foreach (var parts in records.Select(line => line.Split(' ')))
@@ -77,6 +82,12 @@ internal sealed class CancelledWorkflows
         await host
             .Services.GetRequiredService<IStorageEngine>()
             .CommitAsync(Partition, commit, default);
+    }
+
+    /// <summary>Stores records, replays all workflows, and returns their states and further steps.</summary>
+    public async Task<string[]> ContinueAsync(WaverlessTestHost host, string[] records)
+    {
+        await ImportAsync(host, records);
         var workflows = host.Services.GetRequiredService<IWorkflows>();
         List<string> results = [];
         foreach (var id in Ids)

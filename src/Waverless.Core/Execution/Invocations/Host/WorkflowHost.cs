@@ -1,3 +1,4 @@
+using System.Text;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Diagnostics;
@@ -37,6 +38,14 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
         !run.HasEnded && run.Attempt is { Lane: { } lane, Pending: { } pending }
             ? (lane, pending)
             : null;
+
+    public FunctionAddress Target =>
+        run.Attempt.Lane?.Address
+        ?? (
+            run.Attempt.Claim is { } claim
+                ? new(run.Call.Address.App, Encoding.UTF8.GetString(claim.Function.Span))
+                : run.Call.Address
+        );
 
     public required WorkflowReports Reports { get; init; }
 

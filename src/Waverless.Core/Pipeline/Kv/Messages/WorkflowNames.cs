@@ -1,0 +1,105 @@
+using System.Buffers;
+using System.Text;
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Jobs;
+
+namespace Waverless.Kv.Messages;
+
+/// <summary>Finds the name under which a workflow of a renamed function is stored.</summary>
+/// <remarks>
+/// Senders use that name, so all messages of a workflow stay in one lane, and hosts that lack the new name
+/// can continue the workflow.
+/// </remarks>
+internal static class WorkflowNames
+{
+    /// <summary>Returns the name that has records for an id, or else the given name.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public static async ValueTask<FunctionAddress> FindAsync(
+        CommitPipeline commits,
+        FunctionAddress given,
+        string id,
+        CancellationToken ct
+    )
+    {
+        if (
+            !commits.Catalog.TryFind(given.App, given.Function, out var found)
+            || found.Manifest.FormerNames.IsEmpty
+        )
+        {
+            return given;
+        }
+
+        var (directory, ignored) = (
+            found.App.Partitions.IdOfValue(id),
+            new ArrayBufferWriter<byte>()
+        );
+        string[] names = [given.Function, found.Manifest.Name, .. found.Manifest.FormerNames];
+        foreach (var name in names.Distinct())
+        {
+            // A status or pointer replaces a marker, and a restart replaces either with the other.
+            var status = Encoding.UTF8.GetBytes($"workflow/{name}/{id}/");
+            var pointer = Encoding.UTF8.GetBytes($"workflow-pointer/{name}/{id}/");
+            foreach (
+                var key in new[]
+                {
+                    StartMarkers.KeyOf(name, id, false),
+                    StartMarkers.KeyOf(name, id, true),
+                    status,
+                    pointer,
+                    status,
+                }
+            )
+            {
+                if (
+                    (
+                        await commits.Engine.GetAsync(
+                            directory,
+                            new KvKey(key),
+                            ReadOptions.System,
+                            ignored,
+                            ct
+                        )
+                    ).Found
+                )
+                {
+                    return new(given.App, name);
+                }
+            }
+        }
+
+        return given;
+    }
+
+    /// <summary>Addresses the messages that name only an id to the names of their workflows.</summary>
+    public static async ValueTask<IReadOnlyList<Message>> ResolveAsync(
+        CommitPipeline commits,
+        string app,
+        IReadOnlyList<Message> messages,
+        CancellationToken ct
+    )
+    {
+        List<Message> resolved = [];
+        foreach (var message in messages)
+        {
+            resolved.Add(
+                NamesOnlyId(message)
+                    ? message with
+                    {
+                        Target = await FindAsync(
+                            commits,
+                            message.Resolve(app),
+                            message.Options.OrderingKey!,
+                            ct
+                        ),
+                    }
+                    : message
+            );
+        }
+
+        return resolved;
+    }
+
+    public static bool NamesOnlyId(Message message) =>
+        message.Home is null && WorkflowInput.IsIn(message.Request.Span);
+}

@@ -1,0 +1,57 @@
+using System.Text;
+using Waverless.Invocations;
+using Waverless.Kv;
+
+namespace Waverless.Workflows;
+
+/// <summary>Replays the history of a workflow without running a step or committing.</summary>
+internal static class DryTurn
+{
+    /// <summary>Responds with the reason why the code cannot continue. Empty if it can.</summary>
+    public static async ValueTask<InvocationResult> RunAsync(TurnContext turn, WorkflowCode code)
+    {
+        try
+        {
+            var store = new RecordReader(turn.Host.Engine, turn.Call.Home);
+            var key = WorkflowRecords.KeyOf(turn.Address.Function, turn.Id);
+            var records = new WorkflowRecords(turn.Address.Function, turn.Id);
+            var before = await store.ReadEntryAsync(key, turn.StoppingToken);
+            var history = await records.LoadAsync(store, turn.StoppingToken);
+
+            // If the status has changed, the history can belong to another run.
+            if (
+                await store.ReadEntryAsync(key, turn.StoppingToken) is not { } entry
+                || entry.Number != before?.Number
+                || WorkflowJson.Read(turn.Address, turn.Id, entry.Value)
+                    is not { WaitsFor: not [WorkflowRecords.Restarting or "retry"] } status
+            )
+            {
+                return InvocationResult.Completed();
+            }
+
+            turn.Host.SetContext(status.Context);
+            ContextRule.ApplyCulture(turn.Call.Context.Baggage);
+            var journal = new WorkflowJournal(turn, status, records, history);
+            var flow = new WorkflowContext(turn.Address, turn.Id);
+            var run = new WorkflowRun(history, status.LastStep, input => code(flow, input))
+            {
+                DefaultLosses = turn.Function.Behaviors.DefaultLosses,
+            };
+            flow.Turn = new(turn, journal, run) { IsReplaying = true };
+            run.Advance();
+            return InvocationResult.Completed(
+                Encoding.UTF8.GetBytes(
+                    run.BlockedReason is { } reason ? journal.Secrets().Mask(reason) : ""
+                )
+            );
+        }
+        catch (StorageException failure)
+        {
+            return InvocationResult.Fail(InvocationStatus.Unavailable, failure.Message);
+        }
+        finally
+        {
+            await turn.ReleaseAsync();
+        }
+    }
+}

@@ -1,0 +1,225 @@
+using System.Text;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Nodes;
+using Waverless.Workflows;
+
+namespace Waverless.Hosting.Health;
+
+/// <summary>Reports the workflows from before the node's start that its code cannot continue.</summary>
+/// <remarks>Reads all partitions, because the node can become the owner of each.</remarks>
+internal sealed class ReplayCheck(Node node, TimeProvider time)
+{
+    /// <summary>Maximum number of workflows of one function that are replayed.</summary>
+    public const int WorkflowsMax = 1_000;
+
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
+
+    private readonly long _startMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+    private readonly HashSet<PartitionId> _scanned = [];
+    private readonly Dictionary<FunctionAddress, int> _counts = [];
+
+    // Each queue stops at its first workflow that does not match, so a retry costs one replay.
+    private readonly Dictionary<FunctionAddress, Queue<string>> _unchecked = [];
+    private readonly HashSet<FunctionAddress> _logged = [];
+
+    private IEnumerable<PartitionId> Unscanned =>
+        node
+            .Catalog.Current.Apps.Values.Where(app =>
+                app.Manifest.Functions.Any(one => one.IsWorkflow)
+            )
+            .SelectMany(app =>
+                Enumerable.Range(0, app.Partitions.Count).Select(n => app.Partitions.IdOf(n))
+            )
+            .Except(_scanned);
+
+    public void Start()
+    {
+        if (Unscanned.Any())
+        {
+            node.Health.Observe(Task.Run(RunAsync), "checking workflows");
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        try
+        {
+            while (true)
+            {
+                foreach (var partition in Unscanned.ToList())
+                {
+                    await UnlessUnavailableAsync(ScanAsync(partition));
+                }
+
+                foreach (var (function, ids) in _unchecked.ToList())
+                {
+                    await UnlessUnavailableAsync(CheckAsync(function, ids));
+                }
+
+                if (_unchecked.Count == 0 && !Unscanned.Any())
+                {
+                    return;
+                }
+
+                await Task.Delay(RetryInterval, time, node.Stopping);
+            }
+        }
+        catch (Exception failure) when (!node.IsReady)
+        {
+            node.Health.Interrupt(failure);
+        }
+    }
+
+    private static async Task UnlessUnavailableAsync(Task work)
+    {
+        try
+        {
+            await work;
+        }
+        catch (StorageException)
+        {
+            // The store reports its own failures, and the next round tries again.
+        }
+    }
+
+    private async Task ScanAsync(PartitionId partition)
+    {
+        var range = KvRange.Prefix(WorkflowRecords.Prefix);
+        while (node.IsReady)
+        {
+            var page = await node.Engine.ScanAsync(
+                partition,
+                range,
+                ReadOptions.System,
+                node.Stopping
+            );
+            FunctionAddress? full = null;
+            foreach (
+                var found in page
+                    .Entries.Select(one => WorkflowScan.Read(partition, one))
+                    .OfType<Workflow>()
+            )
+            {
+                var count = _counts.GetValueOrDefault(found.Function);
+                full = count == WorkflowsMax ? found.Function : default(FunctionAddress?);
+                if (
+                    full is null
+                    && !found.HasEnded
+                    && found.CreatedAt.ToUnixTimeMilliseconds() < _startMs
+                )
+                {
+                    _counts[found.Function] = count + 1;
+                    _unchecked.TryAdd(found.Function, []);
+                    _unchecked[found.Function].Enqueue(found.Id);
+                }
+            }
+
+            if (page.Next is not { } next)
+            {
+                _scanned.Add(partition);
+                return;
+            }
+
+            // '0' follows the '/' that ends the function's name.
+            range = full is { } skipped
+                ? range with
+                {
+                    From = $"{WorkflowRecords.Prefix}{skipped.Function}0",
+                }
+                : range.ContinueAt(next);
+        }
+    }
+
+    private async Task CheckAsync(FunctionAddress function, Queue<string> ids)
+    {
+        for (; node.IsReady && ids.TryPeek(out var id); ids.Dequeue())
+        {
+            var result = await ReplayAsync(function, id);
+            if (!result.IsCompleted)
+            {
+                node.Health.Fail(WorkKind.Replay, function, $"Workflow '{id}': {result.Error}");
+                return;
+            }
+
+            if (result.Text is { Length: > 0 } reason)
+            {
+                if (_logged.Add(function))
+                {
+                    node.Execution.Listeners.Workflows.LogStuck(function, id, reason);
+                }
+
+                node.Health.GiveUp(WorkKind.Replay, function, $"Workflow '{id}': {reason}");
+                return;
+            }
+        }
+
+        _unchecked.Remove(function);
+        node.Health.Clear(WorkKind.Replay, function);
+    }
+
+    /// <summary>Makes a dry run. Its response is the reason why the code cannot continue, or empty.</summary>
+    private async Task<InvocationResult> ReplayAsync(FunctionAddress address, string id)
+    {
+        if (
+            !node.Catalog.Current.Apps.TryGetValue(address.App, out var app)
+            || await new WorkflowLocation(node.Engine, app.Partitions, address, id).ReadAsync(
+                node.Stopping
+            )
+                is not { Status: { HasEnded: false } status } location
+        )
+        {
+            return InvocationResult.Completed();
+        }
+
+        if (!app.TryFind(address.Function, out var function) || !function.Manifest.IsWorkflow)
+        {
+            return InvocationResult.Completed(
+                "The host lacks this workflow. If it was renamed, add this name to 'FormerNames'."u8.ToArray()
+            );
+        }
+
+        var call = new Invocation
+        {
+            Id = node.Execution.Ids.Next(),
+            Address = address,
+            App = app,
+            Function = function.Manifest,
+            FunctionIndex = function.Index,
+            Home = location.Home,
+            PartitionKey = status.Key,
+            Trigger = TriggerKind.Message,
+            Payload = Payload.None,
+            StartTimestamp = time.GetTimestamp(),
+            Deadline = Deadline.After(time, function.Manifest.Limits.Timeout),
+            Replay = new(default, new CommitPreview(address.App)),
+            Event = new()
+            {
+                Kind = EventKind.Message,
+                CreatedMs = _startMs,
+                Key = new WorkflowInput(WorkflowInputKind.Recheck).Encode(),
+                OrderingKey = Encoding.UTF8.GetBytes(id),
+            },
+        };
+
+        // Without the runner, the run is neither committed nor counted.
+        var host = node.Execution.Hosts.Create(
+            function,
+            new(call, null, null, node.Stopping),
+            null,
+            isCold: false
+        );
+        try
+        {
+            return await host.InvokeAsync();
+        }
+        finally
+        {
+            host.Close();
+        }
+    }
+}

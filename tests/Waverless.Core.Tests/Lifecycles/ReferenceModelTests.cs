@@ -1,0 +1,206 @@
+using Waverless.Simulation;
+
+namespace Waverless.Lifecycles;
+
+/// <summary>Applies random operations to a node and to the reference model, and compares both.</summary>
+[ExpectsLog(
+    LogId.FunctionThrew,
+    LogId.EventFailed,
+    LogId.DeadLetter,
+    LogId.WorkflowFailed,
+    LogId.LimitUnusable
+)]
+public sealed class ReferenceModelTests
+{
+    private const int Rounds = 100;
+
+    private static readonly string[] Functions =
+    [
+        "order",
+        "child",
+        "batch",
+        "send",
+        "job",
+        "tick",
+        "clean",
+    ];
+
+    [FullRunFact]
+    public void Timers_jobs_and_workflows_follow_their_tables_of_states() =>
+        SimSeeds.Run(quick: 6, full: 300, seed => Run(seed));
+
+    [Theory]
+    [InlineData("Start w0 1; Start* w0 + Signal w0; Wait 1")]
+    [InlineData(
+        "Pause order 1; Start w0 + Cancel w0; Start* w0; Restart w0 + Signal w0; Pause order"
+    )]
+    [InlineData("Pause order 1; Restart* w1; Terminate w1 + Restart w1 + Signal w1; Pause order")]
+    [InlineData(
+        "Start w0; Pause order 1; Terminate w0 + Restart w0 + Signal w0; Wait 960; Pause order"
+    )]
+    [InlineData("Pause order 1; Restart* w0 + Signal w0; Repartition 4; Cancel w0")]
+    [InlineData(
+        "Break 1; Start w0 + Signal w0; Wait 1; Pause clean 1; Wait 1; Cancel w0; Pause clean"
+    )]
+    [InlineData("Limit 1; Start w0 + Signal w0; Cancel w0, crash at 2")]
+    [InlineData(
+        "SetTimer nightly 2; Wait 2; Repartition 4; Rename; Wait 2; Wait 1; Wait 2; Wait 1"
+    )]
+    [InlineData("SetTimer hourly 2; Wait 1; Rename; SetTimer hourly 2; Wait 1")]
+    [InlineData("Start w0 + Signal w0; Rename; Start* w0; Wait 1; Rename; Signal* w0; Restart* w0")]
+    [InlineData("Limit 1; Start w0 + Signal w0; Rename; Pause order 1; Terminate w0; Limit")]
+    public void A_rare_sequence_follows_the_tables_with_and_without_keys(string script)
+    {
+        Run(seed: 1, script);
+        Run(seed: 2, script);
+    }
+
+    /// <summary>Runs a script, or else random operations. With an even seed, the app has keys.</summary>
+    private static void Run(int seed, string? script = null)
+    {
+        var (sim, random, model) = (new Sim(seed), new Random(seed), new LifecycleModel());
+        var node = new LifecycleNode(sim, isKeyed: seed % 2 == 0);
+        List<string> log = [];
+        sim.Run(async () =>
+        {
+            await node.BootAsync();
+            var rounds =
+                script?.Split("; ").Select(Parse)
+                ?? Generate(random, model, node)
+                    .Select(one => (one, random.Next(8) == 0 ? random.Next(1, 8) : 0));
+            foreach (var (operations, crashAt) in rounds)
+            {
+                await CompareAsync(operations, crashAt);
+            }
+        });
+
+        async Task CompareAsync(Operation[] operations, int crashAt)
+        {
+            List<string> expected = [],
+                actual = [];
+            var wasHeld = model.IsHeld;
+            foreach (var operation in operations)
+            {
+                var label = $"{operation.Target}.{log.Count}";
+                expected.Add($"{operation}: {model.Apply(operation, label)}");
+                actual.Add($"{operation}: {await node.ApplyAsync(operation, label)}");
+            }
+
+            // The tables leave open whether an attempt that is both unwanted and interrupted runs again.
+            // A paused workflow repeats an interrupted removal of its calls only after the resume.
+            var isPausedStop =
+                operations[0].Verb == Verb.Cancel && model.Paused.Overlaps(["order", "child"]);
+            crashAt = wasHeld || model.IsHeld || isPausedStop ? 0 : crashAt;
+            log.Add(
+                string.Join<Operation>(" + ", operations)
+                    + (crashAt > 0 ? $", crash at {crashAt}" : "")
+            );
+            model.Settle();
+            await node.SettleAsync(crashAt);
+            expected.AddRange(model.Facts);
+            actual.AddRange(await node.ReadFactsAsync());
+            if (!expected.ToHashSet().SetEquals(actual))
+            {
+                Assert.Fail(
+                    $"Only the model has [{string.Join(", ", expected.Except(actual))}], and only the node "
+                        + $"[{string.Join(", ", actual.Except(expected))}], after: {string.Join("; ", log)}"
+                );
+            }
+        }
+    }
+
+    private static (Operation[] Operations, int CrashAt) Parse(string round)
+    {
+        var parts = round.Split(", crash at ");
+        return (
+            [.. parts[0].Split(" + ").Select(Operation.Parse)],
+            parts is [_, var commit] ? int.Parse(commit) : 0
+        );
+    }
+
+    /// <summary>Returns groups of operations that follow each other without a delay.</summary>
+    private static IEnumerable<Operation[]> Generate(
+        Random random,
+        LifecycleModel model,
+        LifecycleNode node
+    )
+    {
+        var (jobs, mayOutwaitId, bootsAtPause) = (0, false, 0);
+        for (var round = 0; round < Rounds; round++)
+        {
+            var (id, timer) = (Pick(LifecycleNode.WorkflowIds), Pick(LifecycleNode.TimerNames));
+            var (run, onOrOff) = (model.Find(id), Pick(0, 0, 1));
+            var start = new Operation(
+                Pick(Verb.Start, Verb.Restart, Verb.Restart),
+                id,
+                0,
+                Pick(false, true)
+            );
+            var signal = new Operation(Verb.Signal, id, 0, Pick(false, true));
+            var end = Pick<Operation>(
+                new(Verb.Cancel, id),
+                new(Verb.Cancel, id, 0, true),
+                new(Verb.Terminate, id)
+            );
+
+            // After a restart, the step behind a queued event counts as interrupted, and may run.
+            bootsAtPause = model.Paused.Contains("order") ? bootsAtPause : node.Boots;
+            end = run?.Line == "event" && node.Boots > bootsAtPause ? new(Verb.Terminate, id) : end;
+            Operation[] next = random.Next(100) switch
+            {
+                < 20 when run is not { EndedAt: null } => Pick<Operation[]>(
+                    [start, signal],
+                    [start, signal],
+                    [start, end],
+                    [start with { Number = 1 }],
+                    [end]
+                ),
+                < 12 when run?.Line == "race" => [new(Verb.WinRace, id)],
+                < 2 => [start],
+                < 20 => [signal],
+                < 26 => [end],
+                < 28 => [new(Verb.Terminate, id), start with { Verb = Verb.Restart }, signal],
+                < 34 => [new(Verb.Enqueue, $"j{jobs++}", Pick(0, 0, 2))],
+                < 38 when jobs > 0 => [new(Verb.CancelJob, $"j{Math.Max(0, jobs - Pick(1, 2))}")],
+                < 45 when timer != "once" || !model.IsBusy(timer) =>
+                [
+                    new(Verb.SetTimer, timer, Pick(1, 2)),
+                ],
+                < 48 => [new(Verb.DeleteTimer, timer)],
+                < 56 when model.Paused.Count > 0 => [new(Verb.Pause, Pick([.. model.Paused]))],
+                < 61 => [new(Verb.Pause, Pick(Functions), 1)],
+                < 72 => [new(Pick(Verb.Limit, Verb.Break), "", onOrOff)],
+                < 77 => [new(Verb.Hold, "", 1)],
+                _ when model.IsHeld => [new(Verb.Hold)],
+                < 93 => [new(Verb.Wait, "", 1)],
+                < 95 when !mayOutwaitId => [new(Verb.Wait, "", 40 * 24)],
+                _ => [new(Pick(Verb.Crash, Verb.Rename, Verb.Repartition), "", random.Next(1, 5))],
+            };
+
+            // A duplicate start that is paused for longer than the retention finds its id unused.
+            mayOutwaitId =
+                model.Paused.Contains("order")
+                && (
+                    mayOutwaitId
+                    || (run is not null && next[0] is { Verb: Verb.Start, IsFromFunction: true })
+                );
+            yield return next;
+        }
+
+        // Work that should have been removed shows when nothing holds it any more.
+        Operation[] last =
+        [
+            new(Verb.Hold),
+            new(Verb.Break),
+            new(Verb.Limit),
+            .. model.Paused.Select(function => new Operation(Verb.Pause, function)),
+            .. Enumerable.Repeat(new Operation(Verb.Wait, "", 3), 3),
+        ];
+        foreach (var operation in last)
+        {
+            yield return [operation];
+        }
+
+        T Pick<T>(params T[] values) => values[random.Next(values.Length)];
+    }
+}

@@ -1,0 +1,110 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Hosting.Health;
+using Waverless.Hosting.Support;
+using Waverless.Workflows;
+
+namespace Waverless.Hosting.Workflows;
+
+[ExpectsLog(LogId.WorkflowStuck)]
+public sealed class ReplayCheckTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+    private int _replays;
+    private int _steps;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("b", "check", "Code: step 'check'")]
+    [InlineData("renamed", "check", "Code: step 'check'")]
+    [InlineData("other", "pay", "FormerNames")]
+    public async Task Code_that_cannot_continue_a_workflow_is_reported_and_changes_nothing(
+        string name,
+        string step,
+        string reason
+    )
+    {
+        await WriteAsync(1);
+        await using var node = await StartAsync(name, step);
+
+        await Eventually.HoldsAsync(() => node.Node.Health.Failing.Count > 0);
+
+        Assert.Matches(
+            $"app/b .*Workflow '0'.*{reason}",
+            Assert.Single(node.Node.Health.Failing).Text
+        );
+        Assert.Equal(
+            WorkflowState.Running,
+            (await node.Node.Workflows.FindAsync("app/b", "0", Ct))!.State
+        );
+        Assert.Equal((1, 0), (_replays, _steps));
+    }
+
+    [FullRunFact]
+    public async Task The_check_replays_a_limited_number_of_workflows_per_function()
+    {
+        await WriteAsync(ReplayCheck.WorkflowsMax + 1);
+        await using var node = await StartAsync("b", "check");
+
+        await Eventually.HoldsAsync(() => node.Node.Health.Failing.Count > 0);
+
+        Assert.Equal((ReplayCheck.WorkflowsMax, 0), (_replays, _steps));
+    }
+
+    [FullRunFact]
+    public async Task The_report_ends_when_the_workflow_has_ended()
+    {
+        await WriteAsync(0);
+        await using var node = await StartAsync("b", "check");
+        await Eventually.HoldsAsync(() => node.Node.Health.Failing.Count > 0);
+
+        await node.Node.Workflows.TerminateAsync("app/b", "0", ct: Ct);
+
+        await Eventually.HoldsAsync(() => node.Node.Health.Failing.Count == 0);
+    }
+
+    /// <summary>Leaves waiting workflows of the unchanged function a, and one of b.</summary>
+    private async Task WriteAsync(int count)
+    {
+        await using var node = await StartAsync("b", "pay");
+        var workflows = node.Services.GetRequiredService<IWorkflows>();
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, count + 1)
+                .Select(id =>
+                    workflows
+                        .StartAsync(
+                            id == 0 ? "app/b" : "app/a",
+                            "",
+                            new WorkflowOptions { Id = $"{id}" },
+                            Ct
+                        )
+                        .AsTask()
+                )
+        );
+        await Eventually.HoldsAsync(() => _steps > count && node.Node.Backlog.Of("app") == 0);
+        (_replays, _steps) = (0, 0);
+    }
+
+    private Task<TestNode> StartAsync(string name, string step) =>
+        TestNode.StartAsync(waverless =>
+            waverless
+                .Configure(options => options.DataFolder = _folder["data"])
+                .AddWorkflow<string>("app/a", (flow, _) => RunAsync(flow, "pay"))
+                .AddWorkflow<string>(
+                    $"app/{name}",
+                    (flow, _) => RunAsync(flow, step),
+                    f => f.FormerNames(name == "renamed" ? ["b"] : [])
+                )
+        );
+
+    private async Task RunAsync(WorkflowContext flow, string step)
+    {
+        Interlocked.Add(ref _replays, flow.Id == "0" ? 0 : 1);
+        _ = flow.Services.GetRequiredService<TimeProvider>();
+        await flow.Step(step, () => Task.FromResult(Interlocked.Increment(ref _steps)));
+        await flow.WaitForEvent($"{flow.NewGuid()}");
+    }
+}
