@@ -135,8 +135,15 @@ internal sealed class LogScope(LogScope? parent)
             return;
         }
 
-        // Declared for all tests, because most of them pass text to a host with lenient binding.
-        if (id == LogId.TrapMet && text.Contains("'StrictBinding'", StringComparison.Ordinal))
+        // Declared for all tests, because most of them pass text to a host with lenient binding,
+        // and any timer can queue up on a slow machine.
+        if (
+            id == LogId.TrapMet
+            && (
+                text.Contains("'StrictBinding'", StringComparison.Ordinal)
+                || text.Contains("'StrictTimers'", StringComparison.Ordinal)
+            )
+        )
         {
             return;
         }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
 using Waverless.Apps;
 using Waverless.Flow;
 using Waverless.Jobs;
@@ -9,6 +10,39 @@ namespace Waverless.Storage.Postgres;
 
 public sealed class EndedOwnerTests
 {
+    [FullRunFact]
+    public async Task Concurrent_functions_with_SQL_can_set_the_same_timer()
+    {
+        var timer = new NamedTimer("t", "work", FunctionTimer.Every(TimeSpan.FromMinutes(4)));
+        await using var host = await PostgresHost.StartAsync(
+            SharedServer.NewSchema(),
+            w =>
+                w.UseDefaults("1.2")
+                    .AddFunction("a/work", () => 1, f => f.OnMessage())
+                    .AddFunction(
+                        "a/set",
+                        async (NpgsqlTransaction sql, ITimers timers) =>
+                        {
+                            await using var command = new NpgsqlCommand(
+                                "SELECT txid_current()",
+                                sql.Connection
+                            );
+                            await command.ExecuteScalarAsync();
+                            await timers.SetAsync(timer);
+                        },
+                        f => f.Rpc().Sends("work")
+                    )
+        );
+        var timers = host.Services.GetRequiredKeyedService<ITimers>("a");
+        var ct = TestContext.Current.CancellationToken;
+        await host.TextOfAsync("a/set");
+        var next = (await timers.GetAsync("t", 0, ct))!.Next;
+
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => host.TextOfAsync("a/set")));
+
+        Assert.Equal(next, (await timers.GetAsync("t", 0, ct))!.Next);
+    }
+
     [DeepRunFact]
     [ExpectsLog(Faults.Peers)]
     public async Task Each_host_keeps_an_equal_timer_and_removes_the_events_of_timers_and_jobs()

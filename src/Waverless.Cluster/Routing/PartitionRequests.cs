@@ -9,6 +9,7 @@ using Waverless.Cluster.Placement;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Messaging;
+using Waverless.Timers;
 
 namespace Waverless.Cluster.Routing;
 
@@ -120,6 +121,18 @@ internal sealed class PartitionRequests(
                 {
                     // The record can be the result of a job, a workflow or an idempotent call.
                     await commits.Queues.WaitForDeliveryAsync(partition, read.Number);
+                }
+
+                if (
+                    how.Area == KeyArea.System
+                    && TimerKeys.ParseProbe(request.Key.Span) is var (function, timer)
+                )
+                {
+                    return new GetReply
+                    {
+                        Found = commits.Queues.HasTimer(partition, function, timer),
+                        Number = 1,
+                    };
                 }
 
                 return new GetReply

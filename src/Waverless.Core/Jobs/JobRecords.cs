@@ -125,7 +125,7 @@ internal sealed class JobRecords(
         long dueMs
     )
     {
-        RequireUncancelled(commit, tag);
+        RequireUncancelled(commit, new(tag.Key, home), function);
         Put(
             commit,
             tag,
@@ -159,7 +159,7 @@ internal sealed class JobRecords(
             return;
         }
 
-        RequireUncancelled(commit, tag);
+        RequireUncancelled(commit, new(tag.Key, home), function);
         Put(
             commit,
             tag,
@@ -239,6 +239,13 @@ internal sealed class JobRecords(
                 $"A job of '{home.App}/{function}' counts as succeeded despite status {result.HttpStatus}."
             );
         }
+        else if (isRefused && tag.OnFailure is not null && !behaviors.StrictJobs)
+        {
+            behaviors.Traps.Report(
+                nameof(Behaviors.StrictJobs),
+                $"A job of '{home.App}/{function}' failed by its status, and did not run its OnFailure."
+            );
+        }
 
         Put(
             commit,
@@ -308,9 +315,25 @@ internal sealed class JobRecords(
         }
     }
 
+    /// <summary>Returns the request that removes the event of a cancelled job.</summary>
+    public static SweepRequest SweepOf(
+        JobId id,
+        string function,
+        DateTimeOffset? due,
+        ulong revision = 1
+    ) =>
+        new(
+            id.Key,
+            id.Home.App,
+            function,
+            id.Home.Number,
+            revision,
+            due?.ToUnixTimeMilliseconds() ?? 0
+        );
+
     /// <summary>Keeps a failed attempt from overwriting a concurrent cancellation.</summary>
-    private static void RequireUncancelled(Commit commit, JobTag tag) =>
-        commit.RequireAbsent(SweepRequest.KeyOf(tag.Key), KeyArea.System);
+    private static void RequireUncancelled(Commit commit, JobId id, string function) =>
+        commit.RequireAbsent(SweepOf(id, function, null).Key, KeyArea.System);
 
     /// <summary>Describes a failure that has no stored dead letter, or none yet.</summary>
     private static DeadLetter LetterOf(PartitionId home, string function, EventRecord record) =>

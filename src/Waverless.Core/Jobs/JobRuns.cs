@@ -56,6 +56,7 @@ internal sealed class JobRuns(
             EndedAt = job.EndedAt ?? records.Now,
         };
         records.Put(commit, pending.Job, ended);
+        commit.Delete(JobRecords.SweepOf(id, job.Function.Function, job.DueAt).Key, KeyArea.System);
         return commit;
     }
 
@@ -217,15 +218,20 @@ internal sealed class JobRuns(
 
         // Even a cancelled job must keep its status while its event exists.
         commit.Put(JobRecords.StoreKeyOf(id.Key), JobJson.Write(job), KeyArea.System);
+        var sweep = JobRecords.SweepOf(id, job.Function.Function, job.DueAt);
         if (job.IsCancelling)
         {
-            new SweepRequest(
-                id.Key,
-                id.Home.App,
-                job.Function.Function,
-                id.Home.Number,
-                Revision: 1
-            ).AddTo(commit);
+            sweep.AddTo(commit);
+        }
+        else if (job.HasEnded)
+        {
+            // The caller awaits the first sweep, so only the expiry of this record starts one.
+            commit.PutUntil(
+                sweep.Key,
+                default,
+                records.NowMs + SweepRequest.LifetimeMs,
+                KeyArea.System
+            );
         }
 
         return await system.CommitAsync(id.Home, commit, ct);

@@ -32,6 +32,7 @@ internal sealed class NodeTimers
             Rules = node.Rules,
             ResumeTimers = app => Setup!.OnResumed(app),
             Events = events.Queues,
+            Sweeps = writes.Sweeps,
             Records = events.Parts.Records,
             Remote = events.Parts.Remote,
             Tasks = node.Tasks,

@@ -103,6 +103,29 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
         return null;
     }
 
+    /// <summary>Returns the partition and the partition key of a timer's events.</summary>
+    public static (PartitionId Home, string? Key) PlaceOf(
+        CatalogSnapshot catalog,
+        PartitionId from,
+        TimerRecord timer
+    )
+    {
+        var (partitionKey, home) = (timer.PartitionKey, from);
+        if (
+            catalog.TryFind(from.App, timer.Function, out var function)
+            && function.App.Manifest.IsKeyed
+        )
+        {
+            // The function can have another key than the timer, or none.
+            partitionKey = WorkKeys.Of(function, timer.Payload.Span, partitionKey);
+            home = function.App.Partitions is { IsKeyed: true } layout
+                ? layout.IdOfValue(partitionKey)
+                : from;
+        }
+
+        return (home, partitionKey);
+    }
+
     /// <summary>Returns whether a commit writes timers that were set by code.</summary>
     public static bool IsIn(Commit commit)
     {

@@ -53,6 +53,20 @@ internal static class TimerKeys
     public static byte[] WorkflowOf(ReadOnlySpan<byte> timer) =>
         [.. "workflow-started/"u8, .. timer];
 
+    /// <summary>
+    /// Returns a key that is never stored. The owner of a partition reports it to other nodes while the timer
+    /// has an event there.
+    /// </summary>
+    public static KvKey ProbeOf(string function, KvKey timer) =>
+        new((byte[])[.. Encoding.UTF8.GetBytes($"busy/{function}/"), .. timer.Span]);
+
+    /// <summary>Returns the arguments of <see cref="ProbeOf"/>. Null for another key.</summary>
+    public static (string Function, KvKey Timer)? ParseProbe(ReadOnlySpan<byte> key) =>
+        key.StartsWith("busy/"u8)
+        && Encoding.UTF8.GetString(key).Split('/', 3) is [_, var function, var timer]
+            ? (function, new KvKey(Encoding.UTF8.GetBytes(timer)))
+            : null;
+
     /// <summary>Returns the key of the timer to which an alarm belongs.</summary>
     public static byte[] TimerOfAlarm(ReadOnlySpan<byte> alarm) =>
         [.. Timer, .. alarm[Alarm.Length..]];

@@ -6,21 +6,22 @@ namespace Waverless.Timers;
 
 /// <summary>Ends the events that a timer has created before it was deleted or changed.</summary>
 /// <remarks>
-/// The revision of the timer's <see cref="SweepRequest"/> separates its generations. The request outlasts
-/// the attempts that were running, and the events that the sweep has missed.
+/// The revision of a marker separates the generations of a timer. The marker outlasts the attempts that
+/// were running, and the events that the sweeps have missed.
 /// </remarks>
 internal sealed class TimerOwner(EventParts parts, bool isEnabled) : IEventOwner
 {
-    private const long RequestLifetimeMs = 7 * TimeSpan.MillisecondsPerDay;
+    private const long MarkerLifetimeMs = 7 * TimeSpan.MillisecondsPerDay;
 
     /// <summary>Ends the current generation of a timer.</summary>
     public static void End(Commit commit, string app, ReadOnlySpan<byte> key, bool isDeleted)
     {
         var request = new SweepRequest(Encoding.UTF8.GetString(key), app, Function: "");
 
-        // The deletion also removes the deadline of an earlier request.
-        commit.Delete(SweepRequest.KeyOf(request.Owner), KeyArea.System);
-        request.AddTo(commit, RequestLifetimeMs);
+        // The deletion also removes the deadline of an earlier marker.
+        commit.Delete(MarkerOf(request.Owner), KeyArea.System);
+        commit.PutFor(MarkerOf(request.Owner), default, MarkerLifetimeMs, KeyArea.System);
+        request.AddTo(commit);
         if (isDeleted)
         {
             commit.Delete(TimerKeys.WorkflowOf(key), KeyArea.System);
@@ -35,15 +36,20 @@ internal sealed class TimerOwner(EventParts parts, bool isEnabled) : IEventOwner
 
     public async ValueTask<Commit?> FindEndAsync(FunctionLane lane, PendingEvent pending)
     {
-        var (key, home, id) = (SweepRequest.KeyOf(NameOf(pending)!), lane.Partition.Id, pending.Id);
+        var (key, home, id) = (MarkerOf(NameOf(pending)!), lane.Partition.Id, pending.Id);
+
+        // A replayed dead letter keeps its id, but has no cascade.
         var hasEnded =
             (await TimerScan.GetAsync(parts.Engine, home, key)).Number > pending.Position.Revision
             || (
                 id.Source != home
+                && pending.Record.Cascade.Depth > 0
                 && id.Source.Number
                     < parts.Catalog.Current.Apps.GetValueOrDefault(home.App)?.Partitions.Count
                 && (await TimerScan.GetAsync(parts.Engine, id.Source, key)).Number > id.Revision
             );
         return hasEnded ? new() : null;
     }
+
+    private static byte[] MarkerOf(string timer) => Encoding.UTF8.GetBytes($"ended/{timer}");
 }

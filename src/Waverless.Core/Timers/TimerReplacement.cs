@@ -1,5 +1,7 @@
+using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Events;
 using Waverless.Kv;
 
 namespace Waverless.Timers;
@@ -7,6 +9,9 @@ namespace Waverless.Timers;
 /// <summary>Compares the timers that code sets or deletes with the stored timers.</summary>
 internal static class TimerReplacement
 {
+    public const string ConflictReason =
+        "A timer fired or changed while it was being set. Try again.";
+
     /// <summary>Time that the commit of a database transaction is assumed not to exceed.</summary>
     private const long CommitMsMax = 5 * TimeSpan.MillisecondsPerMinute;
 
@@ -60,14 +65,7 @@ internal static class TimerReplacement
                     .AllEndedAsync();
                 foreach (var (change, (value, number)) in chunk.Zip(stored))
                 {
-                    Add(
-                        commit,
-                        catalog,
-                        partition.App,
-                        change,
-                        TimerRecord.Decode(value.Span),
-                        number
-                    );
+                    Add(commit, catalog, partition, change, TimerRecord.Decode(value.Span), number);
                 }
             }
 
@@ -84,16 +82,13 @@ internal static class TimerReplacement
             commit.SetCommandId(id);
         } while (commit.Transaction is null);
 
-        return CommitResult.Rejected(
-            CommitRejection.Unavailable,
-            "A timer fired or changed while it was being set. Try again."
-        );
+        return CommitResult.Rejected(CommitRejection.Unavailable, ConflictReason);
     }
 
     private static void Add(
         Commit commit,
         CatalogSnapshot catalog,
-        string app,
+        PartitionId partition,
         Change change,
         TimerRecord? old,
         ulong number
@@ -105,7 +100,10 @@ internal static class TimerReplacement
             return;
         }
 
-        if (!wasDeleted && catalog.CurrentOf(new(app, old!.Function)).Function == timer!.Function)
+        if (
+            !wasDeleted
+            && catalog.CurrentOf(new(partition.App, old!.Function)).Function == timer!.Function
+        )
         {
             old = old with { Function = timer.Function };
         }
@@ -122,7 +120,21 @@ internal static class TimerReplacement
         }
         else
         {
-            TimerOwner.End(commit, app, key, isDeleted: timer is null);
+            TimerOwner.End(commit, partition.App, key, isDeleted: timer is null);
+            if (
+                old is not null
+                && TimerChange.PlaceOf(catalog, partition, old).Home is var home
+                && home != partition
+            )
+            {
+                // Another node can have the events.
+                new SweepRequest(
+                    Encoding.UTF8.GetString(key),
+                    home.App,
+                    old.Function,
+                    home.Number
+                ).AddTo(commit);
+            }
         }
     }
 

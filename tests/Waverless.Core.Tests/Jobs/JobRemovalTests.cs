@@ -140,7 +140,7 @@ public sealed class JobRemovalTests
     [Fact]
     public void A_job_in_transit_from_a_long_function_can_be_cancelled()
     {
-        var sim = new Sim();
+        var sim = new Sim { Settings = new() { Behaviors = new() { StrictJobs = true } } };
         sim.App("app").Function("work", f => f.OnMessage(), _ => Task.CompletedTask);
         sim.App("from").Function("idle", f => f.Rpc().Writes("k"), _ => Task.CompletedTask);
         sim.Run(async () =>
@@ -165,6 +165,59 @@ public sealed class JobRemovalTests
                     1,
                     default
                 )
+            );
+        });
+    }
+
+    [Fact]
+    public void The_lookup_of_an_old_unknown_id_does_not_wait_without_the_new_defaults()
+    {
+        var sim = new Sim();
+        sim.App("app").Function("work", f => f.OnMessage(), _ => Task.CompletedTask);
+        sim.Run(async () =>
+        {
+            var jobs = (await sim.BootAsync()).Node.Jobs;
+            var id = jobs.NewId("app/work");
+            await sim.DelayAsync(11_000);
+            var before = sim.Time.GetUtcNow();
+
+            Assert.Null(await jobs.FindAsync(id));
+            Assert.Equal(before, sim.Time.GetUtcNow());
+        });
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_cancelled_job_leaves_a_paused_lane_after_a_crash_at_its_removal(int days)
+    {
+        var sim = new Sim();
+        sim.App("app").Function("work", f => f.OnMessage(), _ => Task.CompletedTask);
+        sim.Run(async () =>
+        {
+            var node = await sim.BootAsync();
+            await PauseAsync(node, true);
+            var id = await node.Node.Jobs.EnqueueTextAsync(
+                "app/work",
+                "",
+                new() { Delay = TimeSpan.FromDays(days) }
+            );
+            node.Engine.CrashBefore = (_, commit) => commit.CompletionCount > 0;
+            _ = node.Node.Jobs.CancelAsync(id).AsTask();
+            await sim.UntilAsync(() => node.IsDead);
+            node = await sim.BootAsync();
+            var query = new Events.EventQuery(
+                "work",
+                days == 0 ? Events.EventState.Ready : Events.EventState.Delayed
+            );
+            Assert.Single(
+                await node.Engine.ReadEventsAsync(new("app", 0), query, default, 1, default)
+            );
+
+            await sim.DelayAsync(61_000);
+
+            Assert.Empty(
+                await node.Engine.ReadEventsAsync(new("app", 0), query, default, 1, default)
             );
         });
     }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Kv;
 
@@ -160,9 +161,69 @@ public sealed class BusyTimerTests
             Assert.Equal(_story.Began.AddMinutes(1), (await timers.GetAsync("t"))!.Next);
         });
 
+    [Fact]
+    public void The_event_of_a_deleted_timer_is_removed_after_a_crash_at_its_removal()
+    {
+        _story.Work = _ => _story.Sim.DelayAsync(3_600_000);
+        _story.Sim.Run(async () =>
+        {
+            var node = await _story.Sim.BootAsync();
+            await node.Store("app")
+                .CommitAsync(
+                    new KvBatch().SetTimer(_story.Once(10, "first")).SetTimer(_story.Once(20))
+                );
+            await _story.Sim.DelayAsync(100);
+            await node.Node.RuleStore.ChangeAsync(
+                new("app", null, null),
+                rule => rule with { IsPaused = true },
+                default
+            );
+            node.Engine.CrashBefore = (_, commit) => commit.CompletionCount > 0;
+            _ = node.Node.Timers("app").DeleteAsync("t").AsTask();
+            await _story.Sim.UntilAsync(() => node.IsDead);
+            node = await _story.Sim.BootAsync();
+            Assert.Equal(2, await node.StoredEventsAsync("app"));
+
+            await _story.Sim.DelayAsync(61_000);
+
+            Assert.Equal(1, await node.StoredEventsAsync("app"));
+        });
+    }
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(3_500, 1)]
+    public void A_host_without_the_new_defaults_warns_once_of_queued_occurrences(
+        int blockedMs,
+        int warnings
+    )
+    {
+        var log = new TrapLog();
+        _story.Sim.Settings = new() { Behaviors = new() { Traps = new(log) } };
+        BlockUntil(blockedMs);
+        _story.Sim.Run(async () =>
+        {
+            await (await _story.Sim.BootAsync())
+                .Node.Timers("app")
+                .SetAsync(TimerStory.Every(1_000));
+            await _story.Sim.DelayAsync(3_900);
+        });
+
+        Assert.Equal([1_000, 2_000, 3_000], _story.RanMs);
+        Assert.Equal(warnings, log.Count);
+    }
+
     private void BlockUntil(int ms) =>
         _story.Work = _ =>
             _story.Sim.UntilAsync(() =>
                 _story.Sim.Time.GetUtcNow() >= _story.Began.AddMilliseconds(ms)
             );
+
+    private sealed class TrapLog : TextLog
+    {
+        public int Count { get; private set; }
+
+        protected override void Hear(LogLevel level, int id, string text, Exception? exception) =>
+            Count++;
+    }
 }

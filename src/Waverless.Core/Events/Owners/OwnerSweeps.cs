@@ -5,7 +5,7 @@ namespace Waverless.Events;
 
 /// <summary>Removes the waiting events of owners that have ended. Thread-safe.</summary>
 /// <remarks>
-/// An event that a sweep misses, for example in a crash or in an outbox, ends when it would start.
+/// An event that both sweeps of a request miss, for example in an outbox, ends when it would start.
 /// </remarks>
 internal sealed class OwnerSweeps(EventParts parts, EventQueues queues, EventOwners owners)
 {
@@ -23,20 +23,31 @@ internal sealed class OwnerSweeps(EventParts parts, EventQueues queues, EventOwn
     {
         for (var reader = commit.Read(); commit.HasDeadlines && reader.TryRead(out var operation); )
         {
-            if (SweepRequest.Of(operation) is { } request)
+            if (operation is { Tag: CommitTag.PutFor, Area: KeyArea.System })
             {
-                using var locked = _lock.EnterScope();
-                if (_next is null)
-                {
-                    _next = [];
-                    parts.Tasks.Start(RunAllAsync);
-                }
-
-                if (_next.Count < RequestsMax)
-                {
-                    _next.Add((partition, revision, request));
-                }
+                Start(SweepRequest.Of(operation.Key, operation.Value), partition, revision);
             }
+        }
+    }
+
+    /// <summary>Starts a sweep when the commit with the given revision is durable. Ignores null.</summary>
+    public void Start(SweepRequest? request, PartitionId partition, ulong revision)
+    {
+        if (request is null)
+        {
+            return;
+        }
+
+        using var locked = _lock.EnterScope();
+        if (_next is null)
+        {
+            _next = [];
+            parts.Tasks.Start(RunAllAsync);
+        }
+
+        if (_next.Count < RequestsMax)
+        {
+            _next.Add((partition, revision, request));
         }
     }
 
@@ -127,7 +138,13 @@ internal sealed class OwnerSweeps(EventParts parts, EventQueues queues, EventOwn
     {
         var (found, hasSpilled) = lane.Queue.Use(
             lane,
-            state => (state.Events.Tracked.All.ToList(), state.Index.Ranges.Count > 0)
+            state =>
+                (
+                    state.Events.Tracked.All.ToList(),
+                    where.Function is ""
+                        ? state.Spill.MayHaveSpilledTimer
+                        : state.Index.Ranges.Count > 0
+                )
         );
         found = found?.FindAll(isOwned) ?? [];
         var isDone = where.Revision > 0 && found.Count > 0;

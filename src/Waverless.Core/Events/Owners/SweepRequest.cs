@@ -4,7 +4,10 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>Asks for the removal of the waiting events of a timer, job or workflow that has ended.</summary>
-/// <remarks>The request is an expiring system record, which earlier releases ignore.</remarks>
+/// <remarks>
+/// The request is a system record, which earlier releases ignore. Its expiry repeats the sweep. An expired
+/// value cannot be read, so the key describes the events.
+/// </remarks>
 /// <param name="Owner">The <see cref="IEventOwner.NameOf"/> of the events.</param>
 /// <param name="App">App of the events.</param>
 /// <param name="Function">Function of the events. Empty for the node's lanes with timer events.</param>
@@ -20,32 +23,31 @@ internal sealed record SweepRequest(
     long DueMs = 0
 )
 {
-    private static ReadOnlySpan<byte> Prefix => "ended/"u8;
+    public const long LifetimeMs = TimeSpan.MillisecondsPerMinute;
 
-    public static byte[] KeyOf(string owner) => [.. Prefix, .. Encoding.UTF8.GetBytes(owner)];
+    public byte[] Key =>
+        Encoding.UTF8.GetBytes($"sweep/{App}/{Function}/{Partition:x}/{DueMs:x}/{Owner}");
 
-    /// <summary>Returns the request that an operation stores, or null.</summary>
-    public static SweepRequest? Of(in CommitOperation operation) =>
-        operation is { Tag: CommitTag.PutFor, Area: KeyArea.System }
-        && operation.Key.StartsWith(Prefix)
-        && Encoding.UTF8.GetString(operation.Value).Split('\n')
-            is [var app, var function, var partition, var revision, var due, ..]
+    /// <summary>Returns the request in a system record, or null.</summary>
+    public static SweepRequest? Of(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        key.StartsWith("sweep/"u8)
+        && Encoding.UTF8.GetString(key).Split('/', 6)
+            is [_, var app, var function, var partition, var due, var owner]
             ? new(
-                Encoding.UTF8.GetString(operation.Key[Prefix.Length..]),
+                owner,
                 app,
                 function,
                 Convert.ToInt32(partition, 16),
-                Convert.ToUInt64(revision, 16),
+                value.IsEmpty ? 0 : Convert.ToUInt64(Encoding.UTF8.GetString(value), 16),
                 Convert.ToInt64(due, 16)
             )
             : null;
 
     /// <summary>Adds the request to the commit that ends the owner, which can be in any partition.</summary>
-    public void AddTo(Commit commit, long lifetimeMs = TimeSpan.MillisecondsPerMinute) =>
-        commit.PutFor(
-            KeyOf(Owner),
-            Encoding.UTF8.GetBytes($"{App}\n{Function}\n{Partition:x}\n{Revision:x}\n{DueMs:x}"),
-            lifetimeMs,
-            KeyArea.System
-        );
+    public void AddTo(Commit commit)
+    {
+        // The deletion also removes the deadline of an earlier request.
+        commit.Delete(Key, KeyArea.System);
+        commit.PutFor(Key, Encoding.UTF8.GetBytes($"{Revision:x}"), LifetimeMs, KeyArea.System);
+    }
 }

@@ -165,6 +165,11 @@ internal sealed class EventQueues(
     /// <summary>Returns the inbox of a partition. Null if it is not in memory.</summary>
     public PartitionInbox? Find(PartitionId partition) => _inboxes.GetValueOrDefault(partition);
 
+    /// <summary>Returns whether the timer with a key has an event in a partition of this node.</summary>
+    public bool HasTimer(PartitionId partition, string function, KvKey key) =>
+        Find(partition)?.FindLane(function) is { } lane
+        && lane.Queue.Use(lane, state => state.Spill.HasTimer(key));
+
     /// <summary>Removes the data of a partition from memory.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="holds">Whether the events of later commits must not start until the next removal.</param>

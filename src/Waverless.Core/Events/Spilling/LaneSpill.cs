@@ -39,6 +39,8 @@ internal sealed class LaneSpill(
     /// <summary>Whether the lane has had the event of a timer.</summary>
     public bool HasSeenTimer { get; private set; }
 
+    public bool MayHaveSpilledTimer => _timers is not null;
+
     /// <summary>Returns whether a timer has an event in memory or in a range.</summary>
     public bool HasTimer(KvKey key) =>
         queue.Keys.Find(key) is not null || _timers?.Contains(key) == true;

@@ -188,20 +188,12 @@ internal sealed class NodeJobs(
     /// </summary>
     private async ValueTask RemoveEventAsync(JobId id, Job job, ulong enqueued, ulong cancelled)
     {
-        var dueMs = job.DueAt?.ToUnixTimeMilliseconds() ?? 0;
         try
         {
             for (var pause = JobRuns.FirstPollDelay / 4; pause < MaxPollDelay / 2; pause *= 2)
             {
                 await sweeps.RunAsync(
-                    new SweepRequest(
-                        id.Key,
-                        id.Home.App,
-                        job.Function.Function,
-                        id.Home.Number,
-                        enqueued,
-                        dueMs
-                    )
+                    JobRecords.SweepOf(id, job.Function.Function, job.DueAt, enqueued)
                 );
                 if ((await runs.ReadAsync(id, CancellationToken.None)).Number != cancelled)
                 {
@@ -229,10 +221,8 @@ internal sealed class NodeJobs(
     {
         for (var polls = 0; ; polls++)
         {
-            // A function can create the id long before it commits.
-            var age = Math.Abs(commits.Jobs.NowMs - id.CreatedMs);
             var isLast =
-                age >= Math.Max(InTransitMsMin, commits.Jobs.Retention.TotalMilliseconds)
+                !MayBeInTransit(commits.Jobs.NowMs - id.CreatedMs)
                 || polls * JobRuns.FirstPollDelay >= JobLimits.ArrivalTimeout;
             StorageException? unavailable = null;
             foreach (var home in PlacesOf(likely, searches: isLast || int.IsPow2(polls + 1)))
@@ -283,6 +273,14 @@ internal sealed class NodeJobs(
             await runs.Tasks.DelayAsync(JobRuns.FirstPollDelay).OrCancelledAsync(ct);
         }
     }
+
+    // A function can create the id long before it commits.
+    private bool MayBeInTransit(long ageMs) =>
+        ageMs is >= 0 and < InTransitMsMin
+        || (
+            commits.Jobs.Behaviors.StrictJobs
+            && Math.Abs(ageMs) < commits.Jobs.Retention.TotalMilliseconds
+        );
 
     /// <summary>
     /// Returns the partitions in which to look for a job. Its id names the wrong partition if the job was

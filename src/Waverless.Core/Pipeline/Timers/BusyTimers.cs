@@ -13,21 +13,25 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
     /// <summary>Interval of the checks for workflows on other nodes, and after failures.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
 
+    /// <summary>Interval of the checks for events on other nodes.</summary>
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
+
     private readonly Lock _lock = new();
     private readonly Dictionary<(string App, KvKey Awaited), HashSet<(PartitionId, KvKey)>> _held =
     [];
     private ITimer? _checks;
+    private long _checkedAt;
 
-    /// <summary>Returns the ordering key of the event or workflow that a timer waits for, or null.</summary>
+    /// <summary>Returns the ordering key or probe of the run that a timer waits for, or null.</summary>
     public async ValueTask<KvKey?> FindAsync(PartitionId partition, byte[] key, TimerRecord timer)
     {
-        if (!parts.IsStrict || timer.When is { MayOverlap: true } or { At: not null })
+        if (timer.When is { MayOverlap: true } or { At: not null })
         {
             return default;
         }
 
         var catalog = parts.Catalog.Current;
-        var home = FiringCommit.PlaceOf(catalog, partition, timer).Home;
+        var home = TimerChange.PlaceOf(catalog, partition, timer).Home;
         catalog.TryFind(partition.App, timer.Function, out var function);
         foreach (
             var name in function?.Manifest.FormerNames.Add(function.Manifest.Name)
@@ -37,12 +41,18 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
             var own = new KvKey(
                 TimerKeys.IsDeclared(key) ? TimerKeys.TimerOf(name, isDeclared: true) : key
             );
-            if (
-                parts.Events.Find(home)?.FindLane(name) is { } lane
-                && lane.Queue.Use(lane, state => state.Spill.HasTimer(own))
-            )
+            if (parts.Events.HasTimer(home, name, own))
             {
                 return own;
+            }
+
+            if (
+                !parts.IsLocal(home)
+                && TimerKeys.ProbeOf(name, own) is var probe
+                && (await TimerScan.GetAsync(parts.Engine, home, probe.Utf8)).Number > 0
+            )
+            {
+                return probe;
             }
 
             if (
@@ -85,18 +95,27 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
         {
             parts.Tasks.Start(async () =>
             {
-                foreach (var (partition, key) in timers)
+                foreach (var chunk in timers.Chunk(TimerLimits.FiringsPerCommit))
                 {
-                    try
+                    foreach (var review in chunk.Select(TryReviewAsync).ToList())
                     {
-                        await ReviewAsync(partition, key);
-                    }
-                    catch (StorageException failure)
-                    {
-                        Fail(partition, key, failure.Message);
+                        await review;
                     }
                 }
             });
+        }
+
+        async Task TryReviewAsync((PartitionId, KvKey) timer)
+        {
+            var (partition, key) = timer;
+            try
+            {
+                await ReviewAsync(partition, key);
+            }
+            catch (StorageException failure)
+            {
+                Fail(partition, key, failure.Message);
+            }
         }
     }
 
@@ -152,15 +171,25 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
         _held[(partition.App, awaited)].Add((partition, key));
         if (_checks is null && !parts.Tasks.IsStopping)
         {
-            _checks = parts.Tasks.CreateTimer(ReviewAll);
-            _checks.Change(CheckInterval, CheckInterval);
+            _checks = parts.Tasks.CreateTimer(ReviewDue);
+            _checks.Change(ProbeInterval, ProbeInterval);
         }
     }
 
-    private void ReviewAll()
+    private void ReviewDue()
     {
         using var locked = _lock.EnterScope();
-        Review([.. _held.Values.SelectMany(timers => timers)]);
-        _held.Clear();
+        var isAll = parts.Tasks.Elapsed(_checkedAt) >= CheckInterval;
+        _checkedAt = isAll ? parts.Tasks.Timestamp : _checkedAt;
+        var due = _held
+            .Where(one => isAll || TimerKeys.ParseProbe(one.Key.Awaited.Span) is not null)
+            .ToList();
+        if (_held.Count == 0)
+        {
+            Interlocked.Exchange(ref _checks, null)?.Dispose();
+        }
+
+        due.ForEach(one => _held.Remove(one.Key));
+        Review([.. due.SelectMany(one => one.Value)]);
     }
 }

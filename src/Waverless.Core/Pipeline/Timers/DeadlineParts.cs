@@ -23,6 +23,8 @@ internal sealed record DeadlineParts
 
     public required EventQueues Events { get; init; }
 
+    public required OwnerSweeps Sweeps { get; init; }
+
     /// <summary>Updates the stored events.</summary>
     public required EventRecords Records { get; init; }
 

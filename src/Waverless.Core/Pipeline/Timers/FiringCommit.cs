@@ -2,7 +2,6 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 
 namespace Waverless.Timers;
 
@@ -17,6 +16,9 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     /// <summary>The timers that the commit suspends until their previous runs end.</summary>
     public List<(PartitionId, KvKey)> Busy { get; } = [];
 
+    /// <summary>Limits the total wait for other nodes. Timers without a response count as busy.</summary>
+    public Task ChecksEnded => field ??= parts.Tasks.DelayAsync(TimeSpan.FromSeconds(1));
+
     /// <summary>Whether the commit suspends a paused timer.</summary>
     public bool HasPaused { get; private set; }
 
@@ -24,29 +26,6 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     /// Whether the commit is full, so that further timers must fire in another commit.
     /// </summary>
     public bool IsFull => Commit.EventCount >= TimerLimits.FiringsPerCommit;
-
-    /// <summary>Returns the partition and the partition key of a timer's events.</summary>
-    public static (PartitionId Home, string? Key) PlaceOf(
-        CatalogSnapshot catalog,
-        PartitionId from,
-        TimerRecord timer
-    )
-    {
-        var (partitionKey, home) = (timer.PartitionKey, from);
-        if (
-            catalog.TryFind(from.App, timer.Function, out var function)
-            && function.App.Manifest.IsKeyed
-        )
-        {
-            // The function can have another key than the timer, or none.
-            partitionKey = WorkKeys.Of(function, timer.Payload.Span, partitionKey);
-            home = function.App.Partitions is { IsKeyed: true } layout
-                ? layout.IdOfValue(partitionKey)
-                : from;
-        }
-
-        return (home, partitionKey);
-    }
 
     /// <summary>Adds the event for one occurrence of a timer to a commit.</summary>
     public static void AddEvent(
@@ -60,7 +39,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         long nowMs
     )
     {
-        var (home, partitionKey) = PlaceOf(commits.Catalog, from, timer);
+        var (home, partitionKey) = TimerChange.PlaceOf(commits.Catalog, from, timer);
         commit.AddEvent(
             EventCondition.Always,
             default,

@@ -1,4 +1,5 @@
 using Waverless.Diagnostics;
+using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 
@@ -41,6 +42,15 @@ internal sealed class KeyExpiry(DeadlineParts parts)
         if (!result.IsCommitted && !PartitionFence.IsReason(result.Reason))
         {
             Log.ExpiryRefused(parts.Logger, partition, result.Reason);
+        }
+
+        foreach (var key in keys.Where(key => result.IsCommitted && key.Area == KeyArea.System))
+        {
+            parts.Sweeps.Start(
+                SweepRequest.Of(key.Key.Span, default),
+                partition,
+                result.Revision.Number
+            );
         }
 
         Failpoints.Hit(Failpoint.KeysExpired);

@@ -1,3 +1,5 @@
+using Waverless.Compatibility;
+using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
@@ -99,15 +101,45 @@ internal sealed class TimerFirings(DeadlineParts parts, BusyTimers busy)
         return 0;
     }
 
-    private async ValueTask<bool> IsBusyAsync(PartitionId partition, byte[] key, TimerRecord timer)
+    private async ValueTask<bool> IsBusyAsync(
+        FiringCommit firing,
+        PartitionId partition,
+        byte[] key,
+        TimerRecord timer
+    )
     {
+        if (!parts.IsStrict)
+        {
+            var traps = parts.Commits.Jobs.Behaviors.Traps;
+            if (
+                timer.When.At is null
+                && traps.IsWatched(nameof(Behaviors.StrictTimers))
+                && parts.Events.HasTimer(partition, timer.Function, new KvKey(key))
+            )
+            {
+                traps.Report(
+                    nameof(Behaviors.StrictTimers),
+                    $"A timer of '{partition.App}/{timer.Function}' queues up behind its previous run."
+                );
+            }
+
+            return false;
+        }
+
         try
         {
-            return await busy.FindAsync(partition, key, timer) is not null;
+            var finding = busy.FindAsync(partition, key, timer).AsTask();
+            if (!finding.IsCompleted && await Task.WhenAny(finding, firing.ChecksEnded) != finding)
+            {
+                finding.OnFailure(static _ => { });
+                return true;
+            }
+
+            return await finding is not null;
         }
         catch (StorageException)
         {
-            // An unavailable workflow must not delay other timers. The review reports the failure.
+            // An unavailable partition must not delay other timers. The review reports the failure.
             return true;
         }
     }
@@ -134,7 +166,7 @@ internal sealed class TimerFirings(DeadlineParts parts, BusyTimers busy)
             // be from the same commit, and must stay.
             firing.Discard(key, read.Number, alarm with { Number = 0 });
         }
-        else if (await IsBusyAsync(partition, key, timer))
+        else if (await IsBusyAsync(firing, partition, key, timer))
         {
             firing.Suspend(key, read.Number, alarm);
             firing.Busy.Add((partition, new KvKey(key)));

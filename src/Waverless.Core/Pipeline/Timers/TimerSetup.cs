@@ -170,7 +170,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
                     && declared.Remove(renamed, out wanted)
                 )
                 {
-                    Rename(commit, entry, renamed, wanted);
+                    Rename(commit, home.App, entry, renamed, wanted);
                 }
                 else if (parts.IsStrict)
                 {
@@ -209,7 +209,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
     /// Stores the timer of a renamed function. The timer keeps its next occurrence if its schedule
     /// has not changed.
     /// </summary>
-    private void Rename(Commit commit, KvEntry old, string name, TimerRecord wanted)
+    private void Rename(Commit commit, string app, KvEntry old, string name, TimerRecord wanted)
     {
         var key = TimerKeys.TimerOf(name, isDeclared: true);
         if (
@@ -222,6 +222,10 @@ internal sealed class TimerSetup(DeadlineParts parts)
         else
         {
             TimerChange.Set(commit, key, wanted, parts.NowMs);
+            if (parts.IsStrict)
+            {
+                TimerOwner.End(commit, app, old.Key.Span, isDeleted: false);
+            }
         }
     }
 

@@ -227,14 +227,13 @@ internal static class WorkflowFunction
                 }
             && TimerKeys.IsTimer(timer.Span)
             && (
-                await TimerScan.GetAsync(
-                    host.Engine,
-                    fired.Source is { Source: var from } && from.Number < layout.Count
-                        ? from
-                        : home,
-                    timer
+                (await TimerScan.GetAsync(host.Engine, home, timer)).Number > 0
+                || (
+                    fired.Source is { Source: var from }
+                    && from.Number < layout.Count
+                    && (await TimerScan.GetAsync(host.Engine, from, timer)).Number > 0
                 )
-            ).Number > 0
+            )
         )
         {
             batch.Commit.Put(

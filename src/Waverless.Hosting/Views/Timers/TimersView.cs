@@ -77,7 +77,7 @@ internal sealed class TimersView(Node node)
                 PartitionKey = state.Scope,
             }
         );
-        var (home, key) = FiringCommit.PlaceOf(catalog, partition, timer);
+        var (home, key) = TimerChange.PlaceOf(catalog, partition, timer);
         return
             (
                 _firings.Find(

@@ -53,7 +53,8 @@ internal sealed class RemoteStage(
     {
         var (function, lane, pending, _, _) = work;
         await DurabilityStage.WaitAsync(parts.Engine, lane.Partition, pending.Position.Revision);
-        if ((await owners.EnterAsync(work) ?? await jobs.EnterAsync(work)) is { } cancelled)
+        var dropped = owners.AppliesTo(work) ? await owners.EnterAsync(work) : null;
+        if ((dropped ?? await jobs.EnterAsync(work)) is { } cancelled)
         {
             return cancelled;
         }

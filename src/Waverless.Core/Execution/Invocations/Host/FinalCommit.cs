@@ -2,6 +2,7 @@ using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
+using Waverless.Timers;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;
@@ -257,6 +258,8 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
                 when committed.Rejection == CommitRejection.TransactionFailed
                     && shared?.Failure is { } failure:
                 return Rejected(failure);
+            case CommitStatus.Rejected when committed.Reason is TimerReplacement.ConflictReason:
+                return Conflicted(committed.Reason);
             case CommitStatus.Rejected when PartitionFence.IsReason(committed.Reason):
                 return new FunctionOutcome(run.Repartitioned(), false);
             case CommitStatus.Rejected
