@@ -20,7 +20,9 @@ internal sealed class DroppedResultAnalyzer : DiagnosticAnalyzer
         context.EnableConcurrentExecution();
         context.RegisterCompilationStartAction(static start =>
         {
-            var lacksDefaults = new Lazy<bool>(() => LacksDefaults(start.Compilation));
+            var lacksDefaults = new Lazy<bool>(() =>
+                HostDefaults.Find(start, "ThrowOnRefusedWrites") == false
+            );
             start.RegisterOperationAction(one => Check(one, lacksDefaults), OperationKind.Await);
         });
     }
@@ -108,35 +110,4 @@ internal sealed class DroppedResultAnalyzer : DiagnosticAnalyzer
             .SelectMany(type => ((ITypeSymbol)type).GetMembers().Add(type))
             .SelectMany(symbol => symbol.GetAttributes())
             .Any(one => one.Is(Names.Index) && IndexReader.IsSet(one, "IsUnique"));
-
-    /// <summary>Returns whether the code creates a host, and never selects the defaults of 1.2.</summary>
-    /// <remarks>The host of a library is unknown. The package's build checks appsettings.json.</remarks>
-    private static bool LacksDefaults(Compilation compilation)
-    {
-        var isProgram = compilation.Options.OutputKind != OutputKind.DynamicallyLinkedLibrary;
-        var isHost = false;
-        foreach (
-            var token in compilation.SyntaxTrees.SelectMany(tree =>
-                tree.GetRoot().DescendantTokens()
-            )
-        )
-        {
-            switch (token.ValueText)
-            {
-                case "UseDefaults" or "Waverless:Defaults":
-                case "Defaults" when token.GetNextToken().Text == "=":
-                case "ThrowOnRefusedWrites" when token.GetNextToken().GetNextToken().Text == "true":
-                    return false;
-                case "AddWaverless":
-                case "AddFunction" or "AddGeneratedFunctions" when isProgram:
-                    isHost |= !token.SyntaxTree!.FilePath.EndsWith(
-                        ".g.cs",
-                        StringComparison.Ordinal
-                    );
-                    break;
-            }
-        }
-
-        return isHost;
-    }
 }

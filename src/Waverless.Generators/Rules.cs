@@ -234,8 +234,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor SkippedCleanup = Warning(
         "WVL034",
         "A cancellation can skip a step that cleans up",
-        "Without the defaults of 1.2, a lost race or a cancellation during the previous call skips this "
-            + "step; set them, or run the step after the 'try' block or the race, and in '{0}.OnFailure'"
+        "A cancellation or a lost race can {0}"
     );
 
     public static readonly DiagnosticDescriptor UnstableHash = Warning(

@@ -258,6 +258,64 @@ public sealed class WorkflowAnalyzerTests
         Assert.Equal("WVL022", Assert.Single(findings).Id);
     }
 
+    [Theory]
+    [InlineData("try { await A(); } finally { await flow.Call(id, ok); }", null)]
+    [InlineData(
+        "try { ok = await flow.Call<bool>(id, 1); } finally { await flow.Call(id, ok); }",
+        null
+    )]
+    [InlineData("await flow.Race(async () => { try { } finally { await flow.Call(id); } });", null)]
+    [InlineData("try { await A(); ok = true; } finally { if (!ok) await flow.Call(id); }", null)]
+    [InlineData(
+        "try { ok = await A(); await A(); } finally { if (ok) await flow.Call(id); }",
+        null
+    )]
+    [InlineData(
+        "try { } catch { ok = true; throw; } finally { if (ok) await flow.Call(id); }",
+        null
+    )]
+    [InlineData(
+        "try { await await Task.WhenAny(A(), A()); } finally { await flow.Call(id); }",
+        null
+    )]
+    [InlineData("try { } catch (IOException) { await flow.Call(id); } await flow.Call(id);", null)]
+    [InlineData("try { await A(); ok = true; } finally { if (ok) await flow.Call(id); }", "inside")]
+    [InlineData(
+        "try { ok = await A(); } finally { await flow.Step(ok ? id : ids[0], Pay); }",
+        "inside"
+    )]
+    [InlineData("try { id += await A(); } finally { await Flows.Notify(flow, id); }", "inside")]
+    [InlineData(
+        "try { } catch { ok = true; throw; } finally { if (!ok) await flow.Call(id); }",
+        "inside"
+    )]
+    [InlineData(
+        "try { await Task.WhenAny(A(), A()); } finally { await flow.Call(id); }",
+        "flow.Race"
+    )]
+    [InlineData("try { } finally { foreach (var one in ids) await flow.Call(one); }", "WhenAll")]
+    [InlineData("try { } catch { await flow.Call(id); throw; } await flow.Call(id);", "rename")]
+    public async Task With_the_defaults_only_unrecognized_cleanup_is_reported(
+        string code,
+        string? fix
+    )
+    {
+        const string Start = """
+            var (setting, ok) = ("Waverless:Defaults", false);
+            Task<bool> A() => flow.Call<bool>("a", 1);
+            """;
+
+        var findings = (await AnalyzeAsync(Workflow(Start + code))).Where(one =>
+            one.Id is not "WVL032"
+        );
+
+        Assert.Equal(fix is null ? [] : ["WVL034"], findings.Select(one => one.Id));
+        Assert.All(
+            findings,
+            one => Assert.Contains(fix!, one.GetMessage(), StringComparison.Ordinal)
+        );
+    }
+
     private static string Workflow(string statements) =>
         $$"""
             public class Claims(

@@ -18,7 +18,10 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         IHasLossPolicy
 {
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
+    private static readonly byte[] Start = new WorkflowInput(WorkflowInputKind.Start).Encode();
     private static readonly byte[] Restart = WorkflowMessage.Restart.Encode();
+
+    private readonly OldMarkers _markers = new(commits);
 
     public LossPolicy Losses => commits.Losses;
 
@@ -102,15 +105,9 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         var (address, id) = (message.Target, message.Options.OrderingKey!);
         var deployed = WorkflowMessage.EnsureDeployed(commits.Catalog, address);
         address = await WorkflowNames.FindAsync(commits, address, id, ct);
-        message = message with { Target = address };
+        var original = message = message with { Target = address };
         var restarts = message.Request.Span.SequenceEqual(Restart);
-        if (restarts)
-        {
-            message = message with
-            {
-                Request = new WorkflowInput(WorkflowInputKind.Start).Encode(),
-            };
-        }
+        message = restarts ? message with { Request = Start } : message;
 
         // Most ids are new, so the first attempt reads nothing.
         var location = LocationOf(address, id);
@@ -136,13 +133,22 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
                 && !(existing.HasEnded && restarts)
             )
             {
-                // A termination can be waiting, so the workflow's queue decides.
-                return restarts
+                // A termination can be waiting, so the workflow's queue decides. Earlier releases would
+                // misread the message.
+                await _markers.CheckAsync(location, existing, ct);
+                var isInDoubt =
+                    _markers.IsInDoubt(location, existing)
+                    && message.Options.Delay <= TimeSpan.Zero;
+                var queued = isInDoubt
+                    ? original
+                    : WorkflowMessage.AfterStop(message, commits.Jobs.NowMs);
+                return (restarts || isInDoubt)
                     && mayQueue
+                    && commits.Contexts.Formats.Oldest is null
                     && await TryCommitAsync(
                         location.Directory,
                         new() { Transaction = within },
-                        [WorkflowMessage.AfterStop(message, commits.Jobs.NowMs)],
+                        [queued],
                         ct,
                         sender
                     );
@@ -221,6 +227,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         var stored = await WorkflowNames.FindAsync(commits, address, id, ct);
         var location = await LocationOf(stored, id).ReadAsync(ct);
         var status = await location.OrQueuedAsync(ct);
+        await _markers.CheckAsync(location, status, ct);
         if (status is null && commits.Outbox is { } outbox)
         {
             var (subject, read) = (OutboxEntry.OrderOf(address, id), location.IfUnchanged());
@@ -419,7 +426,9 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         var records = new WorkflowRecords(workflow.Function.Function, workflow.Id);
         var home = workflow.HomeIn(LayoutOf(workflow.Function.App));
         var history = await records.LoadAsync(new RecordReader(commits.Engine, home), ct);
-        return WorkflowTimeline.Of(history.Concat(records.Waiting));
+        return WorkflowTimeline.Of(
+            history.Concat(records.Waiting).Where(item => item.Name != HistoryItem.Restart)
+        );
     }
 
     public static Message ControlMessage(

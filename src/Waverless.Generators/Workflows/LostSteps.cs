@@ -7,7 +7,7 @@ namespace Waverless.Generators.Workflows;
 internal static class LostSteps
 {
     /// <summary>Reports a mistake in workflow code. Returns null if there is none.</summary>
-    public static Diagnostic? Check(IOperation operation, string flow)
+    public static Diagnostic? Check(IOperation operation, string flow, bool isStrict)
     {
         var isStep = operation.CallsContext("Step");
         var runsSteps = isStep || operation.PassesContext();
@@ -21,9 +21,17 @@ internal static class LostSteps
             return Diagnostic.Create(Rules.LoopVariableInStep, variable.GetLocation(), variable);
         }
 
-        return (runsSteps || operation.CallsContext("Call")) && CanBeSkipped(operation)
-            ? Diagnostic.Create(Rules.SkippedCleanup, operation.Syntax.GetLocation(), flow)
+        var problem =
+            !runsSteps && !operation.CallsContext("Call") ? null
+            : isStrict ? UnrecognizedCleanup.FindProblem((IInvocationOperation)operation, flow)
+            : CanBeSkipped(operation)
+                ? "skip this step without the defaults of 1.2; set them (in a library, the build property "
+                    + "WaverlessHostHasDefaults), or run the step after the 'try' block or the race, and in "
+                    + $"'{flow}.OnFailure'"
             : null;
+        return problem is null
+            ? null
+            : Diagnostic.Create(Rules.SkippedCleanup, operation.Syntax.GetLocation(), problem);
     }
 
     private static bool IsDiscarded(IOperation task) =>

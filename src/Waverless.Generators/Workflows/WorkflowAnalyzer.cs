@@ -36,10 +36,19 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
 
         // A type is analyzed as a whole, because whether a method is a step depends on where it is
         // called.
-        context.RegisterSymbolStartAction(StartType, SymbolKind.NamedType);
+        context.RegisterCompilationStartAction(static start =>
+        {
+            var isStrict = new Lazy<bool>(() =>
+                HostDefaults.Find(start, "StrictCancellation") == true
+            );
+            start.RegisterSymbolStartAction(
+                type => StartType(type, isStrict),
+                SymbolKind.NamedType
+            );
+        });
     }
 
-    private static void StartType(SymbolStartAnalysisContext type)
+    private static void StartType(SymbolStartAnalysisContext type, Lazy<bool> isStrict)
     {
         var bodies = new ConcurrentQueue<(ISymbol Owner, IOperation Body)>();
         type.RegisterOperationBlockAction(member =>
@@ -61,7 +70,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         {
             if (bodies.Any(member => MentionsContext(member.Owner, member.Body)))
             {
-                foreach (var finding in Check(new WorkflowCode(bodies)))
+                foreach (var finding in Check(new WorkflowCode(bodies), isStrict.Value))
                 {
                     end.ReportDiagnostic(finding);
                 }
@@ -77,7 +86,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
                 || operation.DeclaredFunction()?.ContextParameter() is not null
             );
 
-    private static IEnumerable<Diagnostic> Check(WorkflowCode code)
+    private static IEnumerable<Diagnostic> Check(WorkflowCode code, bool isStrict)
     {
         var findings = code
             .InSteps.Select(one => CheckInStep(one) ?? LostState.CheckInStep(one, code))
@@ -89,7 +98,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
                     ?? UnrecordedWaits.Check(operation, flow, code)
                     ?? UnrecordedEffects.Check(operation, flow, code)
                     ?? LostState.Check(operation, flow)
-                    ?? LostSteps.Check(operation, flow)
+                    ?? LostSteps.Check(operation, flow, isStrict)
                     ?? HiddenCancellations.Check(operation, flow, code)
             );
         }

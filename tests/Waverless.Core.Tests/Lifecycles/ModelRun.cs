@@ -39,6 +39,8 @@ internal sealed class ModelRun(
 
     public int? EndedAt { get; private set; }
 
+    public bool HasCancellation => _isRequested;
+
     public void Receive(Verb verb)
     {
         switch (EndedAt is null ? verb : default)
@@ -124,6 +126,10 @@ internal sealed class ModelRun(
         (Line, _due) = (_script.TryDequeue(out var line) ? line : "return", null);
         switch (Line)
         {
+            case "return" when _isCancelled && reply is null:
+                _isInTry = false;
+                Throw();
+                break;
             case "return":
                 End("Succeeded");
                 break;

@@ -156,7 +156,8 @@ public sealed class ReferenceModelTests
                     [end]
                 ),
                 < 12 when run?.Line == "race" => [new(Verb.WinRace, id)],
-                < 2 => [start],
+                // The model has no restart that waits for a clean-up.
+                < 2 => [run!.HasCancellation ? start with { Verb = Verb.Start } : start],
                 < 20 => [signal],
                 < 26 => [end],
                 < 28 => [new(Verb.Terminate, id), start with { Verb = Verb.Restart }, signal],

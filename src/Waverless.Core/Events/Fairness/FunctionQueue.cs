@@ -448,10 +448,10 @@ internal sealed class FunctionQueue : ILimitWaiter
         _hadRoomForKeys = hasRoom;
     }
 
-    /// <summary>Takes the lock. When it is released, the drains and reads that are needed start.</summary>
     private bool IsOpen(int lane) =>
         _lanes.GetValueOrDefault(lane)?.State is { IsOpen: true, IsDisposed: false };
 
+    /// <summary>Takes the lock. When it is released, the drains and reads that are needed start.</summary>
     private Scope Change(FunctionLane? lane, bool isByDrain = false)
     {
         _lock.Enter();

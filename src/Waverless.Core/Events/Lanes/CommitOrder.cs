@@ -10,6 +10,8 @@ internal readonly record struct CommitOrder(ulong Revision, int Ordinal) : IComp
 
     public static CommitOrder Min(CommitOrder a, CommitOrder b) => a < b ? a : b;
 
+    public static CommitOrder Max(CommitOrder a, CommitOrder b) => a > b ? a : b;
+
     public static bool operator <(CommitOrder a, CommitOrder b) => a.CompareTo(b) < 0;
 
     public static bool operator >(CommitOrder a, CommitOrder b) => a.CompareTo(b) > 0;

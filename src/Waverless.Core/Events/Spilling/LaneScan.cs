@@ -29,10 +29,16 @@ internal sealed class LaneScan(LaneIndex index, LaneQueue queue, LaneSpill spill
 
         /// <summary>Adds spilled events to the <see cref="SpilledOrder"/>.</summary>
         Record,
+
+        /// <summary>Loads the events that <see cref="SpilledStops"/> selects.</summary>
+        Stop,
     }
 
     public bool NeedsRead =>
-        index.Requested.Count > 0 || index.Order.Unrecorded is not null || FindUnseen() is not null;
+        index.Requested.Count > 0
+        || index.Order.Unrecorded is not null
+        || FindUnseen() is not null
+        || spill.Stops?.NeedsRead == true;
 
     /// <summary>Returns the next read. Null if none is needed. A read that fails needs no cleanup.</summary>
     public Read? Plan()
@@ -42,6 +48,7 @@ internal sealed class LaneScan(LaneIndex index, LaneQueue queue, LaneSpill spill
                 ? new(Purpose.See, band, band.Seen.Next, new(ulong.MaxValue, 0))
             : index.Order.Unrecorded is var (from, last)
                 ? new(Purpose.Record, index.BandOf(EventPosition.NormalPriority), from, last)
+            : spill.Stops?.Plan() is { } pass ? new(Purpose.Stop, pass.Band, pass.From, pass.Last)
             : null;
         _hasLoadedLast =
             (other is null || !_hasLoadedLast) && (_current ??= NextRange()) is not null;
@@ -65,6 +72,10 @@ internal sealed class LaneScan(LaneIndex index, LaneQueue queue, LaneSpill spill
                 break;
             case Purpose.Record:
                 Record(read, page.Events, last);
+                break;
+            case Purpose.Stop:
+                page.Events.ForEach(spill.LoadIfStopped);
+                spill.Stops!.Advance(last);
                 break;
             case Purpose.See
                 when page.Events.TrueForAll(pending => spill.TrySee(read.Band, pending)):
@@ -155,7 +166,7 @@ internal sealed class LaneScan(LaneIndex index, LaneQueue queue, LaneSpill spill
         var current = _current!;
         if (IsInScan(current))
         {
-            current.From = _scan.Next;
+            current.From = CommitOrder.Max(current.From, _scan.Next);
             spill.CloseIfEmpty(current);
         }
 

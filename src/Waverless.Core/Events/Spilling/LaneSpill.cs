@@ -36,6 +36,9 @@ internal sealed class LaneSpill(
 
     private (ulong Version, PartitionKeySource? Source) _scope;
 
+    /// <summary>Null until the lane has had a cancellation or termination that passes pauses.</summary>
+    public SpilledStops? Stops { get; private set; }
+
     /// <summary>Whether the lane has had the event of a timer.</summary>
     public bool HasSeenTimer { get; private set; }
 
@@ -119,8 +122,9 @@ internal sealed class LaneSpill(
 
         partition.Recovered(pending);
         Scope(pending);
+        var isStop = parts.PrefersStops && KeyChain.IsStop(pending.Record);
         if (
-            !TryPassToWatcher(share, pending)
+            !TryPassBacklog(share, pending, isStop)
             && (share.Spilled is not null || !TryPlace(share, pending, scan: null))
         )
         {
@@ -129,7 +133,26 @@ internal sealed class LaneSpill(
             index.Order.Add(range, pending);
         }
 
+        if (isStop)
+        {
+            (Stops ??= new(index, queue, _earlyMax)).Add(pending);
+        }
+
         return true;
+    }
+
+    /// <summary>Loads an event without room if <see cref="Stops"/> selects the event.</summary>
+    public void LoadIfStopped(PendingEvent pending)
+    {
+        Scope(pending);
+        if (pending.IsOrdered && Find(pending) is { } range && Stops!.Select(pending))
+        {
+            range.From = range.Chain is null ? range.From : pending.Order.Next;
+            _early.Add(pending.Order);
+            queue.Add(pending, range.Share);
+            Leave(range, pending);
+            CloseIfEmpty(range);
+        }
     }
 
     /// <summary>Returns the range that contains an event from disk. Null if there is none.</summary>
@@ -258,14 +281,19 @@ internal sealed class LaneSpill(
         _early.Count > 0 && _early.Contains(pending.Order);
 
     /// <summary>
-    /// Lets a message for a running workflow, such as a cancellation, pass the backlog of its share.
+    /// Lets a stop, or a message for a running workflow, pass the backlog of its share.
     /// </summary>
-    private bool TryPassToWatcher(LaneShare share, PendingEvent pending)
+    private bool TryPassBacklog(LaneShare share, PendingEvent pending, bool isStop)
     {
         if (
             !WorkflowInput.IsIn(pending.Record.Key.Span)
-            || queue.Keys.Find(pending)
-                is not { IsWatched: true, Ranges: null, Count: < WatchedMax }
+            || (queue.Keys.Find(pending), isStop && share.Spilled is not null && !index.HasUnseen)
+                is not (
+
+                    ({ IsWatched: true, Ranges: null, Count: < WatchedMax }, _)
+                    or
+                    (null or { Ranges: null }, true)
+                )
             || (share.Spilled is not null && _early.Count >= _earlyMax)
             || index.Order.HasRecorded(pending)
         )

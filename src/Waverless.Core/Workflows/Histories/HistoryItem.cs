@@ -103,6 +103,12 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Value of <see cref="Name"/> for the error of a step that a cancellation has ended.</summary>
     public const string Stopped = "/stopped";
 
+    /// <summary>
+    /// Value of <see cref="Name"/> for an event with the input of a run that follows the clean-up.
+    /// <see cref="Type"/> is a status with the context of that run.
+    /// </summary>
+    public const string Restart = "/restart";
+
     /// <summary><see cref="StepOrigin.Request"/> of a step that began as clean-up. Otherwise 0.</summary>
     public int Cleanup { get; init; }
 

@@ -34,6 +34,11 @@ internal sealed class WorkflowCancellation(OpenSteps open)
     /// <summary>Whether the cancellation has reached the workflow's code.</summary>
     public bool IsDelivered { get; private set; }
 
+    /// <summary>Returns whether code that has returned still ends as cancelled.</summary>
+    /// <remarks>A child that has done all its work succeeds, so that its parent can compensate.</remarks>
+    public bool DiscardsResult(bool isChild) =>
+        IsStrict && IsRequested && !(isChild && _stopped is []);
+
     public void Request() => (IsRequested, _stopped) = (true, []);
 
     /// <summary>Closes the open steps that a pending cancellation does not wait for.</summary>
@@ -106,7 +111,7 @@ internal sealed class WorkflowCancellation(OpenSteps open)
     }
 
     /// <summary>Called when the code has ended. Returns whether its result must be discarded.</summary>
-    /// <param name="isAbandoned">Whether the history was abandoned at the end of the code.</param>
+    /// <param name="isAbandoned">Whether the run ends as cancelled, even without an exception.</param>
     public bool End(bool isAbandoned)
     {
         isAbandoned |= _isAbandoned && IsPending;

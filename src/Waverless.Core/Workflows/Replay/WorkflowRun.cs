@@ -67,6 +67,8 @@ internal sealed class WorkflowRun
     /// <summary>Whether the run only shows what its code would do.</summary>
     public bool IsTrial { get; init; }
 
+    public bool IsChild { get; init; }
+
     /// <summary>Lower bound for the timestamps of new steps, in Unix milliseconds.</summary>
     /// <remarks>
     /// A new step normally gets the time of the workflow's last input. When a failed workflow is
@@ -425,7 +427,8 @@ internal sealed class WorkflowRun
             error = Record(failure);
         }
 
-        if (Cancellation.End(Cursor.TrySkipAbandoned()))
+        var isCancelled = error is null && Cancellation.DiscardsResult(IsChild);
+        if (Cancellation.End(Cursor.TrySkipAbandoned() || isCancelled))
         {
             (result, error) = (null, error ?? OpenStep.CancelledText);
         }

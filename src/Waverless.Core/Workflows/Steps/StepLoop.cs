@@ -20,6 +20,8 @@ internal sealed class StepLoop(
 )
 {
     private bool _hasWaitingCancellation;
+    private bool _hasWaitingRestart;
+    private bool _hasLateCancellation;
 
     private RunningSteps Running => progress.Running;
 
@@ -359,8 +361,13 @@ internal sealed class StepLoop(
                 progress.Termination = waiting.Record.Payload;
             }
             else if (
+                message.Restarts && (_hasLateCancellation || journal.SinceCancellation() is not [])
+            )
+            {
+                _hasWaitingRestart = run.Cancellation.IsStrict;
+            }
+            else if (
                 message.Restarts
-                && !run.Cancellation.IsRequested
                 && (
                     message.Type == WorkflowInput.IfStopped
                     || (turn.IsUrgent && message.Kind == WorkflowInputKind.Start)
@@ -380,6 +387,10 @@ internal sealed class StepLoop(
             {
                 await progress.AcceptAsync(item, waiting);
             }
+            else
+            {
+                _hasLateCancellation |= message.Kind == WorkflowInputKind.Cancel;
+            }
         }
     }
 
@@ -393,7 +404,7 @@ internal sealed class StepLoop(
             WorkflowInputKind.Cancel => run.CanBeCancelled,
             _ when Math.Max(run.Cursor.Bytes, journal.Records.Bytes)
                     >= WorkflowLimits.HistoryBytesMax => false,
-            WorkflowInputKind.Event => true,
+            WorkflowInputKind.Event => !_hasWaitingRestart,
             WorkflowInputKind.Result or WorkflowInputKind.Failure => run.Open.Contains(
                 message.Step
             ),

@@ -36,6 +36,7 @@ internal static class DryTurn
             var run = new WorkflowRun(history, status.LastStep, input => code(flow, input))
             {
                 DefaultLosses = turn.Function.Behaviors.DefaultLosses,
+                IsChild = status.Parent is not null,
             };
             flow.Turn = new(turn, journal, run) { IsReplaying = true };
             run.Advance();

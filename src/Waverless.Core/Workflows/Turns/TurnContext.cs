@@ -11,7 +11,7 @@ namespace Waverless.Workflows;
 /// <summary>The invocation in which a turn runs: its message, its host and its services.</summary>
 internal sealed class TurnContext
 {
-    private StepScope? _ownScope;
+    private List<StepScope>? _scopes;
 
     public TurnContext(FunctionContext context, WorkflowInput input)
     {
@@ -93,17 +93,31 @@ internal sealed class TurnContext
     /// <summary>Cancelled when the node stops.</summary>
     public CancellationToken StoppingToken => Function.Resources.CallerToken;
 
+    /// <summary>Creates the scope of one run of the code. A trial must not change real services.</summary>
+    public StepScope CreateScope()
+    {
+        (_scopes ??= []).Add(new(Function, isOfStep: false));
+        return _scopes[^1];
+    }
+
     /// <summary>Returns the scope from which the workflow's own code gets a service.</summary>
     /// <param name="type">Type of the service. Null for a keyed service.</param>
-    public IServiceProvider ScopeOf(Type? type)
+    /// <param name="scope">The scope of the run.</param>
+    public IServiceProvider ScopeOf(Type? type, StepScope scope)
     {
-        var services = (_ownScope ??= new StepScope(Function, isOfStep: false)).Services;
+        var services = scope.Services;
         Function.Resources.RestoreCarried(services);
         UsesScope |= type is null || services.GetService<SingletonTypes>()?.Contains(type) != true;
         return services;
     }
 
-    public ValueTask ReleaseAsync() => _ownScope?.ReleaseAsync() ?? default;
+    public async ValueTask ReleaseAsync()
+    {
+        for (var index = 0; index < _scopes?.Count; index++)
+        {
+            await _scopes[index].ReleaseAsync();
+        }
+    }
 
     /// <summary>Commits the outbox without completing the message.</summary>
     public async ValueTask CommitBatchAsync(StepScope? step)

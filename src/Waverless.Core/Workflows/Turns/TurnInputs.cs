@@ -21,7 +21,7 @@ internal static class TurnInputs
             _ when turn.Input is { IsStart: true, Type: WorkflowInput.IfStopped } => status
                 is null
                     or { WasStopped: true }
-                    or { WaitsFor: [WorkflowRecords.Restarting] }
+                    or { HasEnded: false, WaitsFor: not ["start"] }
                 || (
                     status is { WaitsFor: ["start"], IsReserved: false }
                     && (

@@ -264,7 +264,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
             || (
                 location.IsStored
                     ? !status.HasEnded
-                    : status.CreatedAt.ToUnixTimeMilliseconds() != turn.Input.Step
+                    : status.CreatedAt.ToUnixTimeMilliseconds() > turn.Input.Step
             )
         )
         {

@@ -41,6 +41,7 @@ internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
             {
                 DefaultLosses = real.Turn.Run.DefaultLosses,
                 IsTrial = true,
+                IsChild = real.Turn.Run.IsChild,
             };
             flow.Turn = real.Turn.ForTrial(run);
             return run;

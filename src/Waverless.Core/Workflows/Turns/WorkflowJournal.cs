@@ -46,6 +46,14 @@ internal sealed class WorkflowJournal(
     public bool HasStarted =>
         History.Count > 0 || Records.Waiting.Exists(item => item.Kind == HistoryKind.Started);
 
+    /// <summary>The last cancellation and the items after it. Empty if there is no cancellation.</summary>
+    public List<HistoryItem> SinceCancellation()
+    {
+        var items = Records.Waiting is [] ? History : [.. History, .. Records.Waiting];
+        var last = items.FindLastIndex(item => item.Kind == HistoryKind.Cancelled);
+        return last < 0 ? [] : items[last..];
+    }
+
     /// <summary>Whether the workflow has a new timer, which must run while the steps do.</summary>
     public bool HasUnsavedPause => History.FindIndex(Saved, item => item.DueMs != 0) >= 0;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Compatibility;
+using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
 
@@ -12,10 +13,19 @@ internal sealed class WorkflowLifecycle(
     WorkflowTimers timers
 )
 {
+    private static readonly TimeSpan RestartInterval = TimeSpan.FromSeconds(5);
+
     public static ReadOnlySpan<byte> RetriedReason => "The parent workflow was retried."u8;
 
     /// <summary>Whether this turn has ended the workflow.</summary>
     public bool HasEnded { get; private set; }
+
+    /// <summary>The context that a run inherits from this turn's start.</summary>
+    public WorkContext StartContext =>
+        turn.Call.Inherited.For(journal.Status.Key).Lasting with
+        {
+            PrefersTags = false,
+        };
 
     /// <summary>
     /// Adds the workflow's new status to the turn's commit. The workflow may be unfinished, ended, or
@@ -54,11 +64,64 @@ internal sealed class WorkflowLifecycle(
         }
         else if (run.NextInput is { } next)
         {
-            ContinueAsNew(run, next);
+            var status = journal.Status with
+            {
+                State = WorkflowState.Running,
+                Error = null,
+                Continuations = journal.Status.Continuations + 1,
+            };
+            BeginAgain(run, status, next, run.Unread);
         }
         else
         {
             End(WorkflowState.Succeeded, null, result);
+        }
+
+        if (HasEnded && journal.SinceCancellation().Find(IsRestart) is { } restart)
+        {
+            Restart(run, restart);
+        }
+    }
+
+    /// <summary>Keeps a restart that follows a cancellation until the clean-up has ended.</summary>
+    public void KeepRestart()
+    {
+        if (
+            !turn.Input.Restarts
+            || journal.SinceCancellation() is not [_, ..] later
+            || later.Exists(IsRestart)
+        )
+        {
+            return;
+        }
+
+        if (!turn.Host.Behaviors.StrictCancellation)
+        {
+            turn.Host.Behaviors.Traps.Report(
+                nameof(Behaviors.StrictCancellation),
+                $"A workflow of '{turn.Address}' was not restarted, because its cancelled run has not ended."
+            );
+        }
+        else if (
+            turn.Outbox.StartKey != journal.Status.Key
+            && turn.Host.Function.App.Manifest.IsKeyed
+        )
+        {
+            // The commit that ends the run cannot create a run in another partition.
+            turn.Outbox.SendSelf(WorkflowMessage.Restart, RestartInterval, turn.Event.Payload);
+        }
+        else
+        {
+            var status = TurnInputs.NewStatus(turn) with { Context = StartContext };
+            journal.Records.AppendWaiting(
+                turn.Cause,
+                new(HistoryKind.Raised, 0, turn.NowMs)
+                {
+                    Name = HistoryItem.Restart,
+                    Type = Encoding.UTF8.GetString(WorkflowJson.Write(status)),
+                    Data = turn.Event.Payload,
+                }
+            );
         }
     }
 
@@ -243,7 +306,8 @@ internal sealed class WorkflowLifecycle(
             }
         );
         journal.Records.Rewrite();
-        turn.Host.OnCommitted(() => ReportEnd(error));
+        var ended = journal.Status;
+        turn.Host.OnCommitted(() => ReportEnd(ended, error));
         HasEnded = true;
         if (journal.Status.Parent is not { } parent)
         {
@@ -268,40 +332,54 @@ internal sealed class WorkflowLifecycle(
         }
     }
 
-    private void ReportEnd(string? error)
+    private void ReportEnd(Workflow ended, string? error)
     {
-        turn.Host.Reports.CountEnd(turn.Address, journal.Status.State.ToString());
+        turn.Host.Reports.CountEnd(turn.Address, ended.State.ToString());
 
         // A cancelled workflow has a stack trace only if its code or a compensation has failed.
-        if (journal.Status is { State: WorkflowState.Failed } or { StackTrace: not null })
+        if (ended is { State: WorkflowState.Failed } or { StackTrace: not null })
         {
             turn.Host.Reports.LogFailed(
                 turn.Address,
                 turn.Id,
-                $"{journal.Secrets().Mask(error ?? "")}\n{journal.Status.StackTrace}"
+                $"{journal.Secrets().Mask(error ?? "")}\n{ended.StackTrace}"
             );
         }
     }
 
-    private void ContinueAsNew(WorkflowRun run, ReadOnlyMemory<byte> next)
+    private static bool IsRestart(HistoryItem item) => item.Name == HistoryItem.Restart;
+
+    /// <summary>Replaces the ended run in the same commit, so that no request finds the id ended.</summary>
+    private void Restart(WorkflowRun run, HistoryItem restart)
+    {
+        var kept = WorkflowJson.Read(turn.Address, turn.Id, Encoding.UTF8.GetBytes(restart.Type!));
+        var status = journal.Status.Restarted(turn.Now) with
+        {
+            Key = journal.Status.Key,
+            Anchor = journal.Status.Anchor,
+            Context = kept!.Context,
+        };
+        var events = run
+            .Unread.SkipWhile(item => !ReferenceEquals(item, restart))
+            .Where(item => item.Kind == HistoryKind.Raised && !IsRestart(item));
+        BeginAgain(run, status, restart.Data, events);
+        HasEnded = false;
+    }
+
+    private void BeginAgain(
+        WorkflowRun run,
+        Workflow status,
+        ReadOnlyMemory<byte> input,
+        IEnumerable<HistoryItem> unread
+    )
     {
         journal.Records.RemoveAll();
-        journal.Records.AppendWaiting(turn.Cause, turn.StartWith(next));
-        foreach (var unread in run.Unread)
+        foreach (var item in unread.Prepend(turn.StartWith(input)))
         {
-            journal.Records.AppendWaiting(turn.Cause, unread);
+            journal.Records.AppendWaiting(turn.Cause, item);
         }
 
         turn.Outbox.SendSelf(new WorkflowInput(WorkflowInputKind.Wake), TimeSpan.Zero);
-        journal.Put(
-            journal.Status with
-            {
-                State = WorkflowState.Running,
-                Error = null,
-                Continuations = journal.Status.Continuations + 1,
-                LastStep = run.Cursor.LastStep,
-                WaitsFor = [],
-            }
-        );
+        journal.Put(status with { LastStep = run.Cursor.LastStep, WaitsFor = [] });
     }
 }

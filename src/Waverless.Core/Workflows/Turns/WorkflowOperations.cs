@@ -11,6 +11,8 @@ namespace Waverless.Workflows;
 /// <summary>Implements the operations of <see cref="WorkflowContext"/> during one turn.</summary>
 internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journal, WorkflowRun run)
 {
+    private StepScope? _scope;
+
     public WorkflowRun Run => run;
 
     public Invocation Invocation => turn.Call;
@@ -27,7 +29,8 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         new(turn, journal, trial) { IsReplaying = true };
 
     /// <inheritdoc cref="TurnContext.ScopeOf"/>
-    public IServiceProvider ScopeOf(Type? type) => turn.ScopeOf(type);
+    public IServiceProvider ScopeOf(Type? type) =>
+        turn.ScopeOf(type, _scope ??= turn.CreateScope());
 
     /// <summary>
     /// Returns the bytes from which an id or random numbers are derived. The seed is different for

@@ -93,7 +93,14 @@ internal sealed class WorkflowTurn(
             )
             {
                 // The current run may end during the delay, so the restart is decided when it is due.
-                turn.Outbox.SendSelf(WorkflowMessage.Restart, delay, turn.Event.Payload);
+                if (
+                    turn.Input.Type != WorkflowInput.IfStopped
+                    || journal.SinceCancellation() is not []
+                )
+                {
+                    turn.Outbox.SendSelf(WorkflowMessage.Restart, delay, turn.Event.Payload);
+                }
+
                 return await journal.CommitAsync(definition.Cache, loaded);
             }
 
@@ -396,13 +403,11 @@ internal sealed class WorkflowTurn(
         if (journal.HasStarted || journal.Status.HasEnded)
         {
             RejectDuplicate(turn);
+            lifecycle.KeepRestart();
             return false;
         }
 
-        var context = turn.Call.Inherited.For(journal.Status.Key).Lasting with
-        {
-            PrefersTags = false,
-        };
+        var context = lifecycle.StartContext;
         if (context != journal.Status.Context)
         {
             journal.Status = journal.Status with { Context = context };
@@ -429,6 +434,7 @@ internal sealed class WorkflowTurn(
             )
             {
                 DefaultLosses = turn.Function.Behaviors.DefaultLosses,
+                IsChild = journal.Status.Parent is not null,
             };
             run.Cleanup.CreateTrial = definition.TrialsOf(flow);
             loaded = new LoadedWorkflow(journal.Records, run, flow);

@@ -95,6 +95,79 @@ public sealed class QueuedStartTests
         Assert.Equal("12", (await workflows.FindAsync(Flow, "1"))!.Result?.Text);
     }
 
+    [Theory]
+    [MemberData(nameof(Senders))]
+    public async Task A_restart_and_its_event_wait_for_the_cleanup(string sender, bool isKeyed)
+    {
+        await using var host = await StartHostAsync("1.2", isKeyed);
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+        await StartAsync(host, sender, -1);
+        await host.RunUntilIdleAsync();
+
+        await workflows.CancelAsync(Flow, "1");
+        await workflows.RaiseEventAsync(Flow, "1", "add", 100);
+        await StartAsync(host, sender, 2);
+        await StartAsync(host, sender, 3);
+        await workflows.RaiseEventAsync(Flow, "1", "add", 10);
+        await host.AdvanceAsync(TimeSpan.FromMinutes(2));
+
+        Assert.Equal("12", (await workflows.FindAsync(Flow, "1"))!.Result?.Text);
+        await host.AdvanceAsync(TimeSpan.FromDays(40));
+        Assert.Null(await workflows.FindAsync(Flow, "1"));
+    }
+
+    [Theory]
+    [InlineData("acme", 0)]
+    [InlineData("acme", 5)]
+    [InlineData("other", 0)]
+    public async Task A_restart_in_the_cleanup_has_its_own_key_and_lifetime(string key, int seconds)
+    {
+        await using var host = await StartHostAsync("1.2", isKeyed: true);
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+        await StartAsync(host, "host", -1);
+        await host.RunUntilIdleAsync();
+
+        await workflows.CancelAsync(Flow, "1");
+        await workflows.StartAsync(
+            Flow,
+            new Order(key, 2),
+            Again with
+            {
+                Delay = TimeSpan.FromSeconds(seconds),
+            }
+        );
+        await host.AdvanceAsync(TimeSpan.FromDays(40));
+        await workflows.RaiseEventAsync(Flow, "1", "add", 10);
+
+        var ended = (await workflows.WaitAsync(Flow, "1"))!;
+        Assert.Equal(("12", key), (ended.Result?.Text, ended.PartitionKey));
+    }
+
+    [Theory]
+    [InlineData("slow", false, "Succeeded slow next")]
+    [InlineData("slow wait", false, "Succeeded slow next")]
+    [InlineData("slow wait", true, "Cancelled slow")]
+    public async Task Requests_after_a_restart_in_a_running_cleanup_reach_the_new_run(
+        string cleanup,
+        bool cancels,
+        string expected
+    )
+    {
+        await using var s = new ScriptedFlow();
+        await s.StartAsync(async flow =>
+        {
+            flow.OnFailure(() => s.RunAsync(flow, cleanup));
+            await flow.WaitForEvent("go");
+            await s.RunAsync(flow, "next");
+        });
+
+        await s.Flow.Workflows.CancelAsync(FlowHost.Function, "1");
+        await s.Flow.Workflows.StartAsync(FlowHost.Function, "", Again);
+        await s.Flow.Workflows.RaiseEventAsync(FlowHost.Function, "1", "go", "");
+
+        Assert.Equal(expected, await (cancels ? s.CancelAsync() : s.EndAsync()));
+    }
+
     [Fact]
     public async Task A_workflow_that_ends_in_a_pause_expires_in_that_pause()
     {
@@ -141,7 +214,14 @@ public sealed class QueuedStartTests
                 .AddWorkflow(
                     Flow,
                     async (WorkflowContext flow, Order order) =>
-                        order.Number + await flow.WaitForEvent<int>("add"),
+                    {
+                        if (order.Number < 0)
+                        {
+                            flow.OnFailure(() => flow.Sleep(TimeSpan.FromMinutes(1)));
+                        }
+
+                        return order.Number + await flow.WaitForEvent<int>("add");
+                    },
                     f => _ = isKeyed ? f.PartitionBy("tenant") : f
                 )
                 .AddFunction("shop/start", Start, f => f.Rpc().Sends(Flow))

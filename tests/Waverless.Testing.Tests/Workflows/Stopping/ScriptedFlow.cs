@@ -41,6 +41,11 @@ internal sealed class ScriptedFlow(string kind = "step") : IAsyncDisposable
                             await flow.Call("limited");
                         }
                     )
+                    .AddWorkflow(
+                        "other/script",
+                        (WorkflowContext flow, string names) => RunAsync(flow, names)
+                    )
+                    .Services.AddScoped(_ => new List<string>())
         );
         await Flow.Workflows.StartAsync(FlowHost.Function, "", new WorkflowOptions { Id = "1" });
         await Flow.AdvanceAsync(Second);

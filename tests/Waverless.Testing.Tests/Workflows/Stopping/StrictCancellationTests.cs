@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Waverless.Flow;
 using Waverless.Workflows;
 using static Waverless.Testing.Workflows.ScriptedFlow;
@@ -92,7 +94,66 @@ public sealed class StrictCancellationTests
             }
         });
 
-        Assert.Equal("Succeeded slow inner caught outer", await s.CancelAsync());
+        Assert.Equal("Cancelled slow inner caught outer", await s.CancelAsync());
+    }
+
+    [Theory]
+    [InlineData("other/work", "Cancelled slow undo")]
+    [InlineData("other/script", "Cancelled slow undo")]
+    public async Task The_last_call_or_child_is_compensated(string function, string expected)
+    {
+        await using var s = new ScriptedFlow();
+        await s.StartAsync(async flow =>
+        {
+            await flow.Call(function, "slow");
+            flow.OnFailure(() => s.RunAsync(flow, "undo"));
+        });
+
+        Assert.Equal(expected, await s.CancelAsync());
+    }
+
+    [Fact]
+    public async Task Code_that_hides_the_cancellation_does_not_continue_as_new()
+    {
+        await using var s = new ScriptedFlow();
+        await s.StartAsync(async flow =>
+        {
+            await Task.WhenAny(flow.Sleep(Second * 9), flow.WaitForEvent("go"));
+            flow.ContinueAsNew("");
+        });
+
+        Assert.Equal("Cancelled", await s.CancelAsync());
+    }
+
+    [FullRunFact]
+    public async Task Trials_end_a_polling_loop_and_change_no_log_or_scoped_service()
+    {
+        await using var s = new ScriptedFlow();
+        await s.StartAsync(async flow =>
+        {
+            var names = flow.Services.GetRequiredService<List<string>>();
+            names.Add("undo");
+            flow.OnFailure(() => s.RunAsync(flow, string.Join(' ', names)));
+            try
+            {
+                await s.RunAsync(flow, "slow");
+            }
+            catch (OperationCanceledException)
+            {
+                flow.Logger.Log(
+                    LogLevel.Error,
+                    default,
+                    "Only a trial throws.",
+                    null,
+                    (text, _) => text
+                );
+                while (await flow.Step("poll", () => s.WorkAsync("poll")) == 0) { }
+            }
+
+            await s.RunAsync(flow, "next");
+        });
+
+        Assert.Equal("Cancelled slow undo", await s.CancelAsync());
     }
 
     [Fact]
