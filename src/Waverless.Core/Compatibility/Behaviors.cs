@@ -117,6 +117,9 @@ internal sealed record Behaviors
     /// <summary>Whether the host's JSON options apply to all HTTP requests, and only to them.</summary>
     public bool UseHostJson { get; init; }
 
+    /// <summary>Whether libraries continue inside a workflow, and a start replays workflows.</summary>
+    public bool StrictReplay { get; init; }
+
     /// <summary>Whether the exception of a function reaches the host's HTTP middleware.</summary>
     public bool RethrowExceptions { get; init; }
 

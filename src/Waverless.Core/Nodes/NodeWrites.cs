@@ -44,6 +44,12 @@ internal sealed class NodeWrites
             Quotas = events.Quotas,
             Contexts = parts.Contexts,
             Losses = settings.Behaviors.Losses,
+            HasWorkflowEnded = async (function, id, ct) =>
+                node.Catalog.Current.Apps.TryGetValue(function.App, out var app)
+                && await new WorkflowLocation(parts.Engine, app.Partitions, function, id).ReadAsync(
+                    ct
+                )
+                    is { Status.HasEnded: true },
         };
         Jobs = new JobRuns(
             parts.Engine,

@@ -8,6 +8,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Messages;
+using static Waverless.Workflows.WorkflowMessage;
 
 namespace Waverless.Workflows;
 
@@ -116,7 +117,8 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         commit.RequireAbsent(StartMarkers.KeyOf(address.Function, id, false), KeyArea.System);
         commit.RequireAbsent(StartMarkers.KeyOf(address.Function, id, true), KeyArea.System);
         while (
-            !await TryBeginAsync(
+            await location.FindOtherAsync(deployed.Manifest, commit, ct) is not null
+            || !await TryBeginAsync(
                 commit,
                 location,
                 run.WithKey(message.PartitionKey, deployed),
@@ -128,6 +130,12 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         )
         {
             await location.ReadAsync(ct);
+            if (await location.FindOtherAsync(deployed.Manifest, new(), ct) is { } other)
+            {
+                message = original with { Target = other };
+                return await BeginAsync(message, sender, within, mayQueue, ct);
+            }
+
             if (
                 await location.OrQueuedAsync(ct) is { } existing
                 && !(existing.HasEnded && restarts)
@@ -187,7 +195,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
             {
                 // Lists show a workflow when its first message has stored the status in its partition.
                 messages.Add(
-                    ControlMessage($"{run.Function}", run.Id, WorkflowInputKind.Wake) with
+                    Control($"{run.Function}", run.Id, WorkflowInputKind.Wake) with
                     {
                         Home = home,
                     }
@@ -313,7 +321,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     public ValueTask<bool> CancelAsync(string function, string id, CancellationToken ct = default)
     {
         using var outside = CallerContext.Suspend();
-        return SendAsync(ControlMessage(function, id, WorkflowInputKind.Cancel), ct);
+        return SendAsync(Control(function, id, WorkflowInputKind.Cancel), ct);
     }
 
     public ValueTask<bool> TerminateAsync(
@@ -325,7 +333,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     {
         using var outside = CallerContext.Suspend();
         var text = Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(reason ?? ""));
-        return SendAsync(ControlMessage(function, id, WorkflowInputKind.Terminate, 0, text), ct);
+        return SendAsync(Control(function, id, WorkflowInputKind.Terminate, 0, text), ct);
     }
 
     public async ValueTask<bool> RetryAsync(
@@ -347,7 +355,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
                 );
             }
 
-            return await SendAsync(ControlMessage(function, id, WorkflowInputKind.Wake), ct);
+            return await SendAsync(Control(function, id, WorkflowInputKind.Wake), ct);
         }
 
         if (await FindAsync(function, id, ct) is not { } workflow)
@@ -376,7 +384,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         }
 
         var payload = input?.ToArray() ?? default(ReadOnlyMemory<byte>);
-        var message = ControlMessage(function, id, WorkflowInputKind.Rewind, number, payload);
+        var message = Control(function, id, WorkflowInputKind.Rewind, number, payload);
         return await RestartAsync(message with { Target = workflow.Function }, ct);
     }
 
@@ -430,14 +438,6 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
             history.Concat(records.Waiting).Where(item => item.Name != HistoryItem.Restart)
         );
     }
-
-    public static Message ControlMessage(
-        string function,
-        string id,
-        WorkflowInputKind kind,
-        long step = 0,
-        ReadOnlyMemory<byte> payload = default
-    ) => WorkflowMessage.Create(function, id, new WorkflowInput(kind, step), payload);
 
     private async ValueTask<bool> SendAsync(Message message, CancellationToken ct)
     {

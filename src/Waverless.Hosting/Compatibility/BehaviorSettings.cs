@@ -87,6 +87,11 @@ internal static class BehaviorSettings
                 options.Compatibility.RethrowExceptions,
                 isLatest
             ),
+            StrictReplay = Choose(
+                nameof(Behaviors.StrictReplay),
+                options.Compatibility.StrictReplay,
+                isLatest
+            ),
             UseHostJson = Choose(
                 nameof(Behaviors.UseHostJson),
                 options.Compatibility.UseHostJson,

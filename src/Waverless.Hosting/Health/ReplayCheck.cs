@@ -23,9 +23,15 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
     private readonly HashSet<PartitionId> _scanned = [];
     private readonly Dictionary<FunctionAddress, int> _counts = [];
 
-    // Each queue stops at its first workflow that does not match, so a retry costs one replay.
+    // Each queue stops at its first workflow that does not match.
     private readonly Dictionary<FunctionAddress, Queue<string>> _unchecked = [];
     private readonly HashSet<FunctionAddress> _logged = [];
+
+    // The code does not change, so only a changed workflow needs another replay.
+    private readonly Dictionary<
+        FunctionAddress,
+        (string Id, ulong Revision, InvocationResult Result)
+    > _last = [];
 
     private IEnumerable<PartitionId> Unscanned =>
         node
@@ -39,7 +45,7 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
 
     public void Start()
     {
-        if (Unscanned.Any())
+        if (node.Parts.Settings.Behaviors.StrictReplay && Unscanned.Any())
         {
             node.Health.Observe(Task.Run(RunAsync), "checking workflows");
         }
@@ -109,7 +115,7 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
                 full = count == WorkflowsMax ? found.Function : default(FunctionAddress?);
                 if (
                     full is null
-                    && !found.HasEnded
+                    && found.State == WorkflowState.Running
                     && found.CreatedAt.ToUnixTimeMilliseconds() < _startMs
                 )
                 {
@@ -183,6 +189,15 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
             );
         }
 
+        if (
+            _last.TryGetValue(address, out var last)
+            && last.Result.IsCompleted
+            && (last.Id, last.Revision) == (id, location.StatusRevision)
+        )
+        {
+            return last.Result;
+        }
+
         var call = new Invocation
         {
             Id = node.Execution.Ids.Next(),
@@ -215,7 +230,9 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
         );
         try
         {
-            return await host.InvokeAsync();
+            var result = await host.InvokeAsync();
+            _last[address] = (id, location.StatusRevision, result);
+            return result;
         }
         finally
         {

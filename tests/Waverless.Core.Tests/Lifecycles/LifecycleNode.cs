@@ -25,8 +25,6 @@ internal sealed class LifecycleNode(Sim sim, bool isKeyed)
     private SimNode _node = null!;
     private int _partitions = isKeyed ? 3 : 1;
 
-    public int Boots => _node.Boot;
-
     private string Order => $"shop/{_app.NameOf("order")}";
 
     private ITimers Timers =>
@@ -40,6 +38,7 @@ internal sealed class LifecycleNode(Sim sim, bool isKeyed)
             JoinServices = true,
             StrictCancellation = true,
             StrictJobs = true,
+            StrictReplay = true,
             StrictTimers = true,
         };
         sim.Settings = new()

@@ -49,6 +49,9 @@ public sealed class ReferenceModelTests
     [InlineData("SetTimer hourly 2; Wait 1; Rename; SetTimer hourly 2; Wait 1")]
     [InlineData("Start w0 + Signal w0; Rename; Start* w0; Wait 1; Rename; Signal* w0; Restart* w0")]
     [InlineData("Limit 1; Start w0 + Signal w0; Rename; Pause order 1; Terminate w0; Limit")]
+    [InlineData("Start w0 + Cancel w0; Pause order 1; Start* w0; Wait 960; Pause order")]
+    [InlineData("Start w0; Pause order 1; Signal w0; Rename; Cancel w0; Crash; Pause order")]
+    [InlineData("Limit 1; Start w0 + Signal w0; Pause order 1; Cancel w0, crash at 2; Pause order")]
     public void A_rare_sequence_follows_the_tables_with_and_without_keys(string script)
     {
         Run(seed: 1, script);
@@ -66,7 +69,7 @@ public sealed class ReferenceModelTests
             await node.BootAsync();
             var rounds =
                 script?.Split("; ").Select(Parse)
-                ?? Generate(random, model, node)
+                ?? Generate(random, model)
                     .Select(one => (one, random.Next(8) == 0 ? random.Next(1, 8) : 0));
             foreach (var (operations, crashAt) in rounds)
             {
@@ -87,16 +90,20 @@ public sealed class ReferenceModelTests
             }
 
             // The tables leave open whether an attempt that is both unwanted and interrupted runs again.
-            // A paused workflow repeats an interrupted removal of its calls only after the resume.
-            var isPausedStop =
-                operations[0].Verb == Verb.Cancel && model.Paused.Overlaps(["order", "child"]);
-            crashAt = wasHeld || model.IsHeld || isPausedStop ? 0 : crashAt;
+            crashAt = wasHeld || model.IsHeld ? 0 : crashAt;
             log.Add(
                 string.Join<Operation>(" + ", operations)
                     + (crashAt > 0 ? $", crash at {crashAt}" : "")
             );
             model.Settle();
             await node.SettleAsync(crashAt);
+            if (crashAt > 0 && model.Paused.Overlaps(["order", "child"]))
+            {
+                // The node repeats an interrupted removal of calls after a minute.
+                sim.Time.Advance(TimeSpan.FromMinutes(1));
+                await node.SettleAsync(0);
+            }
+
             expected.AddRange(model.Facts);
             actual.AddRange(await node.ReadFactsAsync());
             if (!expected.ToHashSet().SetEquals(actual))
@@ -119,13 +126,9 @@ public sealed class ReferenceModelTests
     }
 
     /// <summary>Returns groups of operations that follow each other without a delay.</summary>
-    private static IEnumerable<Operation[]> Generate(
-        Random random,
-        LifecycleModel model,
-        LifecycleNode node
-    )
+    private static IEnumerable<Operation[]> Generate(Random random, LifecycleModel model)
     {
-        var (jobs, mayOutwaitId, bootsAtPause) = (0, false, 0);
+        var jobs = 0;
         for (var round = 0; round < Rounds; round++)
         {
             var (id, timer) = (Pick(LifecycleNode.WorkflowIds), Pick(LifecycleNode.TimerNames));
@@ -142,10 +145,6 @@ public sealed class ReferenceModelTests
                 new(Verb.Cancel, id, 0, true),
                 new(Verb.Terminate, id)
             );
-
-            // After a restart, the step behind a queued event counts as interrupted, and may run.
-            bootsAtPause = model.Paused.Contains("order") ? bootsAtPause : node.Boots;
-            end = run?.Line == "event" && node.Boots > bootsAtPause ? new(Verb.Terminate, id) : end;
             Operation[] next = random.Next(100) switch
             {
                 < 20 when run is not { EndedAt: null } => Pick<Operation[]>(
@@ -174,17 +173,9 @@ public sealed class ReferenceModelTests
                 < 77 => [new(Verb.Hold, "", 1)],
                 _ when model.IsHeld => [new(Verb.Hold)],
                 < 93 => [new(Verb.Wait, "", 1)],
-                < 95 when !mayOutwaitId => [new(Verb.Wait, "", 40 * 24)],
+                < 95 => [new(Verb.Wait, "", 40 * 24)],
                 _ => [new(Pick(Verb.Crash, Verb.Rename, Verb.Repartition), "", random.Next(1, 5))],
             };
-
-            // A duplicate start that is paused for longer than the retention finds its id unused.
-            mayOutwaitId =
-                model.Paused.Contains("order")
-                && (
-                    mayOutwaitId
-                    || (run is not null && next[0] is { Verb: Verb.Start, IsFromFunction: true })
-                );
             yield return next;
         }
 

@@ -65,6 +65,17 @@ public sealed class ReplayCheckTests : IDisposable
         await Eventually.HoldsAsync(() => node.Node.Health.Failing.Count == 0);
     }
 
+    [FullRunFact]
+    public async Task Without_the_defaults_a_start_runs_no_workflow_code()
+    {
+        await WriteAsync(1);
+        await using var node = await StartAsync("b", "check", isStrict: null);
+
+        await Task.Delay(300, Ct);
+
+        Assert.Equal((0, 0), (_replays, node.Node.Health.Failing.Count));
+    }
+
     /// <summary>Leaves waiting workflows of the unchanged function a, and one of b.</summary>
     private async Task WriteAsync(int count)
     {
@@ -88,10 +99,11 @@ public sealed class ReplayCheckTests : IDisposable
         (_replays, _steps) = (0, 0);
     }
 
-    private Task<TestNode> StartAsync(string name, string step) =>
+    private Task<TestNode> StartAsync(string name, string step, bool? isStrict = true) =>
         TestNode.StartAsync(waverless =>
             waverless
                 .Configure(options => options.DataFolder = _folder["data"])
+                .Configure(options => options.Compatibility.StrictReplay = isStrict)
                 .AddWorkflow<string>("app/a", (flow, _) => RunAsync(flow, "pay"))
                 .AddWorkflow<string>(
                     $"app/{name}",

@@ -66,12 +66,17 @@ internal static class LibraryShapes
             ["blocking"] = run =>
             {
                 using var done = new ManualResetEventSlim();
+                var yielding = YieldAsync();
                 _ = Task.Run(done.Set);
                 done.Wait();
+                yielding.Wait();
                 Task.Run(async () => await Task.Yield()).Wait();
                 return Join(run);
             },
         };
+
+    private static async Task YieldAsync() =>
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
     private static async Task<string> Join(Func<string, Task<string>> run) =>
         string.Concat(await Task.WhenAll(Names.Select(run)).ConfigureAwait(false));

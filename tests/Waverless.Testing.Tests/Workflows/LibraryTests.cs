@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Workflows;
 
 #pragma warning disable WVL024, WVL026, WVL028 // The workflows await code that the analyzer cannot follow.
@@ -15,7 +16,7 @@ public sealed class LibraryTests
     [MemberData(nameof(Shapes))]
     public async Task A_library_that_awaits_steps_replays_in_the_same_order(string shape)
     {
-        await using var flow = await FlowHost.StartAsync(
+        await using var flow = await StartAsync(
             (context, mix) =>
                 LibraryShapes.All[shape](async name =>
                 {
@@ -42,7 +43,7 @@ public sealed class LibraryTests
     [ExpectsLog(LogId.WorkflowStuck)]
     public async Task A_library_that_awaits_a_thread_or_timer_stops_the_workflow(string kind)
     {
-        await using var flow = await FlowHost.StartAsync(
+        await using var flow = await StartAsync(
             (context, _) =>
                 LibraryShapes.All["loop"](async name =>
                 {
@@ -66,20 +67,55 @@ public sealed class LibraryTests
     public async Task Other_code_that_a_workflow_resumes_runs_outside_the_workflow()
     {
         var signal = new TaskCompletionSource();
-        var other = ObserveAsync();
-        await using var flow = await FlowHost.StartAsync(
-            (_, _) => Note($"{signal.TrySetResult()}")
-        );
+        var other = ObserveAsync(signal.Task);
+        await using var flow = await StartAsync((_, _) => Note($"{signal.TrySetResult()}"));
 
         await flow.BeginAsync();
 
         Assert.Null(await other);
+    }
 
-        async Task<SynchronizationContext?> ObserveAsync()
-        {
-            await signal.Task.ConfigureAwait(false);
-            return SynchronizationContext.Current;
-        }
+    [Fact]
+    public async Task Background_work_that_a_workflow_has_started_stays_outside_the_workflow()
+    {
+        var signal = new TaskCompletionSource();
+        Task<SynchronizationContext?>? background = null;
+        await using var flow = await StartAsync(
+            (_, _) =>
+            {
+                var thread = new Thread(() => background = ObserveAsync(signal.Task));
+                thread.Start();
+                thread.Join();
+                return Note($"{signal.TrySetResult()}");
+            }
+        );
+
+        await flow.BeginAsync();
+
+        Assert.Null(await background!);
+    }
+
+    [Fact]
+    public async Task Without_the_defaults_pool_work_starts_while_the_code_runs()
+    {
+        await using var flow = await FlowHost.StartAsync(
+            (_, _) =>
+            {
+                var work = Task.Run(() => { });
+                return Note($"{SpinWait.SpinUntil(() => work.IsCompleted, 20_000)}");
+            }
+        );
+
+        Assert.Equal("\"True\"", await flow.ResultAsync(await flow.BeginAsync()));
+    }
+
+    private static Task<FlowHost> StartAsync(Func<WorkflowContext, string, Task<string>> code) =>
+        FlowHost.StartAsync(code, waverless => waverless.UseDefaults("1.2"));
+
+    private static async Task<SynchronizationContext?> ObserveAsync(Task signal)
+    {
+        await signal.ConfigureAwait(false);
+        return SynchronizationContext.Current;
     }
 
     private Task<string> Note(string name)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Waverless.Apps;
+using Waverless.Flow;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -23,6 +24,8 @@ internal sealed class EventQueues(
     public SendOrder Order => parts.Order;
 
     public StartMarkers Starts => parts.Starts;
+
+    public FlowRules Rules => parts.Rules;
 
     public IEnumerable<PartitionInbox> Inboxes => _inboxes.Values;
 

@@ -70,6 +70,16 @@ internal sealed class FlowRules(
     public bool IsPaused(FunctionAddress function, string key) =>
         CanBePaused(function) && Find(function, RuleScope.Encode(key)).IsPaused;
 
+    /// <summary>Returns whether a function has certainly been paused since a Unix time in ms.</summary>
+    public bool IsPausedSince(FunctionAddress function, long timeMs)
+    {
+        var manifest = _pauses > 0 ? FunctionOf(new(function.App, function.Function, null)) : null;
+        string?[] names = manifest is null ? [] : [null, manifest.Name, .. manifest.FormerNames];
+        return names.Any(name =>
+            Resumes.GetValueOrDefault(RulePage.PauseOf(function.App, name), timeMs) < timeMs
+        );
+    }
+
     /// <summary>Returns when a function or its app was last resumed, in Unix milliseconds, or 0.</summary>
     public long ResumedMsOf(FunctionAddress function) =>
         Resumes.IsEmpty

@@ -25,7 +25,9 @@ internal sealed class RulePage(int number)
 
     public Dictionary<string, LimitSettings> Limits { get; init; } = [];
 
-    /// <summary>The version that last resumed each limit, or each <see cref="NameOf"/>.</summary>
+    /// <summary>
+    /// The version that last resumed each limit or <see cref="NameOf"/>, and each <see cref="PauseOf"/>.
+    /// </summary>
     /// <remarks>Earlier releases ignore these values, and drop them when they change the page.</remarks>
     public Dictionary<string, long> Resumes { get; init; } = [];
 
@@ -36,6 +38,9 @@ internal sealed class RulePage(int number)
 
     /// <summary>Names an app or function. The name starts like those of the app's limits.</summary>
     public static string NameOf(string app, string? function) => $"{app}:/{function}";
+
+    /// <summary>Returns the name in <see cref="Resumes"/> of the time at which a pause took effect.</summary>
+    public static string PauseOf(string app, string? function) => $"{NameOf(app, function)}/paused";
 
     public static int NumberOf(string limit) => (int)(FrozenHash.Of(limit) % Count);
 

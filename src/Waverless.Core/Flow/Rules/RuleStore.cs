@@ -79,6 +79,24 @@ internal sealed partial class RuleStore(
             }
         }
 
+        // The time follows the pause in a second commit. The clocks of a cluster would prove no order.
+        if (
+            Publish is null
+            && scope is { App: { } app, Key: null, IsTimer: false }
+            && rules.Find(scope).IsPaused
+        )
+        {
+            await StoreAsync(RulePage.NumberOf(scope), Stamp, CancellationToken.None);
+
+            void Stamp(RulePage page)
+            {
+                if (page.Rules.GetValueOrDefault(scope).IsPaused)
+                {
+                    page.Resumes.TryAdd(RulePage.PauseOf(app, scope.Name), page.Version);
+                }
+            }
+        }
+
         return silent;
     }
 
@@ -157,6 +175,7 @@ internal sealed partial class RuleStore(
         )
         {
             page.Resumes[RulePage.NameOf(app, scope.Name)] = page.Version;
+            page.Resumes.Remove(RulePage.PauseOf(app, scope.Name));
         }
 
         if (after == default)

@@ -45,6 +45,13 @@ internal sealed class CommitPipeline(
     /// <summary>The types whose keys accept no plain writes. Null if such writes are allowed.</summary>
     public EntityCatalog? GuardedEntities { get; init; }
 
+    public required Func<
+        FunctionAddress,
+        string,
+        CancellationToken,
+        Task<bool>
+    > HasWorkflowEnded { get; init; }
+
     public required LossPolicy Losses { get; init; }
 
     public required ContextRule Contexts { get; init; }
@@ -129,10 +136,7 @@ internal sealed class CommitPipeline(
             : origin;
         var committing =
             FormerRecords.MayContain(this, app, bound.Messages ?? [])
-            || (
-                Catalog.RenamedWorkflows > 0
-                && bound.Messages?.Any(WorkflowNames.NamesOnlyId) == true
-            )
+            || WorkflowNames.NeedLookup(this, bound.Messages)
                 ? CommitFreshAsync(app, home, commit, bound, ct)
                 : CommitCoreAsync(app, home, commit, bound, ct);
         return metrics.Watch(app, committing, began, bytes);
@@ -146,7 +150,7 @@ internal sealed class CommitPipeline(
         CancellationToken ct
     )
     {
-        var messages = await WorkflowNames.ResolveAsync(this, app, origin.Messages!, ct);
+        var messages = await WorkflowNames.ResolveAsync(this, app, origin, ct);
         var fresh = await FormerRecords.WithoutDuplicatesAsync(this, app, messages, ct);
         return await CommitCoreAsync(app, home, commit, origin with { Messages = fresh }, ct);
     }

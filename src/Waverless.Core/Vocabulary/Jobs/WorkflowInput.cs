@@ -99,14 +99,14 @@ internal sealed record WorkflowInput(
     /// Parses a <see cref="WorkflowInput"/> from an event's key. Returns null if the event is not a
     /// message to a workflow.
     /// </summary>
-    public static WorkflowInput? Of(EventRecord? record)
-    {
-        if (record is not { Kind: EventKind.Message } || !IsIn(record.Key.Span))
-        {
-            return null;
-        }
+    public static WorkflowInput? Of(EventRecord? record) =>
+        record is { Kind: EventKind.Message } && IsIn(record.Key.Span)
+            ? Decode(record.Key.Span)
+            : null;
 
-        var lines = Encoding.UTF8.GetString(record.Key.Span).Split(Separator, Lines);
+    public static WorkflowInput? Decode(ReadOnlySpan<byte> key)
+    {
+        var lines = Encoding.UTF8.GetString(key).Split(Separator, Lines);
         return
             lines.Length == Lines
             && Enum.TryParse<WorkflowInputKind>(lines[1], out var kind)

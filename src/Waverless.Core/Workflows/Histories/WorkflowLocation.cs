@@ -158,6 +158,35 @@ internal sealed class WorkflowLocation(
         return commit;
     }
 
+    /// <summary>
+    /// Returns the other name of a renamed function that has a workflow with the id. If there is none,
+    /// returns null and adds that condition to a commit for the directory.
+    /// </summary>
+    public async ValueTask<FunctionAddress?> FindOtherAsync(
+        FunctionManifest manifest,
+        Commit commit,
+        CancellationToken ct
+    )
+    {
+        if (Status is not null || manifest.FormerNames.IsEmpty)
+        {
+            return null;
+        }
+
+        foreach (var name in manifest.FormerNames.Append(manifest.Name).Except([function.Function]))
+        {
+            var other = new WorkflowLocation(engine, layout, new(function.App, name), id);
+            if ((await other.ReadAsync(ct)).Status is { } found)
+            {
+                return found.Function;
+            }
+
+            commit.Append(other.IfUnchanged());
+        }
+
+        return null;
+    }
+
     /// <summary>Adds the writes that assign the id to a run to a commit for the directory.</summary>
     public Commit Assign(Commit commit, Workflow run)
     {

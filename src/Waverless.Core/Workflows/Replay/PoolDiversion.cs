@@ -34,7 +34,7 @@ internal sealed class PoolDiversion : IDisposable
     private static readonly Type? Combinator = Type.GetType(
         "System.Threading.Tasks.CompletionActionInvoker" + Library
     );
-    private static readonly bool IsSupported = Probe();
+    private static readonly Lazy<bool> IsSupported = new(Probe);
 
     [ThreadStatic]
     private static PoolDiversion? t_idle;
@@ -42,6 +42,7 @@ internal sealed class PoolDiversion : IDisposable
     private readonly object _locals;
     private readonly object _queue;
     private object? _outer;
+    private PoolDiversion? _enclosing;
 
     private PoolDiversion()
     {
@@ -54,10 +55,14 @@ internal sealed class PoolDiversion : IDisposable
         Unregister(null, _queue);
     }
 
+    /// <summary>The diversion of the current thread. Null if there is none.</summary>
+    [field: ThreadStatic]
+    public static PoolDiversion? Current { get; private set; }
+
     /// <summary>Diverts work until <see cref="Dispose"/>. Null if the runtime lacks a member.</summary>
     public static PoolDiversion? Begin()
     {
-        if (!IsSupported)
+        if (!IsSupported.Value)
         {
             return null;
         }
@@ -65,14 +70,21 @@ internal sealed class PoolDiversion : IDisposable
         var diversion = t_idle ?? new();
         (t_idle, diversion._outer) = (null, ThreadLocals!.GetValue(null));
         ThreadLocals.SetValue(null, diversion._locals);
-        return diversion;
+        diversion._enclosing = Current;
+        return Current = diversion;
     }
 
     public void Dispose()
     {
         ThreadLocals!.SetValue(null, _outer);
-        t_idle = this;
+        (t_idle, Current) = (this, _enclosing);
+        while (Take() is { } item)
+        {
+            Release(item);
+        }
     }
+
+    public void Return(object item) => LocalPush(_queue, item);
 
     /// <summary>Removes the oldest work item. Null if there is none.</summary>
     public object? Take()
@@ -129,7 +141,9 @@ internal sealed class PoolDiversion : IDisposable
         {
             var task = new Task(static () => { });
             Run(task);
-            _ = (new PoolDiversion().Take(), ContextOf(task));
+            var diversion = t_idle = new();
+            diversion.Return(task);
+            _ = (diversion.Take(), ContextOf(task));
             return ThreadLocals is not null;
         }
         catch (Exception missing) when (missing is not OutOfMemoryException)
@@ -152,6 +166,12 @@ internal sealed class PoolDiversion : IDisposable
     private static extern object? TrySteal(
         [UnsafeAccessorType(LocalQueue)] object queue,
         ref bool isContended
+    );
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern void LocalPush(
+        [UnsafeAccessorType(LocalQueue)] object queue,
+        object item
     );
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_stateObject")]

@@ -12,19 +12,22 @@ internal sealed class TurnScheduler : SynchronizationContext
     // Marks the methods that have received the cancellation of a scheduler's workflow.
     private static readonly AsyncLocal<TurnScheduler> CancelledBy = new();
 
-    // Marks all methods of a scheduler's workflow.
-    private static readonly AsyncLocal<TurnScheduler> Owner = new();
+    // Marks all methods of a scheduler's workflow. Background work that the code has started loses the mark.
+    private static readonly AsyncLocal<TurnScheduler?> Owner = new(static change =>
+    {
+        if (change.CurrentValue is not null && t_current is null)
+        {
+            Owner!.Value = null;
+        }
+    });
 
     [ThreadStatic]
     private static TurnScheduler? t_current;
 
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _ready = new();
     private Queue<object>? _diverted;
-    private PoolDiversion? _pool;
     private bool _isCancelling;
     private int _spared;
-
-    public TurnScheduler() => SetWaitNotificationRequired();
 
     /// <summary>
     /// Whether the workflow's code was resumed from outside the workflow, for example after a bare
@@ -62,19 +65,26 @@ internal sealed class TurnScheduler : SynchronizationContext
     // Code that blocks, such as the constructor of a service, can depend on work that it has queued.
     public override int Wait(IntPtr[] waitHandles, bool waitAll, int millisecondsTimeout)
     {
-        if (IsCurrent)
+        if (IsCurrent && PoolDiversion.Current is { } pool)
         {
-            SortDiverted();
+            // The continuations return to the queue, which .NET releases if the code blocks on a task.
+            Queue<object>? own = null;
+            SortDiverted(ref own);
+            own?.ToList().ForEach(pool.Return);
         }
 
         return base.Wait(waitHandles, waitAll, millisecondsTimeout);
     }
 
-    /// <summary>Keeps continuations off the thread pool until the result is disposed.</summary>
-    public IDisposable? Divert() => _pool = PoolDiversion.Begin();
-
     /// <summary>Makes the calling method, and all methods that it calls, code of the workflow.</summary>
-    public void Adopt() => Owner.Value = this;
+    public void Adopt()
+    {
+        if (PoolDiversion.Current is not null)
+        {
+            SetWaitNotificationRequired();
+            Owner.Value = this;
+        }
+    }
 
     /// <summary>
     /// Runs workflow code and its continuations until all of them have completed or are waiting.
@@ -177,7 +187,7 @@ internal sealed class TurnScheduler : SynchronizationContext
         }
         finally
         {
-            SortDiverted();
+            SortDiverted(ref _diverted);
             t_current = outer;
             SetSynchronizationContext(around);
         }
@@ -204,9 +214,9 @@ internal sealed class TurnScheduler : SynchronizationContext
     }
 
     /// <summary>Keeps the continuations of the workflow, and passes other work to the thread pool.</summary>
-    private void SortDiverted()
+    private void SortDiverted(ref Queue<object>? own)
     {
-        while (_pool?.Take() is { } item)
+        while (PoolDiversion.Current?.Take() is { } item)
         {
             if (
                 PoolDiversion.ContextOf(item) is { } context
@@ -214,7 +224,7 @@ internal sealed class TurnScheduler : SynchronizationContext
                     : PoolDiversion.IsCombinator(item)
             )
             {
-                (_diverted ??= []).Enqueue(item);
+                (own ??= []).Enqueue(item);
             }
             else
             {
@@ -232,7 +242,7 @@ internal sealed class TurnScheduler : SynchronizationContext
 
     private (SendOrPostCallback Callback, object? State)? Take()
     {
-        SortDiverted();
+        SortDiverted(ref _diverted);
         if (_diverted?.TryDequeue(out var item) == true)
         {
             return (PoolDiversion.Run, item);

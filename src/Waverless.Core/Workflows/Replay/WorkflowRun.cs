@@ -84,6 +84,8 @@ internal sealed class WorkflowRun
 
     public LossPolicy DefaultLosses { get; init; } = LossPolicy.Ignore;
 
+    public bool DivertsPool { get; init; }
+
     public WorkflowSerializer Serializer { get; private set; }
 
     /// <summary>Whether the workflow's code has ended.</summary>
@@ -164,7 +166,7 @@ internal sealed class WorkflowRun
     /// <param name="first">Code of a trial that uses the scheduler before the remaining items.</param>
     public void Advance(Action? first = null)
     {
-        using var diversion = _scheduler.Divert();
+        using var diversion = DivertsPool ? PoolDiversion.Begin() : null;
         first?.Invoke();
         while (BlockedReason is null && !HasEnded && Cursor.SkipChanges() is { } item)
         {

@@ -37,6 +37,7 @@ internal static class DryTurn
             {
                 DefaultLosses = turn.Function.Behaviors.DefaultLosses,
                 IsChild = status.Parent is not null,
+                DivertsPool = turn.Host.Behaviors.StrictReplay,
             };
             flow.Turn = new(turn, journal, run) { IsReplaying = true };
             run.Advance();

@@ -74,7 +74,11 @@ internal sealed class TurnContext
                 is { MayHaveDuplicate: true }
                     or { Record.Attempt: > 0 }
                     or { Progress: not null }
-            || pending.Position.Revision < lane.Partition.FirstLiveRevision
+            || Input == WorkflowMessage.Repeat
+            || (
+                pending.Position.Revision < lane.Partition.FirstLiveRevision
+                && !Host.Rules.IsPausedSince(Address, Event.CreatedMs)
+            )
         );
 
     /// <summary>Returns the first item of a history, which records the host's behaviors.</summary>

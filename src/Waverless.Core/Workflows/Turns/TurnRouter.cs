@@ -6,8 +6,8 @@ using Waverless.Kv;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Finds the workflow of a message in a keyed or repartitioned app. Creates the status of a new run, and
-/// forwards the message if the workflow is in another partition.
+/// Finds the workflow of a message in a keyed or repartitioned app, or of a renamed function. Creates the
+/// status of a new run, and forwards the message if the workflow has another partition or name.
 /// </summary>
 /// <remarks>
 /// Messages that name only an id all pass through the id's partition, so they keep their order. Each
@@ -17,9 +17,11 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
 {
     private PartitionId Here => turn.Call.Home;
 
-    /// <summary>Returns whether the messages of an app's workflows need routing.</summary>
-    public static bool IsNeeded(DeployedApp app) =>
-        app.Manifest.IsKeyed || WorkflowLocation.HasPointers(app.Partitions);
+    /// <summary>Returns whether the messages of a function's workflows need routing.</summary>
+    public static bool IsNeeded(DeployedFunction function) =>
+        function.App.Manifest.IsKeyed
+        || WorkflowLocation.HasPointers(function.App.Partitions)
+        || !function.Manifest.FormerNames.IsEmpty;
 
     /// <summary>
     /// Returns the status with which a turn continues. Null if the turn only has to commit its outbox.
@@ -124,7 +126,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
 
     /// <summary>Returns whether a status was created for the turn's announcement of a start.</summary>
     public static bool IsAnnouncedBy(TurnContext turn, Workflow status) =>
-        IsNeeded(turn.Host.Function.App)
+        IsNeeded(turn.Host.Function)
         && status.WaitsFor switch
         {
             [WorkflowRecords.Restarting] => status.CreatedAt.ToUnixTimeMilliseconds()
@@ -135,11 +137,34 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
 
     private async ValueTask<Workflow?> FindAsync(Workflow? local)
     {
+        Commit claim;
         do
         {
             turn.StoppingToken.ThrowIfCancellationRequested();
-            await location.ReadAsync(turn.StoppingToken);
-        } while (!await PrepareAsync(local));
+            claim = (await location.ReadAsync(turn.StoppingToken)).IfUnchanged();
+            if (
+                turn.Input
+                    is { IsStart: true }
+                        or {
+                            Kind: WorkflowInputKind.Event
+                                or WorkflowInputKind.Cancel
+                                or WorkflowInputKind.Terminate
+                        }
+                && await location.FindOtherAsync(turn.Call.Function, claim, turn.StoppingToken)
+                    is { } other
+            )
+            {
+                // A simultaneous start has taken the id under another name.
+                turn.Outbox.Forward(
+                    location.Directory,
+                    turn.Input,
+                    turn.Event.Payload,
+                    turn.Event.CreatedMs,
+                    other
+                );
+                return null;
+            }
+        } while (!await PrepareAsync(local, claim));
 
         if (location.Status is not { } status || turn.Input.Kind == WorkflowInputKind.Release)
         {
@@ -184,7 +209,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
     }
 
     /// <summary>Updates the records of the id. Returns false if they must be read again.</summary>
-    private async ValueTask<bool> PrepareAsync(Workflow? local)
+    private async ValueTask<bool> PrepareAsync(Workflow? local, Commit claim)
     {
         var (status, input) = (location.Status, turn.Input);
         if (input.Kind == WorkflowInputKind.Release)
@@ -198,7 +223,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
             && TurnInputs.CanAffect(turn, status)
         )
         {
-            await BeginRunAsync();
+            await BeginRunAsync(claim);
             return false;
         }
 
@@ -231,7 +256,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         return true;
     }
 
-    private async ValueTask BeginRunAsync()
+    private async ValueTask BeginRunAsync(Commit claim)
     {
         var now =
             turn.Input.Step == 0
@@ -246,10 +271,8 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
             : await location.RestartedAsync(now, turn.StoppingToken);
         run = run.WithKey(turn.Call.PartitionKey, turn.Host.Function);
         if (
-            await turn.Host.TryCommitAsync(
-                location.Directory,
-                location.Assign(location.IfUnchanged(), run)
-            ) && location.IsLeftBehindBy(run)
+            await turn.Host.TryCommitAsync(location.Directory, location.Assign(claim, run))
+            && location.IsLeftBehindBy(run)
         )
         {
             await turn.Host.TryCommitAsync(location.Home, location.Replace(null));

@@ -40,6 +40,7 @@ internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
             var run = new WorkflowRun(history, 0, input => code(flow, input))
             {
                 DefaultLosses = real.Turn.Run.DefaultLosses,
+                DivertsPool = real.Turn.Run.DivertsPool,
                 IsTrial = true,
                 IsChild = real.Turn.Run.IsChild,
             };

@@ -43,7 +43,9 @@ internal sealed class WorkflowLifecycle(
             if (isPaused)
             {
                 turn.Outbox.SendSelf(
-                    new(WorkflowInputKind.Wake),
+                    run.Open.Stopping.Count > 0
+                        ? WorkflowMessage.Repeat
+                        : new(WorkflowInputKind.Wake),
                     TimeSpan.FromMilliseconds(turn.IsUrgent ? 0 : 1)
                 );
             }

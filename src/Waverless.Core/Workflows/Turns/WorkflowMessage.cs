@@ -20,6 +20,9 @@ internal static class WorkflowMessage
     /// <summary>Repeats a sweep, which misses calls in a crash or in an outbox.</summary>
     public static WorkflowInput Sweep { get; } = new(WorkflowInputKind.Wake, Name: "sweep");
 
+    /// <summary>Continues a cancelled workflow that still has to repeat interrupted steps.</summary>
+    public static WorkflowInput Repeat { get; } = new(WorkflowInputKind.Wake, Name: "repeat");
+
     /// <summary>Returns a delayed start that applies only to the status with a creation time.</summary>
     public static WorkflowInput StartOf(DateTimeOffset createdAt) =>
         new(WorkflowInputKind.Start, createdAt.ToUnixTimeMilliseconds());
@@ -122,6 +125,14 @@ internal static class WorkflowMessage
         var options = new MessageOptions { OrderingKey = id, Delay = delay };
         return Message.Create(function, payload, options) with { Request = input.Encode() };
     }
+
+    public static Message Control(
+        string function,
+        string id,
+        WorkflowInputKind kind,
+        long step = 0,
+        ReadOnlyMemory<byte> payload = default
+    ) => Create(function, id, new WorkflowInput(kind, step), payload);
 
     /// <summary>Creates the message that sends an event to a workflow.</summary>
     /// <exception cref="ArgumentException">The address, the id or the name is invalid.</exception>

@@ -25,10 +25,11 @@ internal sealed class WorkflowOutbox(FunctionAddress address, PartitionId partit
         PartitionId home,
         WorkflowInput message,
         ReadOnlyMemory<byte> payload,
-        long createdMs
+        long createdMs,
+        FunctionAddress? name = null
     ) =>
         Batch.Add(
-            new Message(address, payload, new MessageOptions { OrderingKey = id })
+            new Message(name ?? address, payload, new MessageOptions { OrderingKey = id })
             {
                 Home = home,
                 Request = message.Encode(),

@@ -47,12 +47,14 @@ internal sealed class WorkflowTurn(
             var precedesStatus =
                 stored?.Number > turn.Host.EventRevision
                 || (status is { HasEnded: true } && turn.Input.Kind != WorkflowInputKind.Wake);
-            if (TurnRouter.IsNeeded(turn.Host.Function.App))
+            if (TurnRouter.IsNeeded(turn.Host.Function))
             {
                 status = await TurnRouter.RouteAsync(turn, status);
                 if (status is null)
                 {
-                    var isUndecided = turn.Input.Restarts && turn.Outbox.Batch.Messages.Count > 0;
+                    var isUndecided =
+                        turn.Input.Restarts
+                        && turn.Outbox.Batch.Messages.Any(one => one.Target == turn.Address);
                     await (isUndecided ? default : TurnRouter.ClearMarkersAsync(turn));
                     await turn.Function.CommitAsync(turn.Outbox.Batch);
                     return InvocationResult.Completed();
@@ -435,6 +437,7 @@ internal sealed class WorkflowTurn(
             {
                 DefaultLosses = turn.Function.Behaviors.DefaultLosses,
                 IsChild = journal.Status.Parent is not null,
+                DivertsPool = turn.Host.Behaviors.StrictReplay,
             };
             run.Cleanup.CreateTrial = definition.TrialsOf(flow);
             loaded = new LoadedWorkflow(journal.Records, run, flow);

@@ -113,11 +113,7 @@ internal sealed class JoinedWorkflows(
         CancellationToken ct = default
     ) =>
         Joins(out var run)
-            ? SignalAsync(
-                run,
-                NodeWorkflows.ControlMessage(function, id, WorkflowInputKind.Cancel),
-                ct
-            )
+            ? SignalAsync(run, WorkflowMessage.Control(function, id, WorkflowInputKind.Cancel), ct)
             : InScope(workflows).CancelAsync(function, id, ct);
 
     public ValueTask<bool> TerminateAsync(
@@ -135,7 +131,7 @@ internal sealed class JoinedWorkflows(
         var text = Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(reason ?? ""));
         return SignalAsync(
             run,
-            NodeWorkflows.ControlMessage(function, id, WorkflowInputKind.Terminate, 0, text),
+            WorkflowMessage.Control(function, id, WorkflowInputKind.Terminate, 0, text),
             ct
         );
     }

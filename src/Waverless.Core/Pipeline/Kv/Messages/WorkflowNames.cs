@@ -71,35 +71,48 @@ internal static class WorkflowNames
         return given;
     }
 
+    public static bool NeedLookup(CommitPipeline commits, IReadOnlyList<Message>? messages) =>
+        messages is { Count: > 0 }
+        && (commits.Catalog.RenamedWorkflows > 0 || commits.Queues.Rules.PauseCount > 0)
+        && messages.Any(NamesOnlyId);
+
     /// <summary>Addresses the messages that name only an id to the names of their workflows.</summary>
+    /// <remarks>Omits a duplicate start that a pause could hold until the ended run has expired.</remarks>
     public static async ValueTask<IReadOnlyList<Message>> ResolveAsync(
         CommitPipeline commits,
         string app,
-        IReadOnlyList<Message> messages,
+        CommitOrigin origin,
         CancellationToken ct
     )
     {
         List<Message> resolved = [];
-        foreach (var message in messages)
+        foreach (var message in origin.Messages!)
         {
-            resolved.Add(
-                NamesOnlyId(message)
-                    ? message with
-                    {
-                        Target = await FindAsync(
-                            commits,
-                            message.Resolve(app),
-                            message.Options.OrderingKey!,
-                            ct
-                        ),
-                    }
-                    : message
-            );
+            if (!NamesOnlyId(message))
+            {
+                resolved.Add(message);
+                continue;
+            }
+
+            var (id, rules) = (message.Options.OrderingKey!, commits.Queues.Rules);
+            var target = await FindAsync(commits, message.Resolve(app), id, ct);
+            var key = (message.Sender?.Value ?? origin.Context)
+                .Named(message.Options.FairnessKey)
+                .OrImplied(message.PartitionKey)
+                .FairnessKey;
+            var isPausedStart =
+                (rules.IsPaused(target) || (key is not null && rules.IsPaused(target, key)))
+                && WorkflowInput.Decode(message.Request.Span)
+                    is { IsStart: true, Name: "", Type: null };
+            if (!isPausedStart || !await commits.HasWorkflowEnded(target, id, ct))
+            {
+                resolved.Add(message with { Target = target });
+            }
         }
 
         return resolved;
     }
 
-    public static bool NamesOnlyId(Message message) =>
+    private static bool NamesOnlyId(Message message) =>
         message.Home is null && WorkflowInput.IsIn(message.Request.Span);
 }
