@@ -319,6 +319,7 @@ internal sealed class ClusterMember : IClusterMember
         new EventRequests(
             _services.Execution.Runner,
             _services.Execution.Ids,
+            _services.Execution.Jobs,
             _services.Limiter,
             _services.Catalog,
             _services.Parts,

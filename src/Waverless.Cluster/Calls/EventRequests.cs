@@ -7,6 +7,7 @@ using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Messaging;
 using Waverless.Nodes;
@@ -20,6 +21,7 @@ namespace Waverless.Cluster.Calls;
 internal sealed class EventRequests(
     FunctionRunner runner,
     InvocationIds ids,
+    JobRuns jobs,
     Limiter limiter,
     AppCatalog catalog,
     NodeParts parts,
@@ -150,8 +152,15 @@ internal sealed class EventRequests(
         CancellationTokenSource caller
     )
     {
+        var job = default(JobId);
         try
         {
+            if (pending.Job is { Caller: null } tag && parts.Settings.Behaviors.StrictJobs)
+            {
+                job = new(tag.Key, new(wire.App, (int)wire.Partition));
+                pending.Run = await jobs.BeginRemoteAsync(job, caller.Token);
+            }
+
             if (parts.WatchThreads is not null && function.App.Loaded is ManagedApp)
             {
                 // The current thread reads all requests of the other node, and the function may block.
@@ -167,10 +176,11 @@ internal sealed class EventRequests(
                 }
             }
 
+            var ct = pending.Run?.Token ?? caller.Token;
             var outcome =
                 wire.NeedsPermit && !function.Manifest.LimitedBy.IsEmpty
-                    ? await RunLimitedAsync(function, wire, pending, caller.Token)
-                    : await RunAsync(function, wire, pending, value, deadline, caller.Token);
+                    ? await RunLimitedAsync(function, wire, pending, ct)
+                    : await RunAsync(function, wire, pending, value, deadline, ct);
             var result = outcome.Result;
             if (result.Status == InvocationStatus.Cancelled && stopping.IsCancellationRequested)
             {
@@ -210,6 +220,11 @@ internal sealed class EventRequests(
         }
         finally
         {
+            if (pending.Run is { } run)
+            {
+                jobs.End(job, run);
+            }
+
             function.Gate.Exit();
             function.App.Leave();
             caller.Dispose();

@@ -68,7 +68,8 @@ internal sealed record Behaviors
     public bool StrictTimers { get; init; }
 
     /// <summary>
-    /// Whether a 202 contains the id of its job, and an error status runs <c>OnFailure</c>.
+    /// Whether a 202 contains the id of its job, an error status runs <c>OnFailure</c>, a cancelled job is
+    /// awaited, and a workflow is refused as a job.
     /// </summary>
     public bool StrictJobs { get; init; }
 

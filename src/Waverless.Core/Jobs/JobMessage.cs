@@ -39,6 +39,19 @@ internal static class JobMessage
                         )
                 )
         );
+        if (
+            jobs.Behaviors.StrictJobs
+            && catalog.TryFind(target.App, target.Function, out var found)
+            && found.Manifest.IsWorkflow
+        )
+        {
+            throw new ArgumentException(
+                $"'{target}' is a workflow, and a job would succeed as soon as the workflow starts. Use "
+                    + "IWorkflows.StartAsync or context.StartWorkflowAsync.",
+                nameof(function)
+            );
+        }
+
         var key = jobs.NewKey();
         message = message.Bind(catalog, app ?? target.App, inherited) with { Spread = key };
         return new JobId(key, message.PartitionIn(catalog, target.App));

@@ -115,6 +115,15 @@ internal sealed class JobRecords(
             }
         );
 
+    /// <summary>Records in a commit that the attempt of a workflow's call has an outcome.</summary>
+    public void EndAttempt(Commit commit, ReplyAddress? caller, EventRecord record)
+    {
+        if (caller is not null && behaviors.StrictCancellation)
+        {
+            commit.Delete(caller.AttemptKeyOf(record), KeyArea.System);
+        }
+    }
+
     /// <summary>Records in a commit that a job will be retried after a failed attempt.</summary>
     public void Retrying(
         Commit commit,
@@ -153,6 +162,7 @@ internal sealed class JobRecords(
     {
         if (tag.Caller is { } caller)
         {
+            EndAttempt(commit, caller, record);
             var error = Encoding.UTF8.GetBytes(record.LastError ?? "");
             Reachable(caller)
                 .Reply(commit, home, hasSucceeded: false, record.StackTrace, error, record, NowMs);
@@ -222,6 +232,7 @@ internal sealed class JobRecords(
     {
         if (tag.Caller is { } caller)
         {
+            EndAttempt(commit, caller, record);
             var type = ResponseHead.Join(result.ContentType, result.Head);
             Reachable(caller)
                 .Reply(commit, home, hasSucceeded: true, type, result.Body, record, NowMs);

@@ -66,7 +66,11 @@ internal sealed class JobRuns(
     public async ValueTask<JobRun> BeginAsync(FunctionLane lane, PendingEvent pending, JobTag tag)
     {
         var id = new JobId(tag.Key, lane.Partition.Id);
-        var run = new JobRun(records.Now, lane.Partition.Ownership.Token);
+        var run = new JobRun(
+            records.Now,
+            records.Behaviors.StrictJobs,
+            lane.Partition.Ownership.Token
+        );
         _runs[id] = run;
         while (!lane.Partition.Ownership.HasEnded)
         {
@@ -103,10 +107,41 @@ internal sealed class JobRuns(
         return run;
     }
 
-    /// <summary>Called when an attempt has ended.</summary>
-    public void End(FunctionLane lane, JobTag tag, JobRun run)
+    /// <summary>Records the start of a workflow's call. If the store is full, the call still runs.</summary>
+    public async ValueTask BeginCallAsync(FunctionLane lane, PendingEvent pending)
     {
-        _runs.TryRemove(new JobId(tag.Key, lane.Partition.Id), out _);
+        if (pending.Job?.Caller is { } caller && records.Behaviors.StrictCancellation)
+        {
+            var commit = new Commit { Ownership = lane.Partition.Ownership };
+            if (pending.MayHaveDuplicate)
+            {
+                commit.RequireEvent(lane.Utf8Function, pending.State, pending.Position);
+            }
+
+            commit.Put(caller.AttemptKeyOf(pending.Record), default, KeyArea.System);
+            await system.CommitAsync(lane.Partition.Id, commit, CancellationToken.None);
+            pending.HasFailed = false;
+        }
+    }
+
+    /// <summary>Watches for the cancellation of a job that this node runs for another node.</summary>
+    public async ValueTask<JobRun> BeginRemoteAsync(JobId id, CancellationToken ends)
+    {
+        var isCancelling = await IsCancellingAsync(id);
+        var run = _runs[id] = new JobRun(records.Now, isAwaited: true, ends);
+        if (isCancelling)
+        {
+            run.Cancel();
+        }
+
+        Watch();
+        return run;
+    }
+
+    /// <summary>Called when an attempt has ended.</summary>
+    public void End(JobId id, JobRun run)
+    {
+        _runs.TryRemove(KeyValuePair.Create(id, run));
         run.Dispose();
     }
 

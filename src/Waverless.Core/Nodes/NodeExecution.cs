@@ -3,6 +3,7 @@ using Waverless.Flow;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
+using Waverless.Jobs;
 using Waverless.Transactions;
 
 namespace Waverless.Nodes;
@@ -85,6 +86,7 @@ internal sealed class NodeExecution
             events.Jobs,
             writes.Owners
         );
+        Jobs = writes.Jobs;
         var owners = new OwnerStage(writes.Owners, settlement);
         var (jobs, status) = (new JobStartStage(writes.Jobs), new StatusStage(writes.Jobs));
         RunStage[] stages =
@@ -109,6 +111,8 @@ internal sealed class NodeExecution
     }
 
     public FunctionFinder Finder { get; }
+
+    public JobRuns Jobs { get; }
 
     public InvocationIds Ids { get; } = new();
 

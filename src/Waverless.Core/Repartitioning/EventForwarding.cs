@@ -121,6 +121,11 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
         var losesKey = mergesAgain && app.Partitions.IsKeyed && !to.IsKeyed;
         var changesKey =
             losesKey || (mergesAgain && record.PartitionKey != pending.Record.PartitionKey);
+        if (WorkPlacement.OfTimerEvent(app, to, function, pending.Record) is { } renamed)
+        {
+            (record, changesKey) = (record with { OrderingKey = renamed }, true);
+        }
+
         if (partition == at && !changesKey)
         {
             return null;
@@ -178,9 +183,10 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
             return commit;
         }
 
-        if (pending.Job is { Caller: null } job)
+        if (pending.Job is { } job)
         {
-            await CopyAsync(new KvKey(JobRecords.StoreKeyOf(job.Key)), partition, commit);
+            var key = job.Caller?.AttemptKeyOf(record) ?? JobRecords.StoreKeyOf(job.Key);
+            await CopyAsync(new KvKey(key), partition, commit);
         }
 
         await foreach (

@@ -58,7 +58,18 @@ internal sealed class RecordPlacement(
 
         if (TimerKeys.WorkflowOf([]) is var started && key.Span.StartsWith(started))
         {
-            var scope = TimerKeys.ScopeOf(key.Span[started.Length..]);
+            var name = key.Span[started.Length..].ToArray();
+            if (
+                !plan.Layout.IsKeyed
+                && entry is { } id
+                && await store.GetRecordAsync(at, name) is { } timer
+            )
+            {
+                name = WorkPlacement.OfTimer(app, _to, at, name, timer.Value.Span).Key;
+                entry = id with { Key = new KvKey(TimerKeys.WorkflowOf(name)) };
+            }
+
+            var scope = TimerKeys.ScopeOf(name);
             return
             [
                 To(scope is null ? at % _to.Count : _to.PartitionOfValue(scope), area, key, entry),

@@ -14,7 +14,7 @@ internal sealed class TimerOwner(EventParts parts, bool isEnabled) : IEventOwner
     private const long MarkerLifetimeMs = 7 * TimeSpan.MillisecondsPerDay;
 
     /// <summary>Ends the current generation of a timer.</summary>
-    public static void End(Commit commit, string app, ReadOnlySpan<byte> key, bool isDeleted)
+    public static void End(Commit commit, string app, ReadOnlySpan<byte> key)
     {
         var request = new SweepRequest(Encoding.UTF8.GetString(key), app, Function: "");
 
@@ -22,10 +22,6 @@ internal sealed class TimerOwner(EventParts parts, bool isEnabled) : IEventOwner
         commit.Delete(MarkerOf(request.Owner), KeyArea.System);
         commit.PutFor(MarkerOf(request.Owner), default, MarkerLifetimeMs, KeyArea.System);
         request.AddTo(commit);
-        if (isDeleted)
-        {
-            commit.Delete(TimerKeys.WorkflowOf(key), KeyArea.System);
-        }
     }
 
     // The ordering key is the timer's key, after a number if runs may overlap.

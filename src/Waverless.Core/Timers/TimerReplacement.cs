@@ -15,9 +15,13 @@ internal static class TimerReplacement
     /// <summary>Time that the commit of a database transaction is assumed not to exceed.</summary>
     private const long CommitMsMax = 5 * TimeSpan.MillisecondsPerMinute;
 
+    /// <summary>Time for which a deleted timer keeps the id of its last workflow.</summary>
+    private const long WorkflowLifetimeMs = 365 * TimeSpan.MillisecondsPerDay;
+
     /// <summary>Commits. Unchanged timers keep their occurrences, and others lose their events.</summary>
     public static ValueTask<CommitResult> CommitAsync(
         IStorageEngine engine,
+        EventQueues queues,
         CatalogSnapshot catalog,
         PartitionId partition,
         Commit commit,
@@ -43,11 +47,12 @@ internal static class TimerReplacement
 
         return changes is null
             ? engine.CommitAsync(partition, commit, ct)
-            : CompareAsync(engine, catalog, partition, commit, [.. changes.Values], ct);
+            : CompareAsync(engine, queues, catalog, partition, commit, [.. changes.Values], ct);
     }
 
     private static async ValueTask<CommitResult> CompareAsync(
         IStorageEngine engine,
+        EventQueues queues,
         CatalogSnapshot catalog,
         PartitionId partition,
         Commit commit,
@@ -65,7 +70,17 @@ internal static class TimerReplacement
                     .AllEndedAsync();
                 foreach (var (change, (value, number)) in chunk.Zip(stored))
                 {
-                    Add(commit, catalog, partition, change, TimerRecord.Decode(value.Span), number);
+                    var old = TimerRecord.Decode(value.Span);
+                    Add(commit, queues, catalog, partition, change, old, number);
+                    if (
+                        (old is null || change.Timer is null)
+                        && (old ?? change.Timer) is { When.At: null } timer
+                        && catalog.TryFind(partition.App, timer.Function, out var function)
+                        && function.Manifest.IsWorkflow
+                    )
+                    {
+                        await KeepWorkflowAsync(engine, partition, commit, change);
+                    }
                 }
             }
 
@@ -85,8 +100,33 @@ internal static class TimerReplacement
         return CommitResult.Rejected(CommitRejection.Unavailable, ConflictReason);
     }
 
+    /// <summary>Lets the id of a timer's last workflow expire only while the timer is deleted.</summary>
+    private static async ValueTask KeepWorkflowAsync(
+        IStorageEngine engine,
+        PartitionId partition,
+        Commit commit,
+        Change change
+    )
+    {
+        var key = TimerKeys.WorkflowOf(change.Key);
+        if (await TimerScan.GetAsync(engine, partition, key) is (var id, > 0 and var number))
+        {
+            commit.RequireRevision(key, number, KeyArea.System);
+            commit.Delete(key, KeyArea.System);
+            if (change.Timer is null)
+            {
+                commit.PutFor(key, id.Span, WorkflowLifetimeMs, KeyArea.System);
+            }
+            else
+            {
+                commit.Put(key, id.Span, KeyArea.System);
+            }
+        }
+    }
+
     private static void Add(
         Commit commit,
+        EventQueues queues,
         CatalogSnapshot catalog,
         PartitionId partition,
         Change change,
@@ -94,24 +134,42 @@ internal static class TimerReplacement
         ulong number
     )
     {
-        var (key, timer, wasDeleted) = change;
-        if (!wasDeleted && old is not { When.At: null })
+        var (key, timer, endsEvents) = change;
+        var mayFire = old?.NextMs < commit.StoreTimeMs + CommitMsMax;
+        if (!endsEvents && old is null)
+        {
+            // A one-time timer that has fired has no record, but its event can still wait.
+            endsEvents =
+                timer!.When.MayOverlap
+                || TimerChange.PlaceOf(catalog, partition, timer).Home != partition
+                || queues.MayHaveTimer(partition, timer.Function, new KvKey(key));
+        }
+        else if (!endsEvents && old!.When.At is not null && mayFire)
+        {
+            endsEvents = commit.Transaction is not null;
+            if (!endsEvents)
+            {
+                commit.RequireRevision(key, number, KeyArea.System);
+            }
+        }
+
+        if (!endsEvents && old is not { When.At: null })
         {
             return;
         }
 
         if (
-            !wasDeleted
+            !endsEvents
             && catalog.CurrentOf(new(partition.App, old!.Function)).Function == timer!.Function
         )
         {
             old = old with { Function = timer.Function };
         }
 
-        if (!wasDeleted && old!.IsSameAs(timer! with { Context = old.Context }))
+        if (!endsEvents && old!.IsSameAs(timer! with { Context = old.Context }))
         {
             // A failed condition ends a database transaction, so concurrent ones must not need it.
-            if (commit.Transaction is null || old.NextMs < commit.StoreTimeMs + CommitMsMax)
+            if (commit.Transaction is null || mayFire)
             {
                 commit.RequireRevision(key, number, KeyArea.System);
             }
@@ -120,7 +178,8 @@ internal static class TimerReplacement
         }
         else
         {
-            TimerOwner.End(commit, partition.App, key, isDeleted: timer is null);
+            TimerOwner.End(commit, partition.App, key);
+            old ??= timer;
             if (
                 old is not null
                 && TimerChange.PlaceOf(catalog, partition, old).Home is var home

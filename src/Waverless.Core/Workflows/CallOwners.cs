@@ -2,6 +2,7 @@ using System.Text;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Timers;
 
 namespace Waverless.Workflows;
 
@@ -31,12 +32,24 @@ internal sealed class CallOwners(CommitPipeline commits) : IEventOwner
             caller.Workflow,
             caller.Id
         );
-        if ((await location.ReadAsync(default)).Status?.HasRevoked(caller.Step) != true)
+        var status = (await location.ReadAsync(default)).Status;
+        if (status?.HasRevoked(caller.Step) != true)
         {
             return null;
         }
 
-        var commit = new Commit();
+        // An interrupted attempt may have taken effect, and only its result leads to a compensation.
+        var (commit, attempt) = (new Commit(), caller.AttemptKeyOf(pending.Record));
+        if ((await TimerScan.GetAsync(commits.Engine, lane.Partition.Id, attempt)).Number > 0)
+        {
+            if (!status.HasEnded && !pending.HasFailed)
+            {
+                return null;
+            }
+
+            commit.Delete(attempt, KeyArea.System);
+        }
+
         commits
             .Jobs.Reachable(caller)
             .Reply(

@@ -101,6 +101,32 @@ internal static class WorkPlacement
         );
     }
 
+    /// <summary>Returns the new ordering key of an event whose timer gets a partition key, or null.</summary>
+    public static byte[]? OfTimerEvent(
+        DeployedApp app,
+        KeyPartitioner to,
+        string function,
+        EventRecord record
+    )
+    {
+        var key = record.OrderingKey.Span.TrimStart("0123456789"u8);
+        if (
+            record.Kind != EventKind.Timer
+            || app.Partitions.IsKeyed
+            || !to.IsKeyed
+            || !key.StartsWith("timer/c/"u8)
+            || !app.TryFind(function, out var target)
+            || (record.PartitionKey ?? WorkKeys.OfEarlierWork(target, record.Payload.Span))
+                is not { } scope
+        )
+        {
+            return null;
+        }
+
+        var renamed = TimerKeys.TimerOf(TimerKeys.NameOf(key), PartitionKeyText.Normalize(scope));
+        return [.. record.OrderingKey.Span[..^key.Length], .. renamed];
+    }
+
     /// <summary>
     /// Returns the status, the history and the pointer of a workflow. Empty if the workflow is gone, or if a
     /// run in another partition has taken its id. An existing pointer is returned unchanged.

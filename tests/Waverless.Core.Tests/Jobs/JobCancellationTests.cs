@@ -140,6 +140,39 @@ public sealed class JobCancellationTests
             new(InvocationResult.Completed("ok"u8.ToArray()));
     }
 
+    [Theory]
+    [InlineData("wait", JobState.Cancelled)]
+    [InlineData("stubborn", JobState.Succeeded)]
+    public void The_owner_awaits_a_cancelled_job_on_another_node(string function, JobState expected)
+    {
+        var sim = new ClusterSim(nodes: 3)
+        {
+            Settings = new() { Behaviors = new() { StrictJobs = true } },
+        };
+        var app = sim.App("app");
+        var home = sim.OwnerOf("app");
+        AddApp(app);
+        app.Function(
+                "stubborn",
+                f => f.OnMessage(),
+                async _ => await Task.Delay(TimeSpan.FromSeconds(++_runs * 4), sim.Loop.Clock)
+            )
+            .On(function, new FunctionAffinity { NodeIds = [(int)(home % 3) + 1] });
+        sim.Run(async () =>
+        {
+            await sim.ConvergedAsync();
+            var (node, jobs) = (sim.Nodes[home], sim.Nodes[home].Node.Jobs);
+            var id = await node.On(async () => await jobs.EnqueueTextAsync($"app/{function}", ""));
+            await sim.UntilAsync(() => _runs == 1);
+
+            Assert.True(await node.On(async () => await jobs.CancelAsync(id)));
+
+            var job = await node.On(async () => await jobs.WaitAsync(id));
+            Assert.Equal(expected, job!.State);
+            Assert.InRange((job.EndedAt!.Value - job.CreatedAt).TotalSeconds, 0, 6);
+        });
+    }
+
     private void AddApp(TestApp app) =>
         app.Answers(
             "wait",

@@ -78,7 +78,7 @@ internal sealed class LifecycleModel
                 _timers[target] = new(number) { Next = Now + number, Run = Delete(target)?.Run };
                 break;
             case Verb.DeleteTimer:
-                Delete(target);
+                _timers[target] = new(0) { Run = Delete(target)?.Run };
                 break;
             case Verb.Pause:
                 _ = number > 0 ? Paused.Add(target) : Paused.Remove(target);

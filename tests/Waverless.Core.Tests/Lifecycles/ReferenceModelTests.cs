@@ -46,6 +46,14 @@ public sealed class ReferenceModelTests
     [InlineData(
         "SetTimer nightly 2; Wait 2; Repartition 4; Rename; Wait 2; Wait 1; Wait 2; Wait 1"
     )]
+    [InlineData("Limit 1; SetTimer once 1; Wait 1; Crash; SetTimer once 2; Limit; Wait 2")]
+    [InlineData("Break 1; SetTimer once 1; Wait 1; Crash; SetTimer once 2; Break; Wait 1; Wait 1")]
+    [InlineData(
+        "SetTimer nightly 1; Wait 1; DeleteTimer nightly; SetTimer nightly 1; Wait 1; Wait 3"
+    )]
+    [InlineData("Hold 1; Start w0 + Signal w0; Cancel w0; Crash; Hold")]
+    [InlineData("Hold 1; Start w0 + Signal w0; Cancel w0; Break 1; Crash; Hold")]
+    [InlineData("Limit 1; Start w0 + Signal w0; Crash; Cancel w0; Limit")]
     [InlineData("SetTimer hourly 2; Wait 1; Rename; SetTimer hourly 2; Wait 1")]
     [InlineData("Start w0 + Signal w0; Rename; Start* w0; Wait 1; Rename; Signal* w0; Restart* w0")]
     [InlineData("Limit 1; Start w0 + Signal w0; Rename; Pause order 1; Terminate w0; Limit")]
@@ -162,7 +170,7 @@ public sealed class ReferenceModelTests
                 < 28 => [new(Verb.Terminate, id), start with { Verb = Verb.Restart }, signal],
                 < 34 => [new(Verb.Enqueue, $"j{jobs++}", Pick(0, 0, 2))],
                 < 38 when jobs > 0 => [new(Verb.CancelJob, $"j{Math.Max(0, jobs - Pick(1, 2))}")],
-                < 45 when timer != "once" || !model.IsBusy(timer) =>
+                < 45 when timer != "once" || !model.IsHeld =>
                 [
                     new(Verb.SetTimer, timer, Pick(1, 2)),
                 ],

@@ -173,5 +173,98 @@ public sealed class LifecycleTests
         Assert.Equal(1, alerts);
     }
 
+    [Fact]
+    public async Task A_cancelled_job_that_ignores_its_token_keeps_its_key()
+    {
+        var log = new System.Collections.Concurrent.ConcurrentQueue<string>();
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.UseDefaults("1.2")
+                .AddFunction(
+                    "a/work",
+                    async (string name, TimeProvider time) =>
+                    {
+                        log.Enqueue($"+{name}");
+                        await Task.Delay(FromSeconds(9), time);
+                        log.Enqueue($"-{name}");
+                    },
+                    f => f.OnMessage()
+                )
+        );
+        var jobs = host.Services.GetRequiredService<IJobs>();
+        var id = await jobs.EnqueueTextAsync("a/work", "slow", new() { OrderingKey = "k" });
+        await jobs.EnqueueTextAsync("a/work", "next", new() { OrderingKey = "k" });
+        await host.AdvanceAsync(FromSeconds(1));
+
+        await jobs.CancelAsync(id);
+        await host.AdvanceAsync(FromMinutes(1));
+
+        Assert.Equal(
+            "+slow -slow +next -next Succeeded",
+            $"{string.Join(' ', log)} {(await jobs.FindAsync(id))!.State}"
+        );
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_new_defaults_refuse_a_workflow_as_a_job(bool isStrict)
+    {
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            (isStrict ? w.UseDefaults("1.2") : w).AddWorkflow(
+                "a/flow",
+                (WorkflowContext flow, string _) => flow.Sleep(FromDays(1))
+            )
+        );
+        var jobs = host.Services.GetRequiredService<IJobs>();
+
+        var failure = await Record.ExceptionAsync(() =>
+            jobs.EnqueueTextAsync("a/flow", "").AsTask()
+        );
+
+        Assert.Equal(isStrict ? typeof(ArgumentException) : null, failure?.GetType());
+    }
+
+    [Theory]
+    [InlineData("a/order")]
+    [InlineData("a/pay")]
+    [InlineData("a/child")]
+    public async Task Cancelled_work_is_compensated_after_an_injected_crash(string payer)
+    {
+        var refunds = 0;
+        TimeProvider time = null!;
+        Task PayAsync() => Task.Delay(FromSeconds(4), time);
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.UseDefaults("1.2")
+                .AddFunction("a/pay", () => PayAsync(), f => f.OnMessage())
+                .AddWorkflow(
+                    "a/child",
+                    (WorkflowContext flow, string _) => flow.Step("pay", () => PayAsync())
+                )
+                .AddWorkflow(
+                    "a/order",
+                    async (WorkflowContext flow, string _) =>
+                    {
+                        await (
+                            payer == "a/order"
+                                ? flow.Step("pay", () => PayAsync())
+                                : flow.Call(payer, "")
+                        );
+                        flow.OnFailure(() => flow.Step("refund", () => Task.FromResult(++refunds)));
+                        await flow.Sleep(FromDays(1));
+                    }
+                )
+        );
+        time = host.Services.GetRequiredService<TimeProvider>();
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+        host.Faults.CrashBeforeCommit(payer);
+        var id = await workflows.StartAsync("a/order", "");
+        await host.AdvanceAsync(FromSeconds(1));
+
+        await workflows.CancelAsync("a/order", id);
+        await host.AdvanceAsync(FromMinutes(1));
+
+        Assert.NotEqual(0, refunds);
+    }
+
     public sealed record Shop(string Name);
 }

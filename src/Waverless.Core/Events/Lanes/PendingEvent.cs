@@ -152,6 +152,9 @@ internal sealed class PendingEvent
     /// <summary>Whether the run of an earlier event has processed and completed this event.</summary>
     public bool IsConsumed { get; set; }
 
+    /// <summary>Whether the latest attempt has failed or was refused, and was not interrupted.</summary>
+    public bool HasFailed { get; set; }
+
     /// <summary>Results of an attempt that its retry needs, because their commit may have failed.</summary>
     public object? Progress { get; set; }
 

@@ -173,6 +173,15 @@ internal sealed class EventQueues(
         Find(partition)?.FindLane(function) is { } lane
         && lane.Queue.Use(lane, state => state.Spill.HasTimer(key));
 
+    /// <summary>Returns false if a timer has no event in a partition, also for another function.</summary>
+    public bool MayHaveTimer(PartitionId partition, string function, KvKey key) =>
+        !parts.IsLocal(partition)
+        || Find(partition)
+            ?.Lanes.Any(lane =>
+                (lane.State.Spill.HasSeenTimer || lane.Function == function)
+                && lane.Queue.Use(lane, state => state.Index.HasUnseen || state.Spill.HasTimer(key))
+            ) == true;
+
     /// <summary>Removes the data of a partition from memory.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="holds">Whether the events of later commits must not start until the next removal.</param>

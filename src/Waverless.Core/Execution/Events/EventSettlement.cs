@@ -59,6 +59,8 @@ internal sealed partial class EventSettlement(
             case null:
             case InvocationStatus.Conflict when outcome!.Value.IsConflict:
             case { } status when IsOverload(status):
+                pending.HasFailed =
+                    result?.Status is InvocationStatus.Overloaded or InvocationStatus.QueueFull;
                 PostponeOverloaded(lane, pending);
                 return default;
             case InvocationStatus.Cancelled when parts.Tasks.IsStopping:
@@ -257,6 +259,7 @@ internal sealed partial class EventSettlement(
         InvocationResult result
     )
     {
+        pending.HasFailed = true;
         if (!await TryDropAsync(lane, pending))
         {
             await RetryOrBuryAsync(lane, pending, function, result);
@@ -344,6 +347,7 @@ internal sealed partial class EventSettlement(
         var commit = new Commit { Ownership = lane.Partition.Ownership };
         Failpoints.Hit(Failpoint.RetryDecided);
         commit.Reschedule(lane.Utf8Function, pending.State, pending.Position, dueMs, record);
+        jobs.EndAttempt(commit, pending.Job?.Caller, record);
         var job = pending.Job is { Caller: null } ? pending.Job : null;
         if ((record.Flags & EventFlags.Parked) != 0)
         {

@@ -153,7 +153,7 @@ internal sealed class UndeployedEvents(
             return new RemoteRun(cancelled, CompletionCommitted: false, IsConflict: false, target);
         }
 
-        var ends = pending.Run?.Token ?? lane.Partition.Ownership.Token;
+        var ends = pending.Run?.WaitToken ?? lane.Partition.Ownership.Token;
         return await remote.RunAsync(lane.Address, pending, lane.Partition.Id, ends);
     }
 }

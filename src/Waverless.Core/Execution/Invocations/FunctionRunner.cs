@@ -230,6 +230,7 @@ internal sealed class FunctionRunner(
 
                 // A crash loses what the function has kept in memory for its retry.
                 call.Pending?.Progress = null;
+                call.Pending?.MayHaveDuplicate |= call.Invocation.Function.IsWorkflow;
                 return result;
             }
         );

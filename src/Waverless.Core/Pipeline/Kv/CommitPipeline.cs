@@ -223,7 +223,7 @@ internal sealed class CommitPipeline(
             commit.SystemCount > 0
             && Jobs.Behaviors.StrictTimers
             && origin is { IsRoot: false } or { Timers: not null }
-                ? TimerReplacement.CommitAsync(engine, snapshot, partition, commit, ct)
+                ? TimerReplacement.CommitAsync(engine, Queues, snapshot, partition, commit, ct)
                 : engine.CommitAsync(partition, commit, ct);
         var settling =
             delayed > 0 || touched is not null

@@ -174,7 +174,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
                 }
                 else if (parts.IsStrict)
                 {
-                    TimerOwner.End(commit, home.App, entry.Key.Span, isDeleted: true);
+                    TimerOwner.End(commit, home.App, entry.Key.Span);
                 }
 
                 TimerChange.Delete(commit, entry.Key.Utf8.ToArray());
@@ -185,7 +185,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
             }
             else if (parts.IsStrict)
             {
-                TimerOwner.End(commit, home.App, entry.Key.Span, isDeleted: false);
+                TimerOwner.End(commit, home.App, entry.Key.Span);
             }
         }
 
@@ -224,7 +224,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
             TimerChange.Set(commit, key, wanted, parts.NowMs);
             if (parts.IsStrict)
             {
-                TimerOwner.End(commit, app, old.Key.Span, isDeleted: false);
+                TimerOwner.End(commit, app, old.Key.Span);
             }
         }
     }

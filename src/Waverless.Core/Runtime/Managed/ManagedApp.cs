@@ -383,9 +383,10 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             return false;
         }
 
-        if (!ct.IsCancellationRequested && call.IsEventTriggered)
+        var ends = call.Run?.WaitToken ?? ct;
+        if (!ends.IsCancellationRequested && call.IsEventTriggered)
         {
-            await environment.Overdue.WaitAsync(running, call, ct);
+            await environment.Overdue.WaitAsync(running, call, ends);
             return !running.IsCompleted;
         }
 

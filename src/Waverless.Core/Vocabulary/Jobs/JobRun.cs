@@ -1,12 +1,15 @@
 namespace Waverless.Jobs;
 
-/// <summary>One attempt to run a job in a partition that this node owns.</summary>
+/// <summary>One attempt to run a job.</summary>
 /// <param name="startedAt">Start time of the attempt.</param>
+/// <param name="isAwaited">Whether a cancelled attempt lasts until its function ends.</param>
 /// <param name="ends">Cancelled when this node loses the partition of the job or stops.</param>
-internal sealed class JobRun(DateTimeOffset startedAt, CancellationToken ends) : IDisposable
+internal sealed class JobRun(DateTimeOffset startedAt, bool isAwaited, CancellationToken ends)
+    : IDisposable
 {
     private readonly CancellationTokenSource _source =
         CancellationTokenSource.CreateLinkedTokenSource(ends);
+    private readonly CancellationToken _ends = ends;
     private volatile bool _isCancelled;
 
     public DateTimeOffset StartedAt => startedAt;
@@ -15,6 +18,9 @@ internal sealed class JobRun(DateTimeOffset startedAt, CancellationToken ends) :
     /// Cancelled when a user cancels the job, or when this node stops or loses the job's partition.
     /// </summary>
     public CancellationToken Token => _source.Token;
+
+    /// <summary>Cancelled when the node must stop waiting for the function.</summary>
+    public CancellationToken WaitToken => isAwaited ? _ends : Token;
 
     /// <summary>Whether a user has cancelled the job.</summary>
     public bool IsCancelled => _isCancelled;

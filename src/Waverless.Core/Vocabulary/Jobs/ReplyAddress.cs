@@ -25,6 +25,10 @@ internal sealed record ReplyAddress(FunctionAddress Workflow, int Partition, str
     /// <summary>Partition of the workflow.</summary>
     public PartitionId Home => new(Workflow.App, Partition);
 
+    /// <summary>Returns the system key that exists from the start of an attempt until its outcome.</summary>
+    public byte[] AttemptKeyOf(EventRecord call) =>
+        Encoding.UTF8.GetBytes($"attempt/{Workflow}/{Id}/{Step:x}/{call.CreatedMs:x}");
+
     public byte[] Encode() => Encoding.UTF8.GetBytes(ToString());
 
     public override string ToString() =>

@@ -5,7 +5,7 @@ using Waverless.Jobs;
 
 namespace Waverless.Events;
 
-/// <summary>Records the start of a job, or ends a job that was cancelled.</summary>
+/// <summary>Records the start of a job or call, or ends a job that was cancelled.</summary>
 internal sealed class JobStartStage(JobRuns jobs) : RunStage
 {
     public override bool AppliesTo(in EventWork work) => work.Event.Job is not null;
@@ -22,6 +22,7 @@ internal sealed class JobStartStage(JobRuns jobs) : RunStage
         // A call made by a workflow has no job status.
         if (pending.Job is not { Caller: null } job)
         {
+            await jobs.BeginCallAsync(lane, pending);
             return null;
         }
 
@@ -52,7 +53,7 @@ internal sealed class StatusStage(JobRuns jobs) : RunStage
     {
         if (pending is { Job: { } job, Run: { } run })
         {
-            jobs.End(lane, job, run);
+            jobs.End(new(job.Key, lane.Partition.Id), run);
         }
     }
 

@@ -54,13 +54,14 @@ internal sealed class RemoteStage(
         var (function, lane, pending, _, _) = work;
         await DurabilityStage.WaitAsync(parts.Engine, lane.Partition, pending.Position.Revision);
         var dropped = owners.AppliesTo(work) ? await owners.EnterAsync(work) : null;
-        if ((dropped ?? await jobs.EnterAsync(work)) is { } cancelled)
+        var onlyWaits = place.Node is null && pending.Job?.Caller is not null;
+        if ((dropped ?? (onlyWaits ? null : await jobs.EnterAsync(work))) is { } cancelled)
         {
             return cancelled;
         }
 
         pending.Permit?.Begin();
-        var (home, ends) = (lane.Partition.Id, pending.Run?.Token ?? parts.Stopping);
+        var (home, ends) = (lane.Partition.Id, pending.Run?.WaitToken ?? parts.Stopping);
         lane.Queue.BeginRemoteRun(nodes.CountNodes(function));
         try
         {

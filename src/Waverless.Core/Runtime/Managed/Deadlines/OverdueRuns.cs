@@ -26,14 +26,29 @@ internal sealed class OverdueRuns(TimeProvider time, ILogger log)
     public IReadOnlyCollection<FunctionAddress> Functions => [.. _runs.Values];
 
     /// <summary>
-    /// Waits for a function that was cancelled at its deadline. Reports the function as overdue if
-    /// it is still running after <see cref="GracePeriod"/>.
+    /// Waits for a function whose token was cancelled. Reports the function as overdue if
+    /// it is still running <see cref="GracePeriod"/> after its deadline.
     /// </summary>
     /// <param name="running">Completes when the function has ended or failed.</param>
     /// <param name="call">Invocation of the function.</param>
     /// <param name="ct">Stops waiting.</param>
     public async ValueTask WaitAsync(Task running, Invocation call, CancellationToken ct)
     {
+        if (
+            call.Run is { IsCancelled: true }
+            && call.Deadline.Remaining(time) is { Ticks: > 0 } left
+        )
+        {
+            try
+            {
+                await running.WithinAsync(left, time, ct);
+            }
+            catch (Exception)
+            {
+                // The checks below distinguish a stop, a failure and the deadline.
+            }
+        }
+
         if (ct.IsCancellationRequested || await TryWaitForEndAsync(running))
         {
             return;
