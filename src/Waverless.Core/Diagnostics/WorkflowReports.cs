@@ -77,6 +77,14 @@ internal sealed partial class WorkflowReports
         string error
     );
 
+    [LoggerMessage(
+        1903,
+        LogLevel.Warning,
+        "Workflow '{Workflow}' of {Function} was cancelled, but began without 'StrictCancellation', so its "
+            + "waiting calls still run. To remove them, terminate the workflow."
+    )]
+    public partial void LogOpenCalls(FunctionAddress function, string workflow);
+
     private static TagList TagsOf(FunctionLabels labels) =>
         new() { { "app", labels.App }, { "function", labels.Function } };
 }

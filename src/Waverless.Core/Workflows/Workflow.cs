@@ -90,6 +90,9 @@ public sealed record Workflow
     /// <summary>Steps whose calls must not start, also of earlier runs. Null if there are none.</summary>
     internal StepRange[]? Revoked { get; init; }
 
+    /// <summary>Calls and children from before <c>ContinueAsNew</c> that have not responded.</summary>
+    internal HistoryItem[] EarlierCalls { get; init; } = [];
+
     internal bool WasStopped => State is WorkflowState.Cancelled or WorkflowState.Terminated;
 
     internal bool HasRevoked(long step) =>

@@ -1,4 +1,5 @@
 using System.Text;
+using Waverless.Compatibility;
 
 namespace Waverless.Workflows;
 
@@ -109,7 +110,10 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// </summary>
     public const string Restart = "/restart";
 
-    /// <summary><see cref="StepOrigin.Request"/> of a step that began as clean-up. Otherwise 0.</summary>
+    /// <summary>
+    /// <see cref="StepOrigin.Request"/> of a step that began as clean-up. For other steps, the negated value
+    /// of <see cref="StepPlaces.Refused"/>.
+    /// </summary>
     public int Cleanup { get; init; }
 
     /// <summary>Name of the step or event.</summary>
@@ -170,6 +174,20 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
                     null => PartialValues,
                 } + (isStrict ? Strict : ""),
         };
+
+    /// <summary>Returns the settings that the first item of a run records.</summary>
+    public (bool IsStrict, WorkflowSerializer Serializer) ReadStart(LossPolicy defaultLosses)
+    {
+        var isStrict = Name.EndsWith(Strict, StringComparison.Ordinal);
+        var losses = Name[..^(isStrict ? Strict.Length : 0)] switch
+        {
+            LossyValues => LossPolicy.Ignore,
+            PartialValues => defaultLosses,
+            ExactValues => LossPolicy.RefuseAll,
+            _ => LossPolicy.Refuse,
+        };
+        return (isStrict, new(IsPlain: Type != WholeValues) { Losses = losses });
+    }
 
     /// <summary>Creates the final error of a step.</summary>
     public static HistoryItem Failure(long step, long timeMs, string text) =>

@@ -77,6 +77,19 @@ internal static class WorkflowJson
                 json.WriteEndArray();
             }
 
+            if (workflow.EarlierCalls is not [])
+            {
+                json.WriteStartArray("calls");
+                foreach (var call in workflow.EarlierCalls)
+                {
+                    json.WriteNumberValue(call.Step);
+                    json.WriteStringValue(call.Name);
+                    json.WriteStringValue(call.Child);
+                }
+
+                json.WriteEndArray();
+            }
+
             if (workflow.Result is { } result)
             {
                 Write(json, "type", ResponseHead.Join(result.ContentType, result.Head));
@@ -119,6 +132,9 @@ internal static class WorkflowJson
                             .Select(ends => new StepRange(ends[0].GetInt64(), ends[^1].GetInt64())),
                     ]
                     : null,
+                EarlierCalls = json.TryGetProperty("calls", out var calls)
+                    ? [.. calls.EnumerateArray().Chunk(3).Select(CallOf)]
+                    : [],
                 Key = Text(json, "key"),
                 Context = new()
                 {
@@ -176,6 +192,15 @@ internal static class WorkflowJson
             json.WriteString(name, text);
         }
     }
+
+    private static HistoryItem CallOf(JsonElement[] parts) =>
+        parts is [var step, var name, var child]
+            ? new(HistoryKind.Call, step.GetInt64(), 0)
+            {
+                Name = name.GetString()!,
+                Type = child.GetString(),
+            }
+            : throw new FormatException();
 
     private static DateTimeOffset? Time(JsonElement json, string name) =>
         json.TryGetProperty(name, out var ms)

@@ -22,11 +22,30 @@ internal sealed class StepOrigin
 
     /// <summary>In a lost branch, the number of those requests that had thrown.</summary>
     public required int Thrown { get; init; }
+
+    /// <inheritdoc cref="TurnScheduler.IsIndirect"/>
+    public required bool IsIndirect { get; init; }
+
+    /// <summary>The exceptions that the code had received. Null unless the run is a trial.</summary>
+    public required IReadOnlyList<CaughtExceptions.Entry>? Caught { get; init; }
+
+    /// <summary>The calling methods. Null if they were not captured.</summary>
+    public CodeFrame[]? Frames { get; set; }
+
+    public bool PrecedesRethrow => Caught?.Any(one => one.IsRethrown) == true;
+
+    public IEnumerable<StepOrigin> WithCauses()
+    {
+        for (var one = this; one is not null; one = one.Cause)
+        {
+            yield return one;
+        }
+    }
 }
 
 /// <summary>
-/// Decides which steps of cancelled code are clean-up. .NET does not show whether code is in a
-/// <c>finally</c> block. A step is clean-up if an earlier exception would have led to the step, and an
+/// Decides which steps of cancelled code are clean-up. Unless <see cref="StepPlaces"/> has recognized
+/// a step, the step is clean-up if an earlier exception would have led to the step, and an
 /// exception at the step would not. The history records the decision.
 /// </summary>
 internal sealed class CleanupSteps(WorkflowRun run)
@@ -47,6 +66,11 @@ internal sealed class CleanupSteps(WorkflowRun run)
 
     /// <summary>Creates a run of the same code for a history, without effects.</summary>
     public Func<List<HistoryItem>, WorkflowRun>? CreateTrial { get; set; }
+
+    public StepPlaces Places => field ??= new(run);
+
+    /// <summary>Whether the run is a trial that captures the callers of all steps.</summary>
+    public bool CapturesFrames { get; set; }
 
     public List<StepOrigin> Begun { get; } = [];
 
@@ -98,6 +122,9 @@ internal sealed class CleanupSteps(WorkflowRun run)
             Position = run.Cursor.Position,
             Input = _input,
             Cause = Cause,
+            IsIndirect = run.Scheduler.IsIndirect,
+            Caught = run.Scheduler.Caught?.Current,
+            Frames = CapturesFrames ? CodeFrame.Capture() : null,
             Request = isCancelled ? ++Requests : 0,
             Thrown = run.Branches.Current.IsCancellationRequested ? Thrown : 0,
         };
@@ -107,6 +134,9 @@ internal sealed class CleanupSteps(WorkflowRun run)
     {
         if (origin is not null)
         {
+            origin.Frames ??= run is { IsTrial: false, Cancellation.IsRequested: true }
+                ? CodeFrame.Capture()
+                : null;
             Begun.Add(step.Origin = origin);
         }
     }
@@ -115,7 +145,29 @@ internal sealed class CleanupSteps(WorkflowRun run)
     public bool Allows(StepOrigin step) =>
         run.Cursor.Next is { } recorded
             ? recorded.Cleanup == step.Request
-            : !run.IsTrial && CreateTrial is not null && (Contains(step) || PrecedesCleanup(step));
+            : !run.IsTrial
+                && CreateTrial is not null
+                && (HasPlaceOfCleanup(step) || Contains(step) || PrecedesCleanup(step));
+
+    /// <summary>Adds the waits of running clean-up to the steps that a cancellation awaits.</summary>
+    public HistoryItem SpareWaits(HistoryItem cancellation)
+    {
+        var spared = run
+            .Open.All.Where(step =>
+                step.IsWait
+                && CreateTrial is not null
+                && (Places.IsAvailable ? Places.IsUnderWay(step.Number) : Contains(step.Origin!))
+            )
+            .Select(step => $"{step.Number}")
+            .Concat(cancellation.Type?.Split(',') ?? [])
+            .ToList();
+        return spared is [] ? cancellation : cancellation with { Type = string.Join(',', spared) };
+    }
+
+    /// <summary>Returns whether no exception would be rethrown after a step.</summary>
+    public bool FollowsSwallowedException(StepOrigin step) =>
+        Try(step.Position, Requests)?.GetValueOrDefault(step.Key) is var (all, cleanup)
+        && (cleanup == 0 || cleanup < all);
 
     /// <summary>Returns whether a requested or open step is clean-up.</summary>
     public bool Contains(StepOrigin step)
@@ -141,6 +193,20 @@ internal sealed class CleanupSteps(WorkflowRun run)
         }
 
         return false;
+    }
+
+    private bool HasPlaceOfCleanup(StepOrigin step)
+    {
+        // The loser of a race inside a finally block must still stop.
+        if (!Places.IsAvailable || run.Branches.Current.IsCancellationRequested)
+        {
+            return false;
+        }
+
+        // Unoptimized code reports the offset 0 in a finally block without await.
+        step.Frames = CodeFrame.Capture();
+        return (step.Key.Kind == HistoryKind.Write && step.Frames.Any(frame => frame.Offset == 0))
+            || Places.IsCleanup(step);
     }
 
     /// <summary>Returns whether a step leads to clean-up steps that its exception would skip.</summary>

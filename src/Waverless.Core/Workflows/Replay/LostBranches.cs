@@ -47,7 +47,7 @@ internal sealed class LostBranches(WorkflowRun run)
     /// <summary>Returns whether an input is a late result, which could overwrite the winner's.</summary>
     public bool Withholds(HistoryItem input) =>
         input.Kind == HistoryKind.Completed
-        && run.Open.Find(input.Step) is { IsDropped: true, Item.Cleanup: 0 } step
+        && run.Open.Find(input.Step) is { IsDropped: true, Item.Cleanup: <= 0 } step
         && !HaveAllLost
         && !(step.IsNeeded ?? run.Cleanup.Contains(step.Origin!))
         && !HaveCleanup(input);

@@ -9,12 +9,19 @@ internal sealed class TrialRun
     /// <summary>Throws from the method that begins the next step.</summary>
     public const int AtOnce = -1;
 
+    /// <summary>Throws nothing, and captures the callers of all steps.</summary>
+    public const int Uncancelled = -2;
+
+    /// <summary>Number of new steps that <see cref="Succeed"/> ends.</summary>
+    private const int FutureStepsMax = 256;
+
     /// <summary>The result of a step that has not run.</summary>
     public static readonly HistoryItem Default = new(HistoryKind.Completed, 0, 0);
 
     private readonly List<OpenStep> _steps = [];
     private readonly WorkflowRun _real;
     private readonly int _refused;
+    private List<StepOrigin>? _future;
     private bool _hasThrown;
 
     /// <param name="real">The run whose code and history the trial uses.</param>
@@ -25,10 +32,15 @@ internal sealed class TrialRun
         (_real, _refused) = (real, refused);
         Run = real.Cleanup.CreateTrial!(real.History.GetRange(0, position));
         Run.Trial = this;
+        Run.Scheduler.Caught = new();
+        Run.Cleanup.CapturesFrames = refused == Uncancelled;
         Run.Advance();
     }
 
     public WorkflowRun Run { get; }
+
+    /// <summary>Number of steps of <see cref="Succeed"/> that began before a new exception.</summary>
+    public int StepsBeforeException { get; private set; }
 
     /// <summary>Returns a step that has no effect. Null if the run must refuse the step.</summary>
     public OpenStep? Begin(HistoryKind kind, StepOrigin? origin)
@@ -54,7 +66,7 @@ internal sealed class TrialRun
             return origin.Request > 0 ? null : step;
         }
 
-        if (Run.Scheduler.HasMissedCancellation)
+        if (_refused == Uncancelled ? origin.Request > 0 : Run.Scheduler.HasMissedCancellation)
         {
             return Run.Branches.Skip(kind, 0, default);
         }
@@ -64,12 +76,42 @@ internal sealed class TrialRun
         return step;
     }
 
+    /// <summary>Lets all steps succeed, and returns the open steps and the steps that follow.</summary>
+    public List<StepOrigin> Succeed()
+    {
+        if (_future is null)
+        {
+            _steps.AddRange(Run.Open.All.Where(step => !step.IsDropped));
+            var (open, thrown) = (StepsBeforeException = _steps.Count, Run.Scheduler.Caught!.Count);
+            Run.Advance(() =>
+            {
+                for (var index = 0; index < Math.Min(_steps.Count, open + FutureStepsMax); index++)
+                {
+                    End(_steps[index], Default);
+                    StepsBeforeException =
+                        Run.Scheduler.Caught.Count == thrown ? _steps.Count : StepsBeforeException;
+                }
+            });
+        }
+
+        return _future ??= _steps.ConvertAll(step => step.Origin!);
+    }
+
     /// <summary>Lets all open steps throw, and counts the steps that follow.</summary>
     public Dictionary<StepKey, (int All, int Cleanup)> Cancel()
     {
         Dictionary<StepKey, (int All, int Cleanup)> counts = [];
         Run.Advance(() => counts = ThrowAndCount());
         return counts;
+    }
+
+    private void End(OpenStep step, HistoryItem result)
+    {
+        Run.Cleanup.Cause = step.Origin;
+        Run.Scheduler.RunCancellation(
+            () => TurnScheduler.Continue(() => step.End(result)),
+            isResult: true
+        );
     }
 
     private Dictionary<StepKey, (int All, int Cleanup)> ThrowAndCount()
@@ -102,24 +144,30 @@ internal sealed class TrialRun
             var before = counts.GetValueOrDefault(step.Origin!.Key).All;
             var result = known[step.Origin.Key].ElementAtOrDefault(before) ?? Default;
             counts[step.Origin.Key] = (before + 1, 0);
-            Run.Scheduler.RunCancellation(
-                () => TurnScheduler.Continue(() => step.End(result)),
-                isResult: true
-            );
+            End(step, result);
         }
 
+        var rethrown = _steps
+            .Where(step => step.Origin!.PrecedesRethrow)
+            .ToLookup(step => step.Origin!.Key);
         return counts.ToDictionary(
             one => one.Key,
-            one => (one.Value.All, IsCleanup(one.Key) ? one.Value.All : 0)
+            one => (one.Value.All, IsCleanup(one.Key) ? one.Value.All : rethrown[one.Key].Count())
         );
 
-        // Code that swallows the exception does not clean up. After a real cancellation, however, its steps
-        // would run anyway. A branch can also fail because of a default result, and WhenAll prefers
-        // the failure of a step to the cancellation.
+        // Where the places of steps are unknown, the outcome of the branch also counts, so that no finally
+        // block is lost. A branch can fail because of a default result, and WhenAll prefers the failure of
+        // a step to the cancellation.
         bool IsCleanup(StepKey key)
         {
             var branch = key.Branch < branches ? key.Branch : 0;
             return Run.Branches.Tasks[branch] is { IsCompleted: true } code
+                && !(
+                    branch == 0
+                    && key.Kind != HistoryKind.Write
+                    && _real.Cancellation.IsRequested
+                    && CodeFrame.IsAvailable
+                )
                 && _steps.Count <= WorkflowLimits.StepsMax
                 && (
                     code.IsCanceled

@@ -27,7 +27,7 @@ internal sealed class TurnScheduler : SynchronizationContext
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _ready = new();
     private Queue<object>? _diverted;
     private bool _isCancelling;
-    private int _spared;
+    private bool _isResult;
 
     /// <summary>
     /// Whether the workflow's code was resumed from outside the workflow, for example after a bare
@@ -47,6 +47,12 @@ internal sealed class TurnScheduler : SynchronizationContext
         get => field && CancelledBy.Value != this;
         private set;
     }
+
+    /// <summary>Whether another continuation has resumed the running one, as a semaphore does.</summary>
+    public bool IsIndirect { get; private set; }
+
+    /// <summary>Null unless the run is a trial.</summary>
+    public CaughtExceptions? Caught { get; set; }
 
     public override void Post(SendOrPostCallback d, object? state)
     {
@@ -108,6 +114,7 @@ internal sealed class TurnScheduler : SynchronizationContext
     {
         void OnThrown(object? sender, FirstChanceExceptionEventArgs thrown)
         {
+            (IsCurrent ? Caught : null)?.OnThrown(thrown.Exception);
             if (
                 IsCurrent
                 && thrown.Exception
@@ -123,14 +130,10 @@ internal sealed class TurnScheduler : SynchronizationContext
 
         // A task does not show whether its exception was awaited.
         AppDomain.CurrentDomain.FirstChanceException += OnThrown;
-        _isCancelling = true;
+        (_isCancelling, _isResult) = (true, isResult);
         try
         {
-            Run(() =>
-            {
-                cancel();
-                _spared = isResult ? _ready.Count : 0;
-            });
+            Run(cancel);
         }
         finally
         {
@@ -177,11 +180,14 @@ internal sealed class TurnScheduler : SynchronizationContext
         try
         {
             SetSynchronizationContext(this);
+            IsIndirect = false;
             code();
+            var direct = _ready.Count;
             while (Take() is { } next)
             {
                 SetSynchronizationContext(this);
-                HasMissedCancellation = _isCancelling && _spared-- <= 0;
+                IsIndirect = direct-- <= 0;
+                HasMissedCancellation = _isCancelling && (IsIndirect || !_isResult);
                 next.Callback(next.State);
             }
         }

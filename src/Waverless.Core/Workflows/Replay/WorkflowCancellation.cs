@@ -43,7 +43,7 @@ internal sealed class WorkflowCancellation(OpenSteps open)
 
     /// <summary>Closes the open steps that a pending cancellation does not wait for.</summary>
     /// <param name="abandonsCalls">Whether to stop waiting for the results of running calls.</param>
-    /// <param name="running">Numbers of the steps whose code was running, separated by commas.</param>
+    /// <param name="running">Numbers of the steps that may finish, separated by commas.</param>
     public void StopSteps(bool abandonsCalls, string? running = null)
     {
         if (_stopped is null)
@@ -82,15 +82,15 @@ internal sealed class WorkflowCancellation(OpenSteps open)
     /// <summary>Returns a stopped step in place of a new step. Null if the new step may begin.</summary>
     /// <remarks>
     /// Cancellation lets writes, change markers and version markers run. The workflow does not await
-    /// these steps, so it would not notice if they were skipped. There is one exception: a
-    /// cancellation that abandons the running calls also stops writes.
+    /// these steps, so it would not notice if they were skipped. A write is stopped only if it starts
+    /// work, or if the cancellation abandons the running calls.
     /// </remarks>
-    public OpenStep? Intercept(HistoryKind kind)
+    public OpenStep? Intercept(HistoryKind kind, bool isWork = false)
     {
         if (
             _stopped is null
             || kind is HistoryKind.Change or HistoryKind.Version
-            || (kind == HistoryKind.Write && !_isAbandoned)
+            || (kind == HistoryKind.Write && !_isAbandoned && !isWork)
         )
         {
             return null;

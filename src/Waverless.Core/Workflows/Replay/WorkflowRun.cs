@@ -135,12 +135,13 @@ internal sealed class WorkflowRun
         !Cancellation.IsRequested && Compensations.Cause is null && !HasEnded;
 
     /// <summary>
-    /// Whether the calling code continues as if the workflow had not been cancelled. Code that reads the
-    /// token decides for itself, and histories of earlier releases contain the steps that followed.
+    /// Whether the calling code continues as if the workflow had not been cancelled. Histories of earlier
+    /// releases contain the steps that followed, as do lenient runs whose code reads the token.
     /// </summary>
-    private bool HasMissedCancellation =>
-        _scheduler.HasMissedCancellation
-        && Cancellation.IsDelivered
+    private bool HasMissedCancellation => _scheduler.HasMissedCancellation && StopsWork;
+
+    private bool StopsWork =>
+        Cancellation.IsDelivered
         && !_resumesBranches
         && !Serializer.IsPlain
         && Compensations.Cause is null;
@@ -148,7 +149,7 @@ internal sealed class WorkflowRun
     /// <summary>Returns the workflow's cancellation token to its code or to a step.</summary>
     public CancellationToken ReadToken()
     {
-        if (IsCurrent)
+        if (IsCurrent && !Cancellation.IsStrict)
         {
             _resumesBranches = true;
         }
@@ -195,8 +196,19 @@ internal sealed class WorkflowRun
                 _scheduler.RunCancellation(Cancellation.Deliver);
             }
 
-            Losers.Settle();
+            if (
+                Cancellation.IsDelivered
+                && Cleanup.Places.HasRefused
+                && Open.IsEmpty
+                && !Losers.HaveAllLost
+                && Trial is null
+            )
+            {
+                // An endless loop has swallowed each exception, so the run ends without its code.
+                _scheduler.Run(() => _ = RunAsync(null));
+            }
 
+            Losers.Settle();
             if (_scheduler.WasResumedExternally)
             {
                 BlockedReason ??= ForeignTaskMessage;
@@ -212,6 +224,8 @@ internal sealed class WorkflowRun
     /// <summary>Adds an input to the history and passes it to the workflow's code.</summary>
     public void Add(HistoryItem input)
     {
+        var cancels = input.Kind == HistoryKind.Cancelled && Cancellation.IsStrict;
+        input = cancels && CanBeCancelled ? Cleanup.SpareWaits(input) : input;
         History.Add(Losers.Withholds(input) ? input with { Name = HistoryItem.Withheld } : input);
         Advance();
     }
@@ -224,6 +238,7 @@ internal sealed class WorkflowRun
     /// <param name="create">Adds the details to a new step.</param>
     /// <param name="open">Creates the <see cref="OpenStep"/> for the step's history item.</param>
     /// <param name="isAlias">Returns whether another recorded name means the same step.</param>
+    /// <param name="start">Identifies the workflow that a write starts. Null for other steps.</param>
     /// <exception cref="InvalidOperationException">The caller is not the workflow's code.</exception>
     /// <exception cref="InvocationRefusedException">The history is too long.</exception>
     public OpenStep Begin(
@@ -231,7 +246,8 @@ internal sealed class WorkflowRun
         string name,
         Func<HistoryItem, HistoryItem>? create = null,
         Func<HistoryItem, OpenStep>? open = null,
-        Predicate<string>? isAlias = null
+        Predicate<string>? isAlias = null,
+        string? start = null
     )
     {
         EnsureCurrent();
@@ -246,12 +262,13 @@ internal sealed class WorkflowRun
         }
 
         var token = Branches.Current;
-        var isAwaited =
-            kind is HistoryKind.Step or HistoryKind.Call or HistoryKind.Sleep or HistoryKind.Wait;
-        var isSkipped = isAwaited && (token.IsCancellationRequested || HasMissedCancellation);
+        var isWork =
+            kind is HistoryKind.Step or HistoryKind.Call or HistoryKind.Sleep or HistoryKind.Wait
+            || (start is not null && Cancellation.IsStrict);
+        var isSkipped = isWork && (token.IsCancellationRequested || HasMissedCancellation);
         var origin =
-            isAwaited && Cancellation.IsStrict
-                ? Cleanup.Trace(kind, name, create, isSkipped || Cancellation.IsPending)
+            isWork && (Cancellation.IsStrict || Cleanup.CapturesFrames)
+                ? Cleanup.Trace(kind, start ?? name, create, isSkipped || Cancellation.IsPending)
                 : null;
         if (Trial?.Begin(kind, origin) is { } tried)
         {
@@ -259,12 +276,16 @@ internal sealed class WorkflowRun
         }
 
         var isCleanup = origin is { Request: > 0 } && Cleanup.Allows(origin);
-        if (isSkipped && !isCleanup)
+        if (
+            origin is { Request: 0 }
+                ? StopsWork && Cleanup.Places.Refuses(origin)
+                : isSkipped && !isCleanup
+        )
         {
             return Branches.Skip(kind, Cursor.Position, token);
         }
 
-        if (!isCleanup && Cancellation.Intercept(kind) is { } stopped)
+        if (!isCleanup && Cancellation.Intercept(kind, isWork) is { } stopped)
         {
             return stopped;
         }
@@ -278,7 +299,7 @@ internal sealed class WorkflowRun
             item = new HistoryItem(kind, Cursor.LastStep + 1, Math.Max(NowMs, EarliestMs))
             {
                 Name = name,
-                Cleanup = isCleanup ? origin!.Request : 0,
+                Cleanup = isCleanup ? origin!.Request : -Cleanup.Places.Refused,
             };
             item = create?.Invoke(item) ?? item;
             Cursor.Append(item);
@@ -323,23 +344,8 @@ internal sealed class WorkflowRun
         switch (item.Kind)
         {
             case HistoryKind.Started:
-                Cancellation.IsStrict = item.Name.EndsWith(
-                    HistoryItem.Strict,
-                    StringComparison.Ordinal
-                );
-                Serializer = new(IsPlain: item.Type != HistoryItem.WholeValues)
-                {
-                    Losses = item.Name[
-                        ..^(Cancellation.IsStrict ? HistoryItem.Strict.Length : 0)
-                    ] switch
-                    {
-                        HistoryItem.LossyValues => LossPolicy.Ignore,
-                        HistoryItem.PartialValues => DefaultLosses,
-                        HistoryItem.ExactValues => LossPolicy.RefuseAll,
-                        _ => LossPolicy.Refuse,
-                    },
-                };
-                _ = RunAsync(item.Data);
+                (Cancellation.IsStrict, Serializer) = item.ReadStart(DefaultLosses);
+                _ = RunAsync(item);
                 break;
             case HistoryKind.Raised when Open.FindWaitingStep(item.Name) is { } waiting:
                 if (waiting.Accepts(item))
@@ -391,7 +397,7 @@ internal sealed class WorkflowRun
             case HistoryKind.Completed when item.Name == HistoryItem.Withheld && step.IsDropped:
                 Losers.Withhold(step, item);
                 break;
-            case HistoryKind.Failed when Cancellation.IsPending && step.Item.Cleanup == 0:
+            case HistoryKind.Failed when Cancellation.IsPending && step.Item.Cleanup <= 0:
                 // The workflow is being cancelled, so treat the failed step as cancelled. Such a step
                 // usually failed because its child workflow was cancelled too.
                 Cancellation.Stop(step);
@@ -409,13 +415,14 @@ internal sealed class WorkflowRun
         TurnScheduler.Continue(() => step.End(result));
     }
 
-    private async Task RunAsync(ReadOnlyMemory<byte> input)
+    private async Task RunAsync(HistoryItem? start)
     {
         InvocationResult? result = null;
         string? error = null;
         _scheduler.Adopt();
         try
         {
+            var input = start?.Data ?? throw new OperationCanceledException(OpenStep.CancelledText);
             var returned = await Losers.Start(() => _code(input));
             if (Open.HasReadySteps)
             {

@@ -81,7 +81,7 @@ internal sealed class StepStopper(
             var isCleanup =
                 (first.Code is not null || !journal.Status.HasRevoked(first.Number))
                 && run.Cleanup.Contains(first.Origin!);
-            same.ToList().ForEach(step => step.IsNeeded = isCleanup);
+            same.ToList().ForEach(step => step.IsNeeded = isCleanup || IsUnderWay(step));
         }
 
         foreach (var step in steps.Where(step => step.IsNeeded == false))
@@ -121,6 +121,10 @@ internal sealed class StepStopper(
 
         return ended;
     }
+
+    private bool IsUnderWay(OpenStep step) =>
+        (step.Code is not null || !journal.Status.HasRevoked(step.Number))
+        && run.Cleanup.Places.IsUnderWay(step.Number);
 
     private List<StepRange> RevokedRanges()
     {

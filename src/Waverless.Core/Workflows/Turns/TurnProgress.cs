@@ -49,12 +49,7 @@ internal sealed class TurnProgress(
     {
         if (item.Kind == HistoryKind.Cancelled && run.CanBeCancelled)
         {
-            if (!run.Cancellation.IsStrict)
-            {
-                journal.ReportOpenCalls();
-                await journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
-            }
-
+            await StopCallsAsync();
             if (turn.Host.Behaviors.ResumeCancelledBranches)
             {
                 item = item with { Name = HistoryItem.ResumedBranches };
@@ -64,6 +59,10 @@ internal sealed class TurnProgress(
         if (item.Step == 0 || run.Open.Contains(item.Step))
         {
             Add(item);
+        }
+        else if (journal.Status.EarlierCalls is [_, ..] calls)
+        {
+            Forget(calls, item.Step);
         }
     }
 
@@ -250,6 +249,43 @@ internal sealed class TurnProgress(
             message.Position
         );
         _completed.Add(message);
+    }
+
+    private void Forget(HistoryItem[] calls, long step) =>
+        journal.Status = journal.Status with
+        {
+            EarlierCalls = Array.FindAll(calls, call => call.Step != step),
+        };
+
+    /// <summary>Cancels the calls and children that <see cref="StepStopper"/> does not see.</summary>
+    private ValueTask StopCallsAsync()
+    {
+        if (run.Cancellation.IsStrict)
+        {
+            var earlier = journal.Status.EarlierCalls;
+            if (earlier is [.., var last])
+            {
+                journal.RevokeWhere(step => step <= last.Step);
+            }
+
+            return journal.SignalAsync(
+                earlier.Where(call => call.Child is not null),
+                WorkflowInputKind.Cancel,
+                default
+            );
+        }
+
+        var places = run.Cleanup.Places;
+        if (places.IsAvailable || !turn.Host.Behaviors.StrictCancellation)
+        {
+            journal.RevokeWhere(step => !places.IsUnderWay(step));
+        }
+        else if (journal.FindOpenCalls().Any(call => call.Child is null))
+        {
+            turn.Host.Reports.LogOpenCalls(turn.Address, turn.Id);
+        }
+
+        return journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
     }
 
     private void Remember(Input added)

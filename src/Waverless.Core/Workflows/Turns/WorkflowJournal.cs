@@ -122,20 +122,35 @@ internal sealed class WorkflowJournal(
         FindOpenCalls().Where(call => call.Child is not null);
 
     /// <summary>Keeps the waiting calls of a step and of all later steps from running.</summary>
-    public void RevokeFrom(long firstStep)
+    public void RevokeFrom(long firstStep) => RevokeWhere(step => step >= firstStep);
+
+    /// <summary>Keeps the waiting calls of some steps from running.</summary>
+    public void RevokeWhere(Predicate<long> isRevoked)
     {
-        List<HistoryItem> calls =
-        [
-            .. FindOpenCalls().Where(call => call.Child is null && call.Step >= firstStep),
-        ];
-        if (calls is [var first, ..] && turn.Host.Behaviors.StrictCancellation)
-        {
-            var current = Status.Revoked?.Where(range => range.Last > Status.LastStep) ?? [];
-            Revoke(calls, current.Append(new(first.Step, calls[^1].Step)));
-        }
-        else
+        if (!turn.Host.Behaviors.StrictCancellation)
         {
             ReportOpenCalls();
+            return;
+        }
+
+        var ranges = Status.Revoked?.Where(range => range.Last > Status.LastStep).ToList() ?? [];
+        var (calls, continues) = (new List<HistoryItem>(), false);
+        foreach (var call in FindOpenCalls().Where(call => call.Child is null))
+        {
+            var revokes = isRevoked(call.Step);
+            if (revokes)
+            {
+                ranges.AddRange(continues ? [] : [new StepRange(call.Step, call.Step)]);
+                ranges[^1] = ranges[^1] with { Last = call.Step };
+                calls.Add(call);
+            }
+
+            continues = revokes;
+        }
+
+        if (calls is not [])
+        {
+            Revoke(calls, ranges);
         }
     }
 
@@ -163,12 +178,9 @@ internal sealed class WorkflowJournal(
         }
     }
 
-    public void ReportOpenCalls()
+    private void ReportOpenCalls()
     {
-        if (
-            !turn.Host.Behaviors.StrictCancellation
-            && FindOpenCalls().Any(call => call.Child is null)
-        )
+        if (FindOpenCalls().Any(call => call.Child is null))
         {
             turn.Host.Behaviors.Traps.Report(
                 nameof(turn.Host.Behaviors.StrictCancellation),
@@ -250,12 +262,14 @@ internal sealed class WorkflowJournal(
     public InvocationSecrets Secrets() =>
         WorkflowMask.SecretsOf(turn.Host.Catalog, turn.Address, WorkflowTimeline.Of(History));
 
-    private IEnumerable<HistoryItem> FindOpenCalls()
+    public IEnumerable<HistoryItem> FindOpenCalls()
     {
         var ended = History.Where(item => !item.IsStep).Select(item => item.Step).ToHashSet();
-        return History.Where(call =>
-            call is { Kind: HistoryKind.Call, IsRejected: false } && !ended.Contains(call.Step)
-        );
+        return Status
+            .EarlierCalls.Concat(History)
+            .Where(call =>
+                call is { Kind: HistoryKind.Call, IsRejected: false } && !ended.Contains(call.Step)
+            );
     }
 
     /// <summary>

@@ -13,6 +13,9 @@ internal sealed class WorkflowLifecycle(
     WorkflowTimers timers
 )
 {
+    /// <summary>Number of open calls and children that the status keeps from earlier histories.</summary>
+    private const int EarlierCallsMax = 1_000;
+
     private static readonly TimeSpan RestartInterval = TimeSpan.FromSeconds(5);
 
     public static ReadOnlySpan<byte> RetriedReason => "The parent workflow was retried."u8;
@@ -71,6 +74,9 @@ internal sealed class WorkflowLifecycle(
                 State = WorkflowState.Running,
                 Error = null,
                 Continuations = journal.Status.Continuations + 1,
+                EarlierCalls = turn.Host.Behaviors.StrictCancellation
+                    ? [.. journal.FindOpenCalls().TakeLast(EarlierCallsMax)]
+                    : [],
             };
             BeginAgain(run, status, next, run.Unread);
         }
@@ -304,6 +310,7 @@ internal sealed class WorkflowLifecycle(
                 StackTrace = stackTrace,
                 Result = result,
                 WaitsFor = [],
+                EarlierCalls = [],
                 EndedAt = turn.Now,
             }
         );

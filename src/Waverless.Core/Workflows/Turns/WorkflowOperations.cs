@@ -180,7 +180,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
 
     /// <summary>Adds writes and messages to the next commit.</summary>
     /// <exception cref="InvocationRefusedException">The writes are not allowed.</exception>
-    public void Write(KvBatch batch)
+    public void Write(KvBatch batch, string? start = null)
     {
         var step = run.Begin(
             HistoryKind.Write,
@@ -190,7 +190,8 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 var copy = new KvBatch();
                 copy.Append(batch);
                 return AddEffects(item.Step, copy) is { } error ? item with { Data = error } : item;
-            }
+            },
+            start: start
         );
         if (!step.Item.Data.IsEmpty)
         {
@@ -210,7 +211,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 IsFromWorkflow = true,
             }
         );
-        Write(batch);
+        Write(batch, start: $"{target}/{Convert.ToHexString(SHA256.HashData(payload))}");
     }
 
     /// <summary>Calls a function or starts a child workflow. The result arrives as a message.</summary>

@@ -216,12 +216,14 @@ internal sealed class WorkflowTurn(
             && journal.History.Exists(item => item.Step == turn.Input.Step)
         )
         {
+            var earlier = journal.Status.EarlierCalls.LastOrDefault()?.Step ?? 0;
+            var firstStep = Math.Max(turn.Input.Step, earlier + 1);
             await journal.SignalChildrenAsync(
                 WorkflowInputKind.Terminate,
                 WorkflowLifecycle.RetriedReason.ToArray(),
-                firstStep: turn.Input.Step
+                firstStep
             );
-            journal.RevokeFrom(turn.Input.Step);
+            journal.RevokeFrom(firstStep);
         }
 
         if (!Receive(out var inputs))
