@@ -18,6 +18,7 @@ internal static class DetachedTasks
 
     private static async Task ObserveAsync(Task task, Action<Exception> failed)
     {
+        CallerContext.Leave();
         try
         {
             await task;

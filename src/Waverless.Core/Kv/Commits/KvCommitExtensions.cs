@@ -13,12 +13,15 @@ public static class KvCommitExtensions
     public static ValueTask<CommitResult> EnsureCommittedAsync(
         this in ValueTask<CommitResult> write,
         CancellationToken ct = default
-    ) => CheckAsync(ct.CanBeCanceled ? new(write.AsTask().WaitAsync(ct)) : write);
+    ) => CheckAsync(write, ct);
 
-    private static async ValueTask<CommitResult> CheckAsync(ValueTask<CommitResult> write)
+    private static async ValueTask<CommitResult> CheckAsync(
+        ValueTask<CommitResult> write,
+        CancellationToken ct
+    )
     {
         CallerContext.Leave();
-        var result = await write;
+        var result = ct.CanBeCanceled ? await write.AsTask().OrCancelledAsync(ct) : await write;
         return result.IsCommitted ? result : throw new KvWriteException(result);
     }
 

@@ -1,4 +1,3 @@
-using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
 using Waverless.Kv;

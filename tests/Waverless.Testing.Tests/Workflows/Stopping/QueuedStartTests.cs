@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Flow;
-using Waverless.Hosting;
 using Waverless.Runtime;
 using Waverless.Workflows;
 

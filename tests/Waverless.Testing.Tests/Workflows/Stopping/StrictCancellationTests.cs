@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Flow;
-using Waverless.Workflows;
 using static Waverless.Testing.Workflows.ScriptedFlow;
 
 namespace Waverless.Testing.Workflows;
