@@ -21,7 +21,7 @@ internal sealed class DroppedResultAnalyzer : DiagnosticAnalyzer
         context.RegisterCompilationStartAction(static start =>
         {
             var lacksDefaults = new Lazy<bool>(() =>
-                HostDefaults.Find(start, "ThrowOnRefusedWrites") == false
+                HostDefaults.Find(start.Compilation, start.Options, "ThrowOnRefusedWrites") == false
             );
             start.RegisterOperationAction(one => Check(one, lacksDefaults), OperationKind.Await);
         });

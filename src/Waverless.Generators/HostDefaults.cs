@@ -8,16 +8,15 @@ internal static class HostDefaults
 {
     /// <summary>Returns whether the host sets an option or the defaults of 1.2. Null if unknown.</summary>
     /// <remarks>The package's build sets the property from appsettings.json.</remarks>
-    public static bool? Find(CompilationStartAnalysisContext start, string option)
+    public static bool? Find(Compilation compilation, AnalyzerOptions options, string option)
     {
-        var properties = start.Options.AnalyzerConfigOptionsProvider.GlobalOptions;
+        var properties = options.AnalyzerConfigOptionsProvider.GlobalOptions;
         properties.TryGetValue("build_property.WaverlessHostHasDefaults", out var text);
         if (bool.TryParse(text, out var isSet))
         {
             return isSet;
         }
 
-        var compilation = start.Compilation;
         var isProgram = compilation.Options.OutputKind != OutputKind.DynamicallyLinkedLibrary;
         var isHost = false;
         foreach (

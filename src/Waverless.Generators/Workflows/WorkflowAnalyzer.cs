@@ -39,7 +39,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         context.RegisterCompilationStartAction(static start =>
         {
             var isStrict = new Lazy<bool>(() =>
-                HostDefaults.Find(start, "StrictCancellation") == true
+                HostDefaults.Find(start.Compilation, start.Options, "StrictCancellation") == true
             );
             start.RegisterSymbolStartAction(
                 type => StartType(type, isStrict),
