@@ -60,7 +60,9 @@ public sealed class CleanupTests
                 }
                 finally
                 {
+#pragma warning disable WVL034 // The test shows the code that the analyzer reports.
                     await StepsAsync(flow, result is null ? "rollback unlock" : "commit unlock");
+#pragma warning restore WVL034
                 }
             }
         );
