@@ -186,13 +186,21 @@ public sealed class HostileScriptTests
             );
         }
 
-        using var process = System.Diagnostics.Process.GetCurrentProcess();
-        var threads = process.Threads.Count;
+        // The threads of the bursts end some time after they have become idle.
+        var threads = 0;
+        await Eventually.HoldsAsync(
+            () =>
+            {
+                using var process = System.Diagnostics.Process.GetCurrentProcess();
+                threads = process.Threads.Count;
+                return threads <= Waiters / 2;
+            },
+            () => $"The process has {threads} threads."
+        );
         Assert.Equal("1", await host.CallAsync("bad/remember", "1"));
 
         _gate.SetResult(1);
 
         Assert.Equal(Enumerable.Range(1, Waiters).Select(n => $"{n}"), await Task.WhenAll(calls));
-        Assert.InRange(threads, 0, Waiters / 2);
     }
 }
