@@ -12,6 +12,9 @@ internal sealed class PostgresServer : IDisposable
     /// <summary>PostgreSQL does not run as root.</summary>
     private const string OrdinaryUser = "nobody";
 
+    private const string MemoryFolder = "/dev/shm";
+    private const long MemoryBytesMin = 6L << 30;
+
     // Debian's folder /usr/bin contains only some of them.
     private static readonly string[] Programs = ["initdb", "pg_ctl", "pg_basebackup"];
 
@@ -45,7 +48,7 @@ internal sealed class PostgresServer : IDisposable
     /// <param name="settings">Further settings, such as <c>fsync=off</c>.</param>
     public static PostgresServer Start(params string[] settings)
     {
-        var server = Prepare(5432);
+        var server = Prepare(5432, isVolatile: settings.Contains("fsync=off"));
         server.Run(
             "initdb",
             $"-D \"{server.Data}\" -U postgres -A trust -E UTF8 --locale=C --no-sync"
@@ -57,7 +60,7 @@ internal sealed class PostgresServer : IDisposable
     /// <summary>Creates a standby of this server and starts it.</summary>
     public PostgresServer StartStandby(string name, params string[] settings)
     {
-        var standby = Prepare(Port + 1);
+        var standby = Prepare(Port + 1, isVolatile: false);
         standby.Run(
             "pg_basebackup",
             $"-h \"{Folder}\" -p {Port} -U postgres -D \"{standby.Data}\" -R -X stream -c fast"
@@ -123,9 +126,21 @@ internal sealed class PostgresServer : IDisposable
         Directory.Delete(Folder, recursive: true);
     }
 
-    private static PostgresServer Prepare(int port)
+    private static PostgresServer Prepare(int port, bool isVolatile)
     {
-        var folder = Directory.CreateTempSubdirectory("wv-pg-").FullName;
+        // Even without fsync, a disk that other tests fill can stall the server until leases expire.
+        var folder =
+            isVolatile
+            && !OperatingSystem.IsWindows()
+            && Directory.Exists(MemoryFolder)
+            && new DriveInfo(MemoryFolder).AvailableFreeSpace > MemoryBytesMin
+                ? Directory
+                    .CreateDirectory(
+                        $"{MemoryFolder}/wv-pg-{Guid.NewGuid():N}",
+                        UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
+                    )
+                    .FullName
+                : Directory.CreateTempSubdirectory("wv-pg-").FullName;
         if (Environment.IsPrivilegedProcess)
         {
             Execute("chown", $"{OrdinaryUser} \"{folder}\"");

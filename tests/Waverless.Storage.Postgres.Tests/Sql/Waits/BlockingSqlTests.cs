@@ -22,7 +22,7 @@ public sealed class BlockingSqlTests
         await Eventually.HoldsAsync(() =>
         {
             ThreadPool.GetMinThreads(out var threads, out _);
-            return threads > Calls;
+            return threads > Calls + TestThreads.Added;
         });
         _bank.Signal("end").SetResult();
 
