@@ -37,13 +37,7 @@ internal sealed class ContextJoiner<TContext>
     public TContext Create(IServiceProvider scope)
     {
         var database = FunctionDatabase.Of(scope);
-        var run = JoinedService.Current
-            is {
-                Behaviors.CompleteContexts: true,
-                Host: InvocationHost { Run.IsAtomic: true }
-            } atomic
-            ? atomic
-            : null;
+        var run = SeparateWrites.Run;
 
         // Nested scopes join like their other services. The scope of a filter outlives the run.
         if (
@@ -57,11 +51,7 @@ internal sealed class ContextJoiner<TContext>
 
         if (database is null && run is not null)
         {
-            throw Refusal(
-                "the host does not call UsePostgres, so each rerun would repeat the changes. Call "
-                    + "UsePostgres, also in a test. To commit the context separately, register it with "
-                    + "AddDbContext."
-            );
+            throw WithoutPostgres();
         }
 
         if (
@@ -86,12 +76,21 @@ internal sealed class ContextJoiner<TContext>
             return own;
         }
 
+        return CreateJoined(
+            FunctionDatabase.Of(scope) == database ? scope : run!.Services,
+            () => ActivatorUtilities.CreateInstance<TContext>(scope)
+        );
+    }
+
+    /// <summary>Creates a context in the transaction of a function's or step's service scope.</summary>
+    /// <exception cref="InvalidOperationException">The context cannot join the transaction.</exception>
+    public TContext CreateJoined(IServiceProvider scope, Func<TContext> create)
+    {
+        var database = FunctionDatabase.Of(scope) ?? throw WithoutPostgres();
         var connection = database.CanBeginLate
             ? database.GetConnection()
-            : (FunctionDatabase.Of(scope) == database ? scope : run!.Services)
-                .GetRequiredService<NpgsqlTransaction>()
-                .Connection!;
-        var context = ActivatorUtilities.CreateInstance<TContext>(scope);
+            : scope.GetRequiredService<NpgsqlTransaction>().Connection!;
+        var context = create();
         try
         {
             Join(context, database, connection);
@@ -103,6 +102,13 @@ internal sealed class ContextJoiner<TContext>
             throw;
         }
     }
+
+    private static InvalidOperationException WithoutPostgres() =>
+        Refusal(
+            "the host does not call UsePostgres, so each rerun would repeat the changes. Call "
+                + "UsePostgres, also in a test. To commit the context separately, register it with "
+                + "AddDbContext."
+        );
 
     private static InvalidOperationException Refusal(string reason) =>
         new($"'{Name}' cannot join the function's transaction: {reason}");

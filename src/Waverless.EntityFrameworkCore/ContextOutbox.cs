@@ -119,7 +119,13 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     {
         DiscardFailed();
         ExpectTransaction();
-        _begun++;
+        var (number, context) = (++_begun, HostContexts.SourceOf(connection.Context));
+        HostTransactions.OnBeginning(
+            context with
+            {
+                IsAlive = () => number == _begun && context.IsAlive(),
+            }
+        );
         _isSavingAlone = false;
     }
 

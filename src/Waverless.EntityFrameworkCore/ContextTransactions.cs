@@ -25,6 +25,9 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
 
     public ContextOutbox Outbox => field ??= new(connection);
 
+    /// <summary>The use of the context for which the code has left the transaction, or null.</summary>
+    public DbContextId? SeparateLease { get; set; }
+
     /// <summary>Null outside of functions.</summary>
     public FunctionDatabase? Database { get; private set; }
 
@@ -220,6 +223,6 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
             ? CurrentTransaction
             : throw new InvalidOperationException(
                 "The context uses the function's transaction and cannot switch to another one. "
-                    + "Create a separate context with IDbContextFactory."
+                    + "Create a separate context with OutsideTransaction() on its IDbContextFactory."
             );
 }

@@ -81,6 +81,7 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
         var transactions = ContextTransactions.Of(save.Context);
         if (transactions?.Database is not { } database)
         {
+            SeparateWrites.Check(save.Context);
             transactions?.Outbox.OnSaving();
             return null;
         }

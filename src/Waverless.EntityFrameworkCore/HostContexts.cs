@@ -23,7 +23,12 @@ internal static class HostContexts
             object Resolve(IServiceProvider provider)
             {
                 var inner = (IDbContextFactory<TContext>)provider.GetRequiredService(type);
-                return ContextServices.AreBound(provider) ? new Factory<TContext>(inner) : inner;
+                return ContextServices.AreBound(provider)
+                    ? new JoiningFactory<TContext>(
+                        inner,
+                        provider.GetRequiredService<ContextJoiner<TContext>>()
+                    )
+                    : inner;
             }
         }
     }
@@ -55,18 +60,6 @@ internal static class HostContexts
                     return null;
                 }
             }
-        }
-    }
-
-    private sealed class Factory<TContext>(IDbContextFactory<TContext> inner)
-        : IDbContextFactory<TContext>
-        where TContext : DbContext
-    {
-        public TContext CreateDbContext()
-        {
-            var context = inner.CreateDbContext();
-            HostTransactions.OnCreated(SourceOf(context));
-            return context;
         }
     }
 }

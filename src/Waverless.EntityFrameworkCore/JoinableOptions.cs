@@ -33,7 +33,11 @@ internal static class JoinableOptions
         options.ReplaceService<IDbContextTransactionManager, ContextTransactions>();
         options.ReplaceService<IDatabaseFacadeDependencies, FirstUseFacade>();
         options.ReplaceService<IInterceptors, ContextInterceptors>();
-        options.AddInterceptors(FirstUseInterceptor.Instance, TransactionGuard.Instance);
+        options.AddInterceptors(
+            FirstUseInterceptor.Instance,
+            TransactionGuard.Instance,
+            SeparateWrites.Instance
+        );
         if (
             relational?.ExecutionStrategyFactory is { } ordinary
             && options.Options.Extensions.Any(IsNpgsql)

@@ -14,7 +14,7 @@ public static class WaverlessDbContextExtensions
     /// step, and is an ordinary context elsewhere. The context configures itself in <c>OnConfiguring</c>.
     /// </summary>
     /// <remarks>
-    /// Also registers a singleton <see cref="IDbContextFactory{TContext}"/> for ordinary contexts.
+    /// Also registers a singleton <see cref="IDbContextFactory{TContext}"/>.
     /// </remarks>
     /// <typeparam name="TContext">The context. Its constructor must take its options.</typeparam>
     /// <param name="services">The host's services.</param>
@@ -28,7 +28,7 @@ public static class WaverlessDbContextExtensions
     /// step, and is an ordinary context elsewhere.
     /// </summary>
     /// <remarks>
-    /// Also registers a singleton <see cref="IDbContextFactory{TContext}"/> for ordinary contexts.
+    /// Also registers a singleton <see cref="IDbContextFactory{TContext}"/>.
     /// </remarks>
     /// <typeparam name="TContext">The context. Its constructor must take its options.</typeparam>
     /// <param name="services">The host's services.</param>
@@ -53,7 +53,7 @@ public static class WaverlessDbContextExtensions
     /// </summary>
     /// <remarks>
     /// The options are created for each scope, so they can use scoped services. Also registers a scoped
-    /// <see cref="IDbContextFactory{TContext}"/> for ordinary contexts.
+    /// <see cref="IDbContextFactory{TContext}"/>.
     /// </remarks>
     /// <typeparam name="TContext">The context. Its constructor must take its options.</typeparam>
     /// <param name="services">The host's services.</param>
@@ -73,7 +73,7 @@ public static class WaverlessDbContextExtensions
     /// step, and is an ordinary context elsewhere.
     /// </summary>
     /// <remarks>
-    /// Also registers a singleton <see cref="IDbContextFactory{TContext}"/> for ordinary contexts.
+    /// Also registers a singleton <see cref="IDbContextFactory{TContext}"/>.
     /// </remarks>
     /// <typeparam name="TService">Type under which the context is also registered.</typeparam>
     /// <typeparam name="TContext">The context. Its constructor must take its options.</typeparam>
@@ -93,7 +93,7 @@ public static class WaverlessDbContextExtensions
     /// </summary>
     /// <remarks>
     /// The options are created for each scope, so they can use scoped services. Also registers a scoped
-    /// <see cref="IDbContextFactory{TContext}"/> for ordinary contexts.
+    /// <see cref="IDbContextFactory{TContext}"/>.
     /// </remarks>
     /// <typeparam name="TService">Type under which the context is also registered.</typeparam>
     /// <typeparam name="TContext">The context. Its constructor must take its options.</typeparam>

@@ -268,6 +268,14 @@ internal static class Rules
             + "that the write throws"
     );
 
+    public static readonly DiagnosticDescriptor UnseenTransaction = Warning(
+        "WVL043",
+        "Work is enqueued beside a database transaction",
+        "'{0}' cannot see the open transaction, so its work remains after a rollback; call "
+            + "InTransaction(transaction) or OutsideTransaction() on the service",
+        WellKnownDiagnosticTags.CompilationEnd
+    );
+
     public static readonly DiagnosticDescriptor BadWorkflow = Error(
         "WVL050",
         "The method cannot be a workflow",
@@ -303,6 +311,19 @@ internal static class Rules
     private static DiagnosticDescriptor Error(string id, string title, string message) =>
         new(id, title, message, "Waverless", DiagnosticSeverity.Error, isEnabledByDefault: true);
 
-    private static DiagnosticDescriptor Warning(string id, string title, string message) =>
-        new(id, title, message, "Waverless", DiagnosticSeverity.Warning, isEnabledByDefault: true);
+    private static DiagnosticDescriptor Warning(
+        string id,
+        string title,
+        string message,
+        params string[] tags
+    ) =>
+        new(
+            id,
+            title,
+            message,
+            "Waverless",
+            DiagnosticSeverity.Warning,
+            isEnabledByDefault: true,
+            customTags: tags
+        );
 }

@@ -263,6 +263,7 @@ public sealed class DiagnosticTests
             .Concat(WorkflowMistakes.All.Select(row => row.Data.Item1))
             .Append(AttributeAnalyzerTests.Rule)
             .Concat(DroppedResultTests.Rules)
+            .Concat(UnseenTransactionTests.Rules)
             .ToHashSet();
         var rules = typeof(Rules)
             .GetFields()

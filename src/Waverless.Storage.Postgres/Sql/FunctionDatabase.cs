@@ -88,11 +88,23 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
         scope.GetService(typeof(ITransactionScope)) as FunctionDatabase;
 
     /// <summary>Adds one of the <see cref="FunctionTransaction.Checks"/>.</summary>
-    public void CheckBeforeCommit(Func<string?> check) => _transaction!.Checks.Add(check);
+    public void CheckBeforeCommit(Func<string?> check)
+    {
+        lock (_lock)
+        {
+            _transaction!.Checks.Add(check);
+        }
+    }
 
     public void Open(FunctionContext context) => _context = context;
 
-    public void SaveBeforeCommit(IUnsavedChanges changes) => (_unsaved ??= []).Add(changes);
+    public void SaveBeforeCommit(IUnsavedChanges changes)
+    {
+        lock (_lock)
+        {
+            (_unsaved ??= []).Add(changes);
+        }
+    }
 
     /// <summary>Records a rollback, with the sentences that explain it to the user.</summary>
     public void OnRollback(string reason) => _rollback ??= reason;

@@ -121,6 +121,27 @@ public sealed class HostContextTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_send_beside_the_context_and_transaction_of_an_async_method_must_name_it()
+    {
+        var jobs = Get<IJobs>();
+        await using var db = await BeginAsync();
+
+        await ThrowsAsync("Another async method", () => MailAsync(jobs, "refused"));
+        await MailAsync(jobs.InTransaction(db.Database.CurrentTransaction!), "named");
+        await db.Database.CommitTransactionAsync();
+        await MailAsync(jobs, "later");
+
+        await ExpectAsync("|later named");
+
+        async Task<ShopDb> BeginAsync()
+        {
+            var own = Create(isOfFactory: true);
+            await own.Database.BeginTransactionAsync();
+            return own;
+        }
+    }
+
+    [Fact]
     public async Task A_send_beside_two_transactions_must_name_one()
     {
         await using var db = Create(isOfFactory: true);

@@ -13,12 +13,20 @@ internal sealed class HostTransactions
     private readonly Lock _gate = new();
     private volatile Source[] _sources = [];
 
+    // The execution context does not carry a transaction out of the async method that has begun it.
+    private volatile Source[] _begun = [];
+
     /// <summary>The context whose save interceptor is the calling code.</summary>
     public static IHostContext? OfSave
     {
         get => Current?.Saving;
         set => Entered.Value = Alive() with { Saving = value };
     }
+
+    private static HostTransactions? OfRequest =>
+        AmbientContext.Current?.Sender is { InvocationId: 0 } sender
+            ? sender.Scope()?.GetService<HostTransactions>()
+            : null;
 
     // A function does not inherit the contexts of its caller.
     private static Calling? Current =>
@@ -38,6 +46,25 @@ internal sealed class HostTransactions
         Entered.Value = alive with { Enclosing = [.. alive.Enclosing, context] };
     }
 
+    /// <summary>Records a new transaction in the request and in the last scope of the calling code.</summary>
+    public static void OnBeginning(Source transaction)
+    {
+        foreach (var scope in (HostTransactions?[])[Current?.Scope, OfRequest])
+        {
+            if (scope is not null)
+            {
+                lock (scope._gate)
+                {
+                    scope._begun = [.. Alive(scope._begun), transaction];
+                }
+            }
+        }
+    }
+
+    /// <summary>Returns whether any code of a scope or of the request has an open transaction.</summary>
+    public static bool HasBegun(HostTransactions? scope) =>
+        Array.Exists(Find(scope?._begun, OfRequest?._begun), one => one.HasTransaction);
+
     /// <summary>Returns the contexts of the calling code, or else those of enclosing transactions.</summary>
     /// <param name="scope">The contexts of the service's scope. Null for a singleton.</param>
     public static IHostContext[] ContextsOf(HostTransactions? scope)
@@ -53,10 +80,7 @@ internal sealed class HostTransactions
             return own;
         }
 
-        var request = AmbientContext.Current?.Sender is { InvocationId: 0 } sender
-            ? sender.Scope()?.GetService<HostTransactions>()
-            : null;
-        return [.. Find(calling?.Enclosing, request?._sources).Where(one => one.HasTransaction)];
+        return [.. Find(calling?.Enclosing, OfRequest?._sources).Where(one => one.HasTransaction)];
     }
 
     /// <exception cref="InvalidOperationException">Several transactions are open.</exception>
@@ -75,6 +99,15 @@ internal sealed class HostTransactions
         }
 
         return open;
+    }
+
+    /// <summary>Makes this scope that of the calling asynchronous method.</summary>
+    public void Enter()
+    {
+        if (Current?.Scope != this)
+        {
+            Entered.Value = Alive() with { Scope = this };
+        }
     }
 
     public void Add(Source context)
@@ -96,7 +129,8 @@ internal sealed class HostTransactions
             InvocationResources.Running,
             Alive(Current?.Created),
             Alive(Current?.Enclosing),
-            OfSave
+            OfSave,
+            Current?.Scope
         );
 
     /// <summary>A context that may not have configured itself yet.</summary>
@@ -108,6 +142,7 @@ internal sealed class HostTransactions
         object? Run,
         Source[] Created,
         Source[] Enclosing,
-        IHostContext? Saving
+        IHostContext? Saving,
+        HostTransactions? Scope
     );
 }

@@ -60,6 +60,7 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
     {
         var copy = (JoinedService)base.In(scope);
         copy._ofScope = commits.Outbox is null ? null : scope?.GetService<HostTransactions>();
+        copy._ofScope?.Enter();
         return copy;
     }
 
@@ -179,6 +180,14 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
                     "The calling code has a DbContext but no transaction, so its rows and this work would "
                         + "commit separately. Call Database.BeginTransaction first, or name another "
                         + $"transaction with InTransaction(transaction). {Advice}"
+                );
+            }
+
+            if (isSend && HostTransactions.HasBegun(_ofScope))
+            {
+                throw new InvalidOperationException(
+                    "Another async method of this scope or request has created a DbContext and begun a "
+                        + $"transaction. To join it, name it with InTransaction(transaction). {Advice}"
                 );
             }
         }

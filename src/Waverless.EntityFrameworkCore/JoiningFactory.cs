@@ -1,0 +1,48 @@
+using Microsoft.EntityFrameworkCore;
+using Waverless.Invocations;
+
+namespace Waverless.EntityFrameworkCore;
+
+/// <summary>Creates contexts that join the calling function, or that the senders of host code find.</summary>
+internal sealed class JoiningFactory<TContext>(
+    IDbContextFactory<TContext> inner,
+    ContextJoiner<TContext> joiner
+) : IDbContextFactory<TContext>
+    where TContext : DbContext
+{
+    public IDbContextFactory<TContext> Inner => inner;
+
+    public TContext CreateDbContext()
+    {
+        if (SeparateWrites.Run is { } run)
+        {
+            return joiner.CreateJoined(run.Services, inner.CreateDbContext);
+        }
+
+        var context = inner.CreateDbContext();
+        HostTransactions.OnCreated(HostContexts.SourceOf(context));
+        return context;
+    }
+}
+
+/// <summary>Creates contexts that have their own connection, also in a function.</summary>
+internal sealed class SeparateFactory<TContext>(IDbContextFactory<TContext> inner)
+    : IDbContextFactory<TContext>
+    where TContext : DbContext
+{
+    public TContext CreateDbContext()
+    {
+        var context = ((inner as JoiningFactory<TContext>)?.Inner ?? inner).CreateDbContext();
+        if (ContextTransactions.IsJoined(context))
+        {
+            context.Dispose();
+            throw new InvalidOperationException(
+                $"'{inner.GetType().Name}' has created a context in the function's transaction. Call "
+                    + "OutsideTransaction() on the factory that it wraps."
+            );
+        }
+
+        ContextTransactions.Of(context)?.SeparateLease = context.ContextId;
+        return context;
+    }
+}

@@ -1,0 +1,58 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Diagnostics;
+
+namespace Waverless.Generators;
+
+public sealed class UnseenTransactionTests
+{
+    private const string Send = "await jobs.EnqueueAsync(\"a/b\");";
+    private const string Begin = "await using var t = await c.BeginTransactionAsync();";
+    private const string InContext = "using var t = db.Database.BeginTransaction();" + Send;
+
+    public static string[] Rules => ["WVL043"];
+
+    [Theory]
+    [InlineData(Begin + Send + "t.Commit();", true)]
+    [InlineData(Begin + "if (c is null) { t.Commit(); return; }" + Send + "t.Commit();", true)]
+    [InlineData(Begin + "await s.EnqueueTextAsync(\"b\", \"\");", true)]
+    [InlineData(Send + Begin + "t.Commit();" + Send, false)]
+    [InlineData("using (c.BeginTransaction()) { }" + Send, false)]
+    [InlineData(Begin + "await jobs.InTransaction(t).EnqueueAsync(\"a/b\");", false)]
+    [InlineData(Begin + "var j = jobs.OutsideTransaction(); await j.EnqueueAsync(\"a/b\");", false)]
+    [InlineData("AddDbContext<Db>();" + InContext, true)]
+    [InlineData("AddDbContext<Db>(); AddWaverlessDbContext<Db>();" + InContext, false)]
+    [InlineData("using var t = await OpenAsync();" + Send, true)]
+    public async Task A_send_is_reported_if_it_would_miss_the_transaction(
+        string code,
+        bool isReported
+    )
+    {
+        var found = await Compiled
+            .Compile(
+                $$"""
+                using System.Data.Common;
+                using Waverless.Jobs;
+                interface Facade { IDisposable BeginTransaction(); }
+                interface Db { Facade Database { get; } }
+                abstract class C
+                {
+                    public abstract void AddDbContext<T>();
+                    public abstract void AddWaverlessDbContext<T>();
+                    public abstract Task<Db> CreateDbContextAsync();
+                    async Task<IDisposable> OpenAsync() =>
+                        (await CreateDbContextAsync()).Database.BeginTransaction();
+                    async Task F(DbConnection c, Db db, IJobs jobs, IKvStore s) { {{code}} }
+                }
+                """
+            )
+            .WithAnalyzers([new UnseenTransactionAnalyzer()])
+            .GetAllDiagnosticsAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal(
+            isReported ? Rules : [],
+            found
+                .Where(one => one.Severity >= DiagnosticSeverity.Warning && one.Id != "CS1701")
+                .Select(one => one.Id)
+        );
+    }
+}
