@@ -135,6 +135,7 @@ internal static class LogId
     public const int CircuitOpened = 2100;
     public const int LimitUnusable = 2103;
     public const int CreditFailed = 2104;
+    public const int TooManyKeys = 2106;
     public const int ProcessStartFailed = 6001;
     public const int ProcessEnded = 6002;
     public const int ProcessSilent = 6003;

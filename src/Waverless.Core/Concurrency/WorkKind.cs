@@ -38,6 +38,19 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
             IsUrgent = true,
         };
 
+    public static WorkKind Circuit { get; } =
+        new("circuit", "Closing a circuit of the limit", "Events and steps wait.");
+
+    public static WorkKind Fairness { get; } =
+        new("fairness", "Sharing the slots of", "Further keys wait behind the backlog.");
+
+    public static WorkKind EarlierJobs { get; } =
+        new(
+            "earlier_jobs",
+            "Checking the waiting jobs of",
+            "Jobs that a version before 1.2.0 has stored can lose their status."
+        );
+
     public static WorkKind Progress { get; } =
         new("progress", "Making progress in", "Calls can time out, and events are delayed.")
         {

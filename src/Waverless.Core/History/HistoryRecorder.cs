@@ -24,6 +24,8 @@ internal sealed class HistoryRecorder(
 
     public required RecentErasures Erasures { get; init; }
 
+    public LastFirings Firings { get; } = new();
+
     /// <summary>Whether entries contain the keys by which an erasure finds them.</summary>
     public bool RecordsKeys { get; init; }
 
@@ -74,6 +76,14 @@ internal sealed class HistoryRecorder(
         }
 
         var entry = EntryOf(end, failure);
+        if (
+            entry is { Trigger: TriggerKind.Timer, PartitionKey: null }
+            && RecordedCaller.KeyOf(function, end.Call) is { } omitted
+        )
+        {
+            Firings.Add(entry with { PartitionKey = omitted });
+        }
+
         var record = HistoryCodec.Encode(entry);
         lock (Erasures.Lock)
         {

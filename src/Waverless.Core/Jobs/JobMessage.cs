@@ -39,20 +39,15 @@ internal static class JobMessage
                         )
                 )
         );
+        var key = jobs.NewKey();
         if (
             jobs.Behaviors.StrictJobs
-            && catalog.TryFind(target.App, target.Function, out var found)
-            && found.Manifest.IsWorkflow
+            && jobs.RefuseWorkflow(target, TagOf(key, target.App, options)) is { } refused
         )
         {
-            throw new ArgumentException(
-                $"'{target}' is a workflow, and a job would succeed as soon as the workflow starts. Use "
-                    + "IWorkflows.StartAsync or context.StartWorkflowAsync.",
-                nameof(function)
-            );
+            throw new ArgumentException(refused.Reason);
         }
 
-        var key = jobs.NewKey();
         message = message.Bind(catalog, app ?? target.App, inherited) with { Spread = key };
         return new JobId(key, message.PartitionIn(catalog, target.App));
     }
@@ -73,25 +68,30 @@ internal static class JobMessage
             {
                 Target = target,
                 Home = id.Home,
-                Job = new JobTag(
-                    id.Key,
-                    Resolve(options.Then, nameof(options.Then)),
-                    Resolve(options.OnFailure, nameof(options.OnFailure))
-                ),
+                Job = TagOf(id.Key, id.Home.App, options),
             }
             : throw new ArgumentException(
                 $"The id '{id}' was created for a function of the app '{id.Home.App}', not for "
                     + $"'{target}'.",
                 nameof(id)
             );
+    }
+
+    private static JobTag TagOf(string key, string app, JobOptions options)
+    {
+        return new(
+            key,
+            Resolve(options.Then, nameof(options.Then)),
+            Resolve(options.OnFailure, nameof(options.OnFailure))
+        );
 
         FunctionAddress? Resolve(string? name, string what) =>
             name is null ? null
             : FunctionAddress.TryParse(name, out var address) ? address
-            : NameRules.RefuseFunction(name) is null ? new FunctionAddress(id.Home.App, name)
+            : NameRules.RefuseFunction(name) is null ? new FunctionAddress(app, name)
             : throw new ArgumentException(
                 $"{what} is '{name}'; expected 'app/function', or the name of a function in the app "
-                    + $"'{id.Home.App}'."
+                    + $"'{app}'."
             );
     }
 }

@@ -5,6 +5,7 @@ using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Jobs;
 
@@ -57,6 +58,34 @@ internal sealed class JobRecords(
             number,
             HMACSHA256.HashData(_secret, BitConverter.GetBytes(number))
         );
+    }
+
+    /// <summary>Refuses a job whose function or continuation is a workflow. Otherwise null.</summary>
+    public MessageRejection? RefuseWorkflow(FunctionAddress function, JobTag? tag)
+    {
+        if (!behaviors.StrictJobs || tag is not { Caller: null })
+        {
+            return null;
+        }
+
+        foreach (var one in (ReadOnlySpan<FunctionAddress?>)[function, tag.Then, tag.OnFailure])
+        {
+            if (
+                one is { } target
+                && catalog.Current.TryFind(target.App, target.Function, out var found)
+                && found.Manifest.IsWorkflow
+            )
+            {
+                return new(
+                    InvocationStatus.BadPayload,
+                    $"'{target}' is a workflow, and a job would succeed as soon as the workflow starts. Use "
+                        + "IWorkflows.StartAsync, context.StartWorkflowAsync, or a request without "
+                        + "'Prefer: respond-async'."
+                );
+            }
+        }
+
+        return null;
     }
 
     /// <summary>Adds the status of a job to a commit, which then fails if the status exists.</summary>

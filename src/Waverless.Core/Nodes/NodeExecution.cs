@@ -198,6 +198,7 @@ internal sealed class NodeExecution
             {
                 Removals = node.Catalog.Removals,
                 Erasures = recorder.Erasures,
+                Firings = recorder.Firings,
                 Shared = shared,
             };
         }

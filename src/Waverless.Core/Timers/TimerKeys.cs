@@ -22,6 +22,9 @@ internal static class TimerKeys
     /// </summary>
     public static readonly byte[] Suspended = "timers-resting"u8.ToArray();
 
+    /// <summary>Key that exists once a one-time timer has sent its event to another partition.</summary>
+    public static readonly byte[] Sent = "timers-sent"u8.ToArray();
+
     private static readonly byte[] Timer = "timer"u8.ToArray();
     private static readonly byte[] Alarm = "alarm"u8.ToArray();
 

@@ -36,13 +36,15 @@ internal sealed class TimerOwner(EventParts parts, bool isEnabled) : IEventOwner
 
         // A replayed dead letter keeps its id, but has no cascade.
         var hasEnded =
-            (await TimerScan.GetAsync(parts.Engine, home, key)).Number > pending.Position.Revision
+            (await new RecordReader(parts.Engine, home).ReadEntryAsync(key))?.Number
+                > pending.Position.Revision
             || (
                 id.Source != home
                 && pending.Record.Cascade.Depth > 0
                 && id.Source.Number
                     < parts.Catalog.Current.Apps.GetValueOrDefault(home.App)?.Partitions.Count
-                && (await TimerScan.GetAsync(parts.Engine, id.Source, key)).Number > id.Revision
+                && (await new RecordReader(parts.Engine, id.Source).ReadEntryAsync(key))?.Number
+                    > id.Revision
             );
         return hasEnded ? new() : null;
     }

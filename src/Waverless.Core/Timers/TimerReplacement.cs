@@ -60,18 +60,27 @@ internal static class TimerReplacement
         CancellationToken ct
     )
     {
+        var records = new RecordReader(engine, partition);
+        var isKeyed = catalog.Apps.GetValueOrDefault(partition.App) is { Partitions.IsKeyed: true };
         var (mark, id) = (commit.Mark(), commit.CommandId);
         do
         {
             foreach (var chunk in changes.Chunk(TimerLimits.FiringsPerCommit))
             {
                 var stored = await chunk
-                    .Select(one => TimerScan.GetAsync(engine, partition, one.Key).AsTask())
+                    .Select(one => records.ReadEntryAsync(one.Key).AsTask())
                     .AllEndedAsync();
-                foreach (var (change, (value, number)) in chunk.Zip(stored))
+
+                // This key is read last, because the commit that deletes a fired timer writes it.
+                var hasSent =
+                    isKeyed
+                    && stored.Any(entry => entry is null)
+                    && await records.ReadEntryAsync(TimerKeys.Sent, ct) is not null;
+                foreach (var (change, entry) in chunk.Zip(stored))
                 {
+                    var (_, value, number, _) = entry ?? default;
                     var old = TimerRecord.Decode(value.Span);
-                    Add(commit, queues, catalog, partition, change, old, number);
+                    Add(commit, queues, catalog, partition, change, old, number, hasSent);
                     if (
                         (old is null || change.Timer is null)
                         && (old ?? change.Timer) is { When.At: null } timer
@@ -109,7 +118,10 @@ internal static class TimerReplacement
     )
     {
         var key = TimerKeys.WorkflowOf(change.Key);
-        if (await TimerScan.GetAsync(engine, partition, key) is (var id, > 0 and var number))
+        if (
+            await new RecordReader(engine, partition).ReadEntryAsync(key) is
+            (_, var id, var number, _)
+        )
         {
             commit.RequireRevision(key, number, KeyArea.System);
             commit.Delete(key, KeyArea.System);
@@ -131,7 +143,8 @@ internal static class TimerReplacement
         PartitionId partition,
         Change change,
         TimerRecord? old,
-        ulong number
+        ulong number,
+        bool hasSent
     )
     {
         var (key, timer, endsEvents) = change;
@@ -140,7 +153,8 @@ internal static class TimerReplacement
         {
             // A one-time timer that has fired has no record, but its event can still wait.
             endsEvents =
-                timer!.When.MayOverlap
+                hasSent
+                || timer!.When.MayOverlap
                 || TimerChange.PlaceOf(catalog, partition, timer).Home != partition
                 || queues.MayHaveTimer(partition, timer.Function, new KvKey(key));
         }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Waverless.Kv;
 
 namespace Waverless.Timers;
@@ -33,23 +32,5 @@ internal static class TimerScan
 
             range = range with { From = next };
         }
-    }
-
-    /// <summary>Reads a system record. The number is 0 if it does not exist.</summary>
-    public static async ValueTask<(ReadOnlyMemory<byte> Value, ulong Number)> GetAsync(
-        IStorageEngine engine,
-        PartitionId partition,
-        ReadOnlyMemory<byte> key
-    )
-    {
-        var into = new ArrayBufferWriter<byte>();
-        var read = await engine.GetAsync(
-            partition,
-            new KvKey(key),
-            ReadOptions.System,
-            into,
-            default
-        );
-        return read.Found ? (into.WrittenMemory, read.Number) : default;
     }
 }

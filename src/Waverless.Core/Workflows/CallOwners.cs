@@ -2,7 +2,6 @@ using System.Text;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Timers;
 
 namespace Waverless.Workflows;
 
@@ -40,7 +39,10 @@ internal sealed class CallOwners(CommitPipeline commits) : IEventOwner
 
         // An interrupted attempt may have taken effect, and only its result leads to a compensation.
         var (commit, attempt) = (new Commit(), caller.AttemptKeyOf(pending.Record));
-        if ((await TimerScan.GetAsync(commits.Engine, lane.Partition.Id, attempt)).Number > 0)
+        if (
+            await new RecordReader(commits.Engine, lane.Partition.Id).ReadEntryAsync(attempt)
+            is not null
+        )
         {
             if (!status.HasEnded && !pending.HasFailed)
             {

@@ -34,7 +34,7 @@ internal sealed class GroupIndex(RecordBatch batch)
     /// Finds the newest record of a key, which is a put or a deletion. Returns false if no earlier
     /// commit of the group touched the key.
     /// </summary>
-    public bool TryFind(ReadOnlySpan<byte> key, out RecordReader record)
+    public bool TryFind(ReadOnlySpan<byte> key, out RecordBatchReader record)
     {
         record = default;
         if (Boundary == 0)

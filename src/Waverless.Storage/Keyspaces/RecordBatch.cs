@@ -123,11 +123,11 @@ internal sealed class RecordBatch
     /// <summary>
     /// Returns a reader that starts at the record at an offset. 0 starts at the first record.
     /// </summary>
-    public RecordReader Read(int fromOffset = 0) =>
+    public RecordBatchReader Read(int fromOffset = 0) =>
         new(_buffer.AsSpan(0, _length), Math.Max(fromOffset, HeaderBytes));
 
     /// <summary>Returns a reader for an encoded batch.</summary>
-    public static RecordReader Read(ReadOnlySpan<byte> encoded) => new(encoded, HeaderBytes);
+    public static RecordBatchReader Read(ReadOnlySpan<byte> encoded) => new(encoded, HeaderBytes);
 
     private void Begin(RecordKind kind, int payloadBytes)
     {

@@ -132,7 +132,7 @@ internal sealed class LogScan
             return;
         }
 
-        var records = new RecordReader(batch, HeadBytes);
+        var records = new RecordBatchReader(batch, HeadBytes);
         while (records.MoveNext())
         {
             var key = records.Key;

@@ -126,6 +126,7 @@ public sealed class BacklogQuotaTests
     [FullRunTheory]
     [InlineData(10)]
     [InlineData(20_000)]
+    [ExpectsLog(LogId.TooManyKeys)]
     public void Messages_that_each_have_their_own_partition_key_fill_the_backlog_of_the_app(int max)
     {
         var sim = new Sim { Settings = new() { BacklogSoftMax = max } };

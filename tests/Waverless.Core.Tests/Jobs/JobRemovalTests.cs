@@ -222,6 +222,52 @@ public sealed class JobRemovalTests
         });
     }
 
+    [Theory]
+    [InlineData(JobState.Waiting, true)]
+    [InlineData(JobState.Cancelled, true)]
+    [InlineData(JobState.Cancelled, false)]
+    public void The_status_of_an_earlier_release_lasts_while_its_job_waits(
+        JobState state,
+        bool restarts
+    )
+    {
+        var (sim, runs) = (new Sim(), 0);
+        sim.App("app").Function("work", f => f.OnMessage(), _ => Task.FromResult(++runs));
+        sim.Loop.Run(
+            async () =>
+            {
+                var node = await sim.BootAsync();
+                await PauseAsync(node, true);
+                var id = await node.Node.Jobs.EnqueueTextAsync("app/work", "");
+                Assert.True(JobId.TryParse(id, out var parsed));
+                var (key, commit) = (JobRecords.StoreKeyOf(parsed.Key), new Commit());
+                var status = JobJson.Write(
+                    (await node.Node.Jobs.FindAsync(id))! with
+                    {
+                        State = state,
+                    }
+                );
+                commit.PutFor(key, status, 30 * TimeSpan.MillisecondsPerDay, KeyArea.System);
+                commit.Stamp(default, sim.Time.GetUtcNow().ToUnixTimeMilliseconds(), 0);
+                await node.Engine.CommitAsync(parsed.Home, commit, default);
+                if (restarts)
+                {
+                    node.Crash();
+                    node = await sim.BootAsync();
+                }
+
+                await sim.Loop.DelayAsync(TimeSpan.FromDays(restarts ? 0.001 : 1.001));
+                var stored = await new RecordReader(node.Engine, parsed.Home).ReadEntryAsync(key);
+                Assert.Equal(0, stored?.DeadlineMs);
+                await PauseAsync(node, false);
+                await node.DrainedAsync("app");
+            },
+            TimeSpan.FromDays(2)
+        );
+
+        Assert.Equal(state == JobState.Waiting ? 1 : 0, runs);
+    }
+
     private static async Task PauseAsync(SimNode node, bool isPaused) =>
         await node.Node.RuleStore.ChangeAsync(
             new RuleScope("app", null, null),

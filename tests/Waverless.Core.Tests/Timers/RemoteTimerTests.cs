@@ -72,6 +72,36 @@ public sealed class RemoteTimerTests
             Assert.Equal(5, _ran.Count);
         });
 
+    [Fact]
+    public void A_postponed_timer_loses_the_event_that_it_has_sent_to_another_partition() =>
+        _sim.Run(async () =>
+        {
+            var end = new TaskCompletionSource();
+            _work = () => end.Task;
+            await _sim.ConvergedAsync();
+            var home = await SetAsync("slow", Target, 3_000);
+            await DelayAsync(3_100);
+            await SetOnceAsync(home, 100);
+            await DelayAsync(300);
+            Assert.Equal(2, await CountAsync(home));
+
+            await SetOnceAsync(0, 1_000);
+            end.SetResult();
+            await DelayAsync(500);
+            Assert.Single(_ran);
+            await DelayAsync(1_000);
+            Assert.Equal(["slow", "once"], _ran.Select(one => one.Name));
+        });
+
+    private async Task SetOnceAsync(int home, int ms)
+    {
+        var layout = Source.Node.Catalog.Current.Apps["app"].Partitions;
+        var key = Enumerable.Range(0, 999).First(i => layout.PartitionOfValue($"s{i}") == home);
+        var when = Apps.FunctionTimer.Once(_sim.Loop.Clock.GetUtcNow().AddMilliseconds(ms));
+        var timer = new NamedTimer("once", "tick", when).WithText($$"""{"shop":"s{{key}}"}""");
+        await Source.On(async () => await Source.Node.Timers("app").SetAsync(timer));
+    }
+
     private Task DelayAsync(int ms) => Task.Delay(TimeSpan.FromMilliseconds(ms), _sim.Loop.Clock);
 
     private Task<int> CountAsync(int home) =>

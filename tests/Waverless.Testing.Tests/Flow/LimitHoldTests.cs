@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Kv;
@@ -199,6 +200,7 @@ public sealed class LimitHoldTests
     [Theory]
     [InlineData(1, false)]
     [InlineData(8, true)]
+    [ExpectsLog(LogId.TooManyKeys)]
     public async Task A_key_passes_a_backlog_only_within_FairKeysMax(int keysMax, bool passes)
     {
         await using var host = await WaverlessTestHost.StartAsync(w =>
@@ -220,6 +222,28 @@ public sealed class LimitHoldTests
         await host.RunUntilIdleAsync();
 
         Assert.Equal((601, passes), (_runs.Count, _runs.Take(300).Contains("b")));
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.CircuitOpened, LogId.DeadLetter)]
+    public async Task Poison_messages_without_any_success_are_reported_and_free_their_keys()
+    {
+        _failure = text => text[1] == '1' ? new IOException() : null;
+        await using var host = await StartAsync(limit => limit.CircuitBreaker(3, 2 * Hour));
+        var health = host.Services.GetRequiredService<HealthCheckService>();
+        await SendAsync(host, "a1", "a2", "b1", "b2", "c1", "c2", "d1", "d2");
+        await host.AdvanceAsync(71 * Hour);
+        Assert.Empty(_runs);
+        Assert.Contains(
+            "circuit of the limit api",
+            (await health.CheckHealthAsync()).Entries["waverless-ready"].Description,
+            StringComparison.Ordinal
+        );
+
+        await Assert.ThrowsAsync<FailedEventsException>(() => host.AdvanceAsync(96 * Hour));
+
+        Assert.Equal(["a2", "b2", "c2", "d2"], _runs.Order());
+        Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync()).Status);
     }
 
     /// <summary>The first letter of a text is its fairness key and its ordering key.</summary>

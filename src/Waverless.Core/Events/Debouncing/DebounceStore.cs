@@ -44,6 +44,21 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
     public async ValueTask<bool> HasSlotAsync(EventRecord record) =>
         await ReadPointerAsync(SlotOf(record)) is not null;
 
+    /// <summary>Returns the commit that stores the name in <c>PartitionBy</c>. Null if unchanged.</summary>
+    public async ValueTask<Commit?> ChangeKeyNameAsync(string name)
+    {
+        byte[] key = [.. "debounce/"u8, .. _function, .. "/by"u8];
+        var stored = await new RecordReader(engine, partition).ReadEntryAsync(key) ?? default;
+        if (Encoding.UTF8.GetString(stored.Value.Span) == name)
+        {
+            return null;
+        }
+
+        var commit = new Commit();
+        commit.Put(key, Encoding.UTF8.GetBytes(name), KeyArea.System);
+        return commit;
+    }
+
     public void Remove(Commit commit, EventPosition position) =>
         commit.Complete(
             _function,

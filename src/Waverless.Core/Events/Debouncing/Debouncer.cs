@@ -53,6 +53,7 @@ internal sealed class Debouncer(
     private EventPosition _mergedThrough = FirstArrival;
     private bool _isRecovered;
     private bool _awaitsTurn;
+    private string? _keyName;
 
     private bool IsStopped => partition.IsStopped;
 
@@ -202,6 +203,7 @@ internal sealed class Debouncer(
             );
         }
 
+        await ReleaseOutdatedAsync();
         await MergeAsync(arrivals);
         await SettleAsync(claims, ended);
         if (dueMs is { } fromMs)
@@ -350,6 +352,42 @@ internal sealed class Debouncer(
         }
     }
 
+    /// <summary>
+    /// Releases the messages that later ones would not replace, because <c>PartitionBy</c> has changed.
+    /// </summary>
+    private async Task ReleaseOutdatedAsync()
+    {
+        if (
+            !parts.Catalog.Current.TryFind(partition.Id.App, function, out var found)
+            || found.App is not { Partitions.IsKeyed: true, Manifest.IsKeyed: true }
+            || _keyName == (found.Manifest.PartitionBy?.Name ?? "")
+        )
+        {
+            return;
+        }
+
+        var source = found.Manifest.PartitionBy;
+        if (await _store.ChangeKeyNameAsync(source?.Name ?? "") is { } change)
+        {
+            var after = new EventPosition(HeldEvent.QuietOffsetMs, 0, 0, 0);
+            while (await _store.ReadAsync(after, ReleasesPerCommit) is [.., var last] page)
+            {
+                var commit = new Commit();
+                foreach (var quiet in Decode(page).Where(one => one.HasOtherKeyThan(source)))
+                {
+                    await _store.ReleaseAsync(commit, quiet);
+                }
+
+                await CommitAsync(commit);
+                after = last.Position;
+            }
+
+            await CommitAsync(change);
+        }
+
+        _keyName = source?.Name ?? "";
+    }
+
     private async Task RecoverAsync()
     {
         await foreach (var position in _store.FindEndedAsync())
@@ -362,7 +400,7 @@ internal sealed class Debouncer(
         _isRecovered = true;
     }
 
-    private static IEnumerable<HeldEvent> Decode(List<StoredEvent> page) =>
+    private static IEnumerable<HeldEvent> Decode(IEnumerable<StoredEvent> page) =>
         page.Select(stored => new HeldEvent(
             stored.Position,
             EventRecord.Decode(stored.Record.Span)

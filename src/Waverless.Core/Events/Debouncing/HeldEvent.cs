@@ -42,6 +42,12 @@ internal readonly record struct HeldEvent(EventPosition Position, EventRecord Re
 
     private long DeadlineMs => Record.CreatedMs + Times.DelayMaxMs;
 
+    /// <summary>Returns whether a message gets another partition key from a changed declaration.</summary>
+    public bool HasOtherKeyThan(PartitionKeySource? source) =>
+        Record.Kind == EventKind.Message
+        && Record.PartitionKey
+            != (source is null ? null : source.InEvent(Record) ?? Record.PartitionKey);
+
     public static bool IsHeld(EventState state, EventPosition position) =>
         state == EventState.Delayed && position.DueMs >= ReplacementMs;
 

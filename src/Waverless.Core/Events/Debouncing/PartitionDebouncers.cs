@@ -4,7 +4,11 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>The debouncers of one partition, which are created on first use. Thread-safe.</summary>
-internal sealed class PartitionDebouncers(OwnedPartition partition, EventParts parts) : IDisposable
+internal sealed class PartitionDebouncers(
+    OwnedPartition partition,
+    EventParts parts,
+    Func<string, PendingEvent, bool> precedes
+) : IDisposable
 {
     private ImmutableSortedDictionary<string, Debouncer> _all = ImmutableSortedDictionary.Create<
         string,
@@ -22,6 +26,10 @@ internal sealed class PartitionDebouncers(OwnedPartition partition, EventParts p
                 && names.Any(_all.ContainsKey)
             )
         );
+
+    /// <summary>Returns whether an event waits for one under another name of its function.</summary>
+    public bool IsPreceded(string function, PendingEvent pending) =>
+        Of(function).OtherNames.Any(name => precedes(name, pending));
 
     public Debouncer Of(string function)
     {

@@ -446,6 +446,7 @@ internal sealed class FunctionQueue : ILimitWaiter
         }
 
         _hadRoomForKeys = hasRoom;
+        _policy.ReviewKeys();
     }
 
     private bool IsOpen(int lane) =>

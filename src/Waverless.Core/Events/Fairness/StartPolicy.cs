@@ -22,6 +22,7 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
     private FlowWait? _wait;
     private int _remoteRuns;
     private int _nodes = 1;
+    private bool _hasTooManyKeys;
 
     // The part of the schedule's shared count that a pause has left.
     private long _pausedBacklog;
@@ -48,6 +49,35 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
     public bool IsKeyPaused(string? key) => key is not null && parts.Rules.IsPaused(address, key);
 
     public double WeightOf(string? key) => key is null ? 1 : parts.Rules.WeightOf(address, key);
+
+    /// <summary>Reports that a key waits in commit order, because the function has too many keys.</summary>
+    public void OnKeyRefused()
+    {
+        if (_hasTooManyKeys)
+        {
+            return;
+        }
+
+        _hasTooManyKeys = true;
+        var reason =
+            $"More than {parts.Bounds.FairKeysMax} fairness keys are waiting. Give bulk work one "
+            + "FairnessKey, or raise 'Waverless:FairKeysMax'.";
+        LimitLog.TooManyKeys(parts.Logger, address, reason);
+        if (parts.Limiter.Parts.Behaviors.EndLimitHolds)
+        {
+            parts.Tasks.Health.GiveUp(WorkKind.Fairness, address, reason);
+        }
+    }
+
+    /// <summary>Ends the report of <see cref="OnKeyRefused"/> when half of the keys are free.</summary>
+    public void ReviewKeys()
+    {
+        if (_hasTooManyKeys && schedule.ShareCount <= parts.Bounds.FairKeysMax / 2)
+        {
+            _hasTooManyKeys = false;
+            parts.Tasks.Health.Clear(WorkKind.Fairness, address);
+        }
+    }
 
     /// <summary>Returns the pause or limit that holds back a key, or null.</summary>
     public FlowWait? WaitOf(string? key) =>

@@ -123,12 +123,8 @@ internal sealed class OwnerSweeps(EventParts parts, EventQueues queues, EventOwn
     private bool IsOf(FunctionLane lane, SweepRequest where) =>
         where.Function is ""
             ? lane.State.Spill.HasSeenTimer
-            : CurrentName(where.App, lane.Function) == CurrentName(where.App, where.Function);
-
-    private string CurrentName(string app, string function) =>
-        parts.Catalog.Current.TryFind(app, function, out var found)
-            ? found.Manifest.Name
-            : function;
+            : parts.Catalog.Current.CurrentOf(lane.Address)
+                == parts.Catalog.Current.CurrentOf(new(where.App, where.Function));
 
     private async Task SweepAsync(
         FunctionLane lane,

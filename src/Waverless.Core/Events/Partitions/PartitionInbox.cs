@@ -19,7 +19,7 @@ internal sealed class PartitionInbox : IDisposable
     {
         (Partition, _functions) = (new(id, parts), functions);
         Completions = new CompletionBuffer(Partition, parts);
-        Debouncers = new(Partition, parts);
+        Debouncers = new(Partition, parts, Precedes);
     }
 
     public OwnedPartition Partition { get; }
@@ -69,6 +69,9 @@ internal sealed class PartitionInbox : IDisposable
             _functions.RemoveLane(lane);
         }
     }
+
+    private bool Precedes(string function, PendingEvent other) =>
+        FindLane(function) is { } lane && lane.Queue.Precedes(lane, other);
 
     private FunctionLane AddLane(string function)
     {

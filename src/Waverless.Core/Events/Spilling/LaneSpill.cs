@@ -105,6 +105,7 @@ internal sealed class LaneSpill(
         var share = band.ShareOf(pending);
         if (share is null && !index.Room.HasRoomForKey(band))
         {
+            policy.OnKeyRefused();
             return false;
         }
 

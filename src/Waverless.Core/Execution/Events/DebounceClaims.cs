@@ -35,13 +35,20 @@ internal static class DebounceClaims
     )
     {
         var (own, plain) = (lane.Debouncers.Of(lane.Function), events.FindAll(IsPlainChange));
-        var isClaimed = await own.ClaimAsync([.. plain, .. events.Where(IsNeeded)]);
-        foreach (var name in plain.Count > 0 ? own.OtherNames : [])
+
+        // The preceding change can be newer, and cannot replace an event that has been claimed.
+        var waits = events.Exists(one =>
+            IsNeeded(one)
+            && one.Record.Kind.IsKeyChange()
+            && lane.Debouncers.IsPreceded(lane.Function, one)
+        );
+        var isClaimed = !waits && await own.ClaimAsync([.. plain, .. events.Where(IsNeeded)]);
+        foreach (var name in isClaimed && plain.Count > 0 ? own.OtherNames : [])
         {
             isClaimed &= await lane.Debouncers.Of(name).ClaimAsync(plain);
         }
 
-        if (events.Count > 1 && events.Exists(pending => pending.IsConsumed))
+        if (events.Count > 1 && (waits || events.Exists(pending => pending.IsConsumed)))
         {
             EventSettlement.RunSingly(lane, events);
             return false;

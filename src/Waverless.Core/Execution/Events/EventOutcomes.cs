@@ -29,7 +29,13 @@ internal static class EventOutcomes
     /// could be the only probes, and the circuit would never close.
     /// </remarks>
     public static long? DueAfterOutage(this PendingEvent pending, long nowMs, bool isLast) =>
-        pending.Permit?.PauseAfter(pending.Id, pending.Record.Attempt + 1, isLast) is { } pause
+        pending.Permit?.PauseAfter(
+            pending.Id,
+            pending.Record.Attempt + 1,
+            isLast,
+            pending.IsOrdered
+        )
+            is { } pause
             ? nowMs
                 + (long)pause.TotalMilliseconds
                 + Math.Clamp(

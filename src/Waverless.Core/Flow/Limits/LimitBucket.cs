@@ -35,6 +35,7 @@ internal sealed class LimitBucket(LimitState limit, string? key)
     private const int PeriodsPerMargin = 40;
 
     private const long ExcusedMax = 12 * TimeSpan.TicksPerHour;
+    private const long OrderHeldMax = 3 * TimeSpan.TicksPerDay;
     private const int FailingMax = 100;
 
     // The events and steps that have failed, with the time of their first failure.
@@ -43,6 +44,9 @@ internal sealed class LimitBucket(LimitState limit, string? key)
     // Since the last success: the first failure, and the number of additions to _failing.
     private long? _failingSince;
     private long _newlyFailing;
+
+    // The event that uses its attempts during a long outage, and the time of its last failure.
+    private (object Work, long At)? _suspect;
 
     public LimitState Limit => limit;
 
@@ -89,6 +93,21 @@ internal sealed class LimitBucket(LimitState limit, string? key)
         {
             limit.OpenCircuits += (value ? 1 : 0) - (field ? 1 : 0);
             field = value;
+            IsStuck &= value;
+        }
+    }
+
+    /// <summary>Whether the circuit has been open for so long that health reports it.</summary>
+    private bool IsStuck
+    {
+        get;
+        set
+        {
+            if (field != value)
+            {
+                field = value;
+                limit.CountStuck(value ? 1 : -1);
+            }
         }
     }
 
@@ -202,9 +221,9 @@ internal sealed class LimitBucket(LimitState limit, string? key)
         return ofCalls < WaitingCost && 2 * ofCalls < Math.Max(RateMax, SlotsMax);
     }
 
-    /// <summary>Records a failure. Returns whether too little other work has failed for an outage.</summary>
+    /// <summary>Records a failure. Returns whether an outage no longer excuses the work.</summary>
     /// <remarks>Work that has failed both before and after a success is no sign of an outage.</remarks>
-    public bool IsPoison(object work, long now)
+    public bool IsPoison(object work, bool isOrdered, long now)
     {
         if ((_failing ??= []).Count == FailingMax && !_failing.ContainsKey(work))
         {
@@ -213,8 +232,20 @@ internal sealed class LimitBucket(LimitState limit, string? key)
 
         _newlyFailing += _failing.TryAdd(work, now) ? 1 : 0;
         var since = Math.Max(_failing[work], _failingSince ??= now);
-        return _newlyFailing < Math.Clamp(Breaker!.Failures, 2, FailingMax)
-            && now - since >= ExcusedMax;
+        if (_newlyFailing < Math.Clamp(Breaker!.Failures, 2, FailingMax))
+        {
+            return now - since >= ExcusedMax;
+        }
+
+        IsStuck = IsOpen && now - _failingSince >= ExcusedMax;
+
+        // Poison messages can hold the ordering keys of all events that would succeed.
+        var isSuspect =
+            isOrdered
+            && now - _failingSince >= OrderHeldMax
+            && (_suspect is not { } last || last.Work.Equals(work) || now - last.At >= ExcusedMax);
+        _suspect = isSuspect ? (work, now) : _suspect;
+        return isSuspect;
     }
 
     public void ClearFailures() => (Failures, _newlyFailing, _failingSince) = (0, 0, null);

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Waverless.Apps;
 
 namespace Waverless.Flow;
 
@@ -40,4 +41,11 @@ internal static partial class LimitLog
 
     [LoggerMessage(2105, LogLevel.Information, "The node gets credit for named limits again.")]
     public static partial void CreditResumed(ILogger logger);
+
+    [LoggerMessage(
+        2106,
+        LogLevel.Warning,
+        "Further events of '{Function}' wait in commit order. {Reason}"
+    )]
+    public static partial void TooManyKeys(ILogger logger, FunctionAddress function, string reason);
 }

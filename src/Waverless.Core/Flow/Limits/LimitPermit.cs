@@ -35,9 +35,10 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, string key,
     /// <param name="isLast">
     /// Whether no attempt is left. Such work is kept while all runs fail, even before the circuit opens.
     /// </param>
-    public TimeSpan? PauseAfter(object work, int attempt, bool isLast) =>
+    /// <param name="isOrdered">Whether the work holds an ordering key.</param>
+    public TimeSpan? PauseAfter(object work, int attempt, bool isLast, bool isOrdered = false) =>
         _breaker is not null
-        && !IsPoison(work)
+        && !IsPoison(work, isOrdered)
         && (
             _isAttempt == false
             || (
@@ -229,14 +230,15 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, string key,
         limiter.Review(bucket, now);
     }
 
-    private bool IsPoison(object work)
+    private bool IsPoison(object work, bool isOrdered)
     {
         var (isPoison, behaviors) = (true, limiter.Parts.Behaviors);
         lock (limiter.Parts.Gate)
         {
             foreach (var (bucket, _) in charges)
             {
-                isPoison &= bucket.Breaker is null || bucket.IsPoison(work, limiter.Parts.Now);
+                isPoison &=
+                    bucket.Breaker is null || bucket.IsPoison(work, isOrdered, limiter.Parts.Now);
             }
         }
 

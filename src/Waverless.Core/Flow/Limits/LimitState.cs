@@ -1,3 +1,5 @@
+using Waverless.Concurrency;
+
 namespace Waverless.Flow;
 
 /// <summary>The buckets of one limit on a node. The caller holds the limiter's lock.</summary>
@@ -9,6 +11,7 @@ internal sealed class LimitState
 
     private readonly LimitParts _parts;
     private readonly Dictionary<string, LimitBucket> _keys = new(StringComparer.Ordinal);
+    private int _stuckCircuits;
     private int _sweepCount;
     private long _sweptAt;
 
@@ -98,6 +101,25 @@ internal sealed class LimitState
         }
 
         return true;
+    }
+
+    /// <summary>Changes the number of circuits that health reports.</summary>
+    public void CountStuck(int change)
+    {
+        _stuckCircuits += change;
+        if (_stuckCircuits == 0)
+        {
+            _parts.Tasks.Health.Clear(WorkKind.Circuit, Name);
+        }
+        else if (change > 0 && _parts.Behaviors.EndLimitHolds)
+        {
+            _parts.Tasks.Health.GiveUp(
+                WorkKind.Circuit,
+                Name,
+                "No run has succeeded for 12 hours. If the service works, remove the circuit breaker until "
+                    + "the failing events are dead letters."
+            );
+        }
     }
 
     public LimitBucket? Find(string? key) => key is null ? Total : _keys.GetValueOrDefault(key);

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
@@ -212,22 +211,11 @@ internal sealed class JobQueue(CommitPipeline commits)
     /// <summary>Returns the key of the system record that maps an idempotency key to its job.</summary>
     private static byte[] NameKeyOf(byte[] once) => [.. "job-of/"u8, .. once];
 
-    private async ValueTask<ReadOnlyMemory<byte>?> ReadAsync(
+    private ValueTask<ReadOnlyMemory<byte>?> ReadAsync(
         PartitionId home,
         byte[] key,
         CancellationToken ct
-    )
-    {
-        var into = new ArrayBufferWriter<byte>();
-        var read = await commits.Engine.GetAsync(
-            home,
-            new KvKey(key),
-            ReadOptions.System,
-            into,
-            ct
-        );
-        return read.Found ? into.WrittenMemory : default(ReadOnlyMemory<byte>?);
-    }
+    ) => new RecordReader(commits.Engine, home).ReadRecordAsync(key, ct);
 }
 
 /// <summary>The result of enqueueing a job.</summary>

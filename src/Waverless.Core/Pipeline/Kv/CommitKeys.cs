@@ -77,4 +77,22 @@ internal static class CommitKeys
             ? KvRejection.BatchSize(commit, limits)
             : null;
     }
+
+    /// <summary>Returns a rejection if a key is empty or a key or value is too long, or null.</summary>
+    public static CommitResult? CheckSizes(
+        this CommitPipeline commits,
+        in CommitOperation operation
+    )
+    {
+        var limits = commits.Limits;
+        var isRange = operation.Tag == CommitTag.RequireRangeUnchanged;
+        if (!isRange && (uint)(operation.Key.Length - 1) >= (uint)limits.KeyBytesMax)
+        {
+            return KvRejection.KeyLength(operation.Key, limits.KeyBytesMax);
+        }
+
+        return operation.Tag.IsPut() && operation.Value.Length > limits.ValueBytesMax
+            ? KvRejection.ValueLength(operation.Key, operation.Value.Length, limits.ValueBytesMax)
+            : null;
+    }
 }

@@ -45,11 +45,8 @@ internal readonly record struct CommitOrigin(
     /// </summary>
     public bool IsRoot => Function is null && !OnlyMerges;
 
-    /// <summary>Whether all events replace waiting ones, so that the backlog does not grow.</summary>
+    /// <summary>Whether the commit applies only if all its events replace waiting ones.</summary>
     public bool OnlyMerges { get; init; }
-
-    /// <summary>Whether the commit only gets its events, and is not applied.</summary>
-    public bool IsTrial { get; init; }
 
     /// <summary>
     /// Whether the commit belongs to a transaction. The node assumes that such a commit will succeed,

@@ -192,14 +192,20 @@ internal sealed class CommitPipeline(
                 nowMs
             )
             ?? Contexts.Formats.Check(commit, Jobs.Behaviors.PropagateContext);
-        if (refusal is not null || origin.IsTrial)
-        {
-            var ended = new ValueTask<CommitResult>(
-                refusal ?? new(CommitStatus.Committed, default)
-            );
-            return this.OrMergeAsync(ended, partition, home, commit, mark, origin, ct);
-        }
+        var built = new BuiltCommit(commit, mark, app, home, partition, snapshot, nowMs, delayed);
+        return refusal is { } rejected ? this.OrMergeAsync(new(rejected), built, origin, ct)
+            : origin.OnlyMerges ? this.ApplyIfMergedAsync(built, origin, ct)
+            : ApplyAsync(built, origin, ct);
+    }
 
+    /// <summary>Passes a commit that has its events to the store.</summary>
+    public ValueTask<CommitResult> ApplyAsync(
+        in BuiltCommit built,
+        in CommitOrigin origin,
+        CancellationToken ct
+    )
+    {
+        var (commit, _, app, _, partition, snapshot, nowMs, delayed) = built;
         system.AddQuota(commit, snapshot, app);
         if (origin is { Writer: { } writer, Function: { } function } && commit.MutationCount > 0)
         {
@@ -238,7 +244,7 @@ internal sealed class CommitPipeline(
             && Jobs.Behaviors.MergeAtQuota
             && origin.IsRoot
             && commit.Transaction is null
-            ? this.OrMergeAsync(result, partition, home, commit, mark, origin, ct)
+            ? this.OrMergeAsync(result, built, origin, ct)
             : result;
     }
 
@@ -381,20 +387,6 @@ internal sealed class CommitPipeline(
             : Catalog.Apps.GetValueOrDefault(app)?.Partitions.IdOf(0) ?? new PartitionId(app, 0);
     }
 
-    /// <summary>Returns a rejection if a key is empty or a key or value is too long, or null.</summary>
-    public CommitResult? CheckSizes(in CommitOperation operation)
-    {
-        var isRange = operation.Tag == CommitTag.RequireRangeUnchanged;
-        if (!isRange && (uint)(operation.Key.Length - 1) >= (uint)limits.KeyBytesMax)
-        {
-            return KvRejection.KeyLength(operation.Key, limits.KeyBytesMax);
-        }
-
-        return operation.Tag.IsPut() && operation.Value.Length > limits.ValueBytesMax
-            ? KvRejection.ValueLength(operation.Key, operation.Value.Length, limits.ValueBytesMax)
-            : null;
-    }
-
     /// <summary>Returns the rejection that a commit of a bound message would get now, or null.</summary>
     public CommitResult? Check(OutboxEntry entry)
     {
@@ -433,7 +425,10 @@ internal sealed class CommitPipeline(
 
         foreach (var message in messages)
         {
-            if (MessageRejection.Of(snapshot, app, origin.Function, message) is { } refused)
+            var refused =
+                MessageRejection.Of(snapshot, app, origin.Function, message)
+                ?? Jobs.RefuseWorkflow(message.Resolve(app), message.Job);
+            if (refused is not null)
             {
                 return refused.ToResult();
             }

@@ -1,7 +1,20 @@
 using System.Text;
+using Waverless.Apps;
 using Waverless.Events;
 
 namespace Waverless.Kv;
+
+/// <summary>A commit with its events, and the values that were used to add them.</summary>
+internal readonly record struct BuiltCommit(
+    Commit Commit,
+    CommitMark BeforeEvents,
+    string App,
+    PartitionId? Home,
+    PartitionId Partition,
+    CatalogSnapshot Catalog,
+    long NowMs,
+    int DelayedCount
+);
 
 /// <summary>Lets debounced work pass a full backlog if it only replaces waiting work.</summary>
 internal static class MergingCommits
@@ -10,10 +23,7 @@ internal static class MergingCommits
     public static async ValueTask<CommitResult> OrMergeAsync(
         this CommitPipeline commits,
         ValueTask<CommitResult> attempt,
-        PartitionId partition,
-        PartitionId? home,
-        Commit commit,
-        CommitMark start,
+        BuiltCommit built,
         CommitOrigin origin,
         CancellationToken ct
     )
@@ -33,18 +43,27 @@ internal static class MergingCommits
             OnlyMerges = true,
             Context = origin.Context with { FollowsEvent = true },
         };
-        return
-            (await RepeatAsync(merging with { IsTrial = true })).IsCommitted
-            && await AreMergedAsync(commits.Engine, partition, commit)
-            ? await RepeatAsync(merging)
-            : result;
-
-        ValueTask<CommitResult> RepeatAsync(CommitOrigin writer)
-        {
-            commit.ResetTo(start);
-            return commits.CommitCoreAsync(partition.App, home, commit, writer, ct);
-        }
+        built.Commit.ResetTo(built.BeforeEvents);
+        var merged = await commits.CommitCoreAsync(
+            built.App,
+            built.Home,
+            built.Commit,
+            merging,
+            ct
+        );
+        return merged.Rejection == CommitRejection.Overloaded ? result : merged;
     }
+
+    /// <summary>Applies a repeated commit, unless one of its events would add to the backlog.</summary>
+    public static async ValueTask<CommitResult> ApplyIfMergedAsync(
+        this CommitPipeline commits,
+        BuiltCommit built,
+        CommitOrigin origin,
+        CancellationToken ct
+    ) =>
+        await AreMergedAsync(commits.Engine, built.Partition, built.Commit)
+            ? await commits.ApplyAsync(built, origin, ct)
+            : CommitResult.Rejected(CommitRejection.Overloaded, "The backlog is full.");
 
     private static async Task<bool> AreMergedAsync(
         IStorageEngine engine,

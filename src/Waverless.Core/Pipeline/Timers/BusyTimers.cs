@@ -49,7 +49,7 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
             if (
                 !parts.IsLocal(home)
                 && TimerKeys.ProbeOf(name, own) is var probe
-                && (await TimerScan.GetAsync(parts.Engine, home, probe.Utf8)).Number > 0
+                && await new RecordReader(parts.Engine, home).ReadEntryAsync(probe.Utf8) is not null
             )
             {
                 return probe;
@@ -57,8 +57,10 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
 
             if (
                 function is { Manifest.IsWorkflow: true }
-                && await TimerScan.GetAsync(parts.Engine, home, TimerKeys.WorkflowOf(own.Span))
-                    is (var id, > 0)
+                && await new RecordReader(parts.Engine, home).ReadEntryAsync(
+                    TimerKeys.WorkflowOf(own.Span)
+                )
+                    is { Value: var id }
                 && await parts.IsRunning(function, Encoding.UTF8.GetString(id.Span))
             )
             {
@@ -126,7 +128,8 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
         // The run can end before the timer is listed, so each new wait is checked again.
         for (var listed = default(KvKey?); parts.IsLocal(partition); )
         {
-            var (value, number) = await TimerScan.GetAsync(parts.Engine, partition, key.Utf8);
+            var (_, value, number, _) =
+                await new RecordReader(parts.Engine, partition).ReadEntryAsync(key.Utf8) ?? default;
             if (TimerRecord.Decode(value.Span) is not { } timer)
             {
                 return;

@@ -16,12 +16,14 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
     private readonly DeadlineParts _parts;
     private readonly KeyExpiry _expiry;
     private readonly TimerFirings _firings;
+    private readonly EarlierJobs _jobs;
     private volatile bool _running;
 
     public DeadlineDriver(DeadlineParts parts)
     {
         _parts = parts;
         _expiry = new KeyExpiry(parts);
+        _jobs = new EarlierJobs(parts);
         Busy = new BusyTimers(parts);
         _firings = new TimerFirings(parts, Busy);
     }
@@ -54,6 +56,7 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
         var reader = commit.Read();
         while (reader.TryRead(out var operation))
         {
+            _jobs.OnCommitted(p, operation);
             if (operation.Tag == CommitTag.PutUntil)
             {
                 earliest = Math.Min(earliest, operation.DeadlineMs);
@@ -85,14 +88,18 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
                 .ThenBy(partition => partition.Number)
         )
         {
-            Of(partition).OnCommitted(0);
+            Open(partition);
         }
     }
 
     /// <summary>
     /// Starts to process the deadlines of a partition that has arrived from another node.
     /// </summary>
-    public void Open(PartitionId partition) => Of(partition).OnCommitted(0);
+    public void Open(PartitionId partition)
+    {
+        Of(partition).OnCommitted(0);
+        _jobs.Check(partition);
+    }
 
     /// <summary>
     /// Stops processing the deadlines of a partition. The deadlines remain in the store.
@@ -125,6 +132,7 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
     {
         Stop();
         Busy.Dispose();
+        _jobs.Dispose();
         foreach (var partition in _partitions.Values)
         {
             partition.Dispose();

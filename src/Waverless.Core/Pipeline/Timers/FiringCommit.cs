@@ -181,6 +181,10 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         else
         {
             Commit.Delete(key, KeyArea.System);
+            if (parts.IsStrict && TimerChange.PlaceOf(catalog, partition, timer).Home != partition)
+            {
+                Commit.Put(TimerKeys.Sent, default, KeyArea.System);
+            }
         }
     }
 

@@ -147,8 +147,7 @@ internal sealed class TimerFirings(DeadlineParts parts, BusyTimers busy)
     private async ValueTask AddAsync(FiringCommit firing, PartitionId partition, ExpiringKey alarm)
     {
         var key = TimerKeys.TimerOfAlarm(alarm.Key.Span);
-        var read = await TimerScan.GetAsync(parts.Engine, partition, key);
-        if (read.Number == 0)
+        if (await new RecordReader(parts.Engine, partition).ReadEntryAsync(key) is not { } read)
         {
             firing.Discard(key, null, alarm);
             return;

@@ -227,11 +227,11 @@ internal static class WorkflowFunction
                 }
             && TimerKeys.IsTimer(timer.Span)
             && (
-                (await TimerScan.GetAsync(host.Engine, home, timer)).Number > 0
+                await new RecordReader(host.Engine, home).ReadEntryAsync(timer) is not null
                 || (
                     fired.Source is { Source: var from }
                     && from.Number < layout.Count
-                    && (await TimerScan.GetAsync(host.Engine, from, timer)).Number > 0
+                    && await new RecordReader(host.Engine, from).ReadEntryAsync(timer) is not null
                 )
             )
         )

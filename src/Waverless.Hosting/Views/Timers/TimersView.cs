@@ -10,8 +10,6 @@ namespace Waverless.Hosting.Views;
 internal sealed class TimersView(Node node)
     : MergedView<TimerList, TimerList>("timers", isPaged: true)
 {
-    private readonly LastFirings _firings = new(node.History);
-
     protected override async ValueTask<ViewResult<TimerList>> ReportAsync(
         ViewQuery query,
         CancellationToken ct
@@ -28,7 +26,7 @@ internal sealed class TimersView(Node node)
         }
 
         var found = await new UpcomingSearch(node, query, page).RunAsync(ct);
-        await _firings.UpdateAsync();
+        await (node.History?.Firings.UpdateAsync(node.History) ?? default);
         var (timers, next) = page.Take(found, one => one.Id);
         return new TimerList([.. timers.Select(Describe)], next);
     }
@@ -79,12 +77,13 @@ internal sealed class TimersView(Node node)
         var (home, key) = TimerChange.PlaceOf(catalog, partition, timer);
         return
             (
-                _firings.Find(
+                node.History?.Firings.Find(
                     home,
                     timer.Function,
                     state.Timer.Name,
                     key is null ? null : PartitionKeyText.Normalize(key)
-                ) ?? _firings.Find(home, timer.Function, state.Timer.Name, state.Scope)
+                )
+                ?? node.History?.Firings.Find(home, timer.Function, state.Timer.Name, state.Scope)
             )
                 is { } last
             ? new(

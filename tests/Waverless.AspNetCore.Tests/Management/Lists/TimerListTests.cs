@@ -3,7 +3,7 @@ using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
-using Waverless.Hosting.Views;
+using Waverless.History;
 using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Timers;
@@ -118,11 +118,17 @@ public sealed class TimerListTests
         Assert.Equal(before.GetProperty("next").GetString(), after.GetProperty("next").GetString());
     }
 
-    [Fact]
-    public async Task Timers_with_one_name_show_the_last_invocations_of_their_keys()
+    [Theory]
+    [InlineData(HistoryMode.Full)]
+    [InlineData(HistoryMode.Metadata)]
+    public async Task Timers_with_one_name_show_the_last_invocations_of_their_keys(HistoryMode mode)
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.AddFunction("app/tick", (string? shop) => 1, f => f.OnMessage().PartitionBy("shop"))
+            w.AddFunction(
+                "app/tick",
+                (string? shop) => 1,
+                f => f.OnMessage().PartitionBy("shop").History(mode)
+            )
         );
         var timers = node.Services.GetRequiredKeyedService<ITimers>("app");
         foreach (var key in new[] { "acme", "a_b/c" })
@@ -160,10 +166,7 @@ public sealed class TimerListTests
     {
         await using var host = await StartAsync();
         var node = host.Services.GetRequiredService<Node>();
-        var (firings, home) = (
-            new LastFirings(node.History, capacity: 1),
-            new PartitionId("app", 0)
-        );
+        var (firings, home) = (new LastFirings(capacity: 1), new PartitionId("app", 0));
         foreach (var name in (string[])["first", "second"])
         {
             var timer = new NamedTimer(name, "later", FunctionTimer.Every(TimeSpan.FromDays(300)));
@@ -171,7 +174,7 @@ public sealed class TimerListTests
             await node.Timers("app").FireAsync("later", name, 0, default);
             await Eventually.HoldsAsync(async () =>
             {
-                await firings.UpdateAsync();
+                await firings.UpdateAsync(node.History!);
                 return firings.Find(home, "later", name) is not null;
             });
         }

@@ -50,29 +50,36 @@ public sealed class DebounceChangeTests
     [InlineData("f", 70, 5)]
     [InlineData("g", 0, 1)]
     [InlineData("g", 70, 1)]
+    [InlineData("g", 70, 5)]
     public void A_change_replaces_the_one_that_a_removed_debounce_has_left(
         string name,
         int paused,
         int batch
-    ) =>
-        _sim.Run(async () =>
+    )
+    {
+        for (var seed = 0; seed < 8; seed++)
         {
-            await BootAsync("f", f => f.OnSet("k_{}").ValueAtEvent().Debounce(Long, Long));
-            await _node
-                .Store("app")
-                .CommitAsync(new KvBatch().Set("k_1", "old"u8).Set("k_2", "other"u8));
-            await BootAsync(
-                name,
-                f =>
-                    (name == "f" ? f : f.FormerNames("f"))
-                        .OnSet("k_{}")
-                        .ValueAtEvent()
-                        .Batch(batch, TimeSpan.Zero)
-            );
-            await _node.Store("app").SetTextAsync("k_1", "new");
-            await _sim.Loop.DelayAsync(paused);
-            await ExpectAsync("new", "other");
-        });
+            _sim = new(seed);
+            _sim.Run(async () =>
+            {
+                await BootAsync("f", f => f.OnSet("k_{}").ValueAtEvent().Debounce(Long, Long));
+                await _node
+                    .Store("app")
+                    .CommitAsync(new KvBatch().Set("k_1", "old"u8).Set("k_2", "other"u8));
+                await BootAsync(
+                    name,
+                    f =>
+                        (name == "f" ? f : f.FormerNames("f"))
+                            .OnSet("k_{}")
+                            .ValueAtEvent()
+                            .Batch(batch, TimeSpan.Zero)
+                );
+                await _node.Store("app").SetTextAsync("k_1", "new");
+                await _sim.Loop.DelayAsync(paused);
+                await ExpectAsync("new", "other");
+            });
+        }
+    }
 
     [Theory]
     [InlineData(0, 4, 0)]
@@ -173,6 +180,44 @@ public sealed class DebounceChangeTests
             );
             await ExpectAsync(merges ? "b" : "a");
         });
+
+    [Theory]
+    [InlineData(null, "tenant", "old new")]
+    [InlineData("tenant", null, "old new")]
+    [InlineData("text", "tenant", "old new")]
+    [InlineData("tenant", "tenant", "new")]
+    public void The_last_payload_runs_last_after_a_change_of_PartitionBy(
+        string? key,
+        string? next,
+        string runs
+    )
+    {
+        var sim = new ClusterSim(1, 1);
+        sim.Functions = _ =>
+            new([Declare("app/f", key), Declare("app/other", "tenant")], _ => 1)
+            {
+                Change = manifest => manifest with { Partitions = 4 },
+            };
+        sim.Run(async () =>
+        {
+            await sim.Nodes[1].Store("app").EnqueueJsonAsync("f", new Edit("t", "old"), After(20));
+            await sim.Loop.DelayAsync(2);
+            key = next;
+            sim.Crash(1);
+            await sim.BootAsync(1);
+            await sim.Nodes[1].Store("app").EnqueueJsonAsync("f", new Edit("t", "new"), After(1));
+            await sim.Loop.DelayAsync(30);
+        });
+
+        Assert.Equal(runs.Split(' '), _runs);
+
+        FunctionRegistration Declare(string name, string? by) =>
+            FunctionRegistration.ForDelegate(
+                name,
+                (Edit edit) => _runs.Add(edit.Text),
+                f => (by is null ? f : f.PartitionBy(by)).OnMessage()
+            );
+    }
 
     private static MessageOptions After(int seconds, string key = "k") =>
         new() { Debounce = new(key, TimeSpan.FromSeconds(seconds), Long) };

@@ -6,12 +6,14 @@ namespace Waverless.Events;
 public sealed class FairMemoryTests
 {
     [Fact]
-    public void Keys_beyond_the_limit_use_no_memory()
+    [ExpectsLog(LogId.TooManyKeys)]
+    public void Keys_beyond_the_limit_use_no_memory_and_are_reported()
     {
         var (sim, runs) = (new Sim(), 0);
         sim.Settings = new()
         {
             Events = new() { FairKeysMax = 32, LaneMemoryMax = 64 },
+            Behaviors = new() { EndLimitHolds = true },
         };
         sim.App("app").Function("f", f => f.OnMessage(), _ => Task.FromResult(++runs));
         sim.Run(async () =>
@@ -37,8 +39,10 @@ public sealed class FairMemoryTests
                     lane.Index.Ranges.Count
                 )
             );
+            Assert.Equal("fairness", Assert.Single(node.Node.Health.Failing).Kind.Name);
             node.Node.Events.Resume();
             await node.DrainedAsync("app");
+            Assert.Empty(node.Node.Health.Failing);
         });
 
         Assert.Equal(500, runs);

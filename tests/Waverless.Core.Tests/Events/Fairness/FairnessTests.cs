@@ -5,6 +5,7 @@ using Waverless.Simulation;
 
 namespace Waverless.Events;
 
+[ExpectsLog(LogId.TooManyKeys)]
 public sealed class FairnessTests
 {
     private readonly Sim _sim = new()

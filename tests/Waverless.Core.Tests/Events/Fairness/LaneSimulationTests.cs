@@ -11,7 +11,7 @@ namespace Waverless.Events;
 public sealed class LaneSimulationTests
 {
     [DeepRunFact]
-    [ExpectsLog(LogId.EventFailed, LogId.BatchFailed)]
+    [ExpectsLog(LogId.EventFailed, LogId.BatchFailed, LogId.TooManyKeys)]
     public void Every_message_runs_once_and_in_the_order_of_its_ordering_key() =>
         SimSeeds.Run(quick: 60, full: 400, seed => new Story(new Sim(seed)).Run());
 

@@ -132,6 +132,11 @@ internal sealed class DetachedCalls(
             PartitionKey = isKeyed ? request.PartitionKey : null,
             Job = new JobTag(commits.Jobs.NewKey(), User: request.JobUser),
         };
+        if (commits.Jobs.RefuseWorkflow(request.Function, message.Job) is { } refused)
+        {
+            return Failed(request, refused.Status, refused.Reason);
+        }
+
         var former = request.IdempotencyKey is null ? null : FormerPrincipal.Of(request);
         var earlier = former is null
             ? null

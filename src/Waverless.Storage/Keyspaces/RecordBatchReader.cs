@@ -3,7 +3,7 @@ namespace Waverless.Storage.Keyspaces;
 /// <summary>
 /// Iterates over the records of a <see cref="RecordBatch"/>. The batch is not validated.
 /// </summary>
-internal ref struct RecordReader(ReadOnlySpan<byte> batch, int offset)
+internal ref struct RecordBatchReader(ReadOnlySpan<byte> batch, int offset)
 {
     private readonly ReadOnlySpan<byte> _batch = batch;
 

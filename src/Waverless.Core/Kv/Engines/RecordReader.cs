@@ -1,7 +1,6 @@
 using System.Buffers;
-using Waverless.Kv;
 
-namespace Waverless.Workflows;
+namespace Waverless.Kv;
 
 /// <summary>Reads records of the system area of a partition.</summary>
 /// <param name="Engine">The store.</param>
@@ -17,16 +16,17 @@ internal readonly record struct RecordReader(
 
     /// <summary>Reads a record. Null if it does not exist.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
-    public async ValueTask<ReadOnlyMemory<byte>?> ReadRecordAsync(byte[] key, CancellationToken ct)
-    {
-        var into = new ArrayBufferWriter<byte>();
-        var read = await Engine.GetAsync(Home, new KvKey(key), Options, into, ct);
-        return read.Found ? into.WrittenMemory : default(ReadOnlyMemory<byte>?);
-    }
+    public async ValueTask<ReadOnlyMemory<byte>?> ReadRecordAsync(
+        byte[] key,
+        CancellationToken ct
+    ) => (await ReadEntryAsync(key, ct))?.Value;
 
     /// <summary>Reads a record with its revision and deadline. Null if it does not exist.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
-    public async ValueTask<KvEntry?> ReadEntryAsync(byte[] key, CancellationToken ct)
+    public async ValueTask<KvEntry?> ReadEntryAsync(
+        ReadOnlyMemory<byte> key,
+        CancellationToken ct = default
+    )
     {
         var into = new ArrayBufferWriter<byte>();
         var read = await Engine.GetAsync(Home, new KvKey(key), Options, into, ct);

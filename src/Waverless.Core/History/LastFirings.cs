@@ -1,15 +1,14 @@
-using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Timers;
 
-namespace Waverless.Hosting.Views;
+namespace Waverless.History;
 
 /// <summary>
 /// Finds the latest invocation of each timer in this node's history. Each search reads only the entries
 /// since the previous search. Thread-safe.
 /// </summary>
-internal sealed class LastFirings(InvocationHistory? history, int capacity = LastFirings.TimersMax)
+internal sealed class LastFirings(int capacity = LastFirings.TimersMax)
 {
     /// <summary>Maximum number of timers whose latest invocation is kept in memory.</summary>
     public const int TimersMax = 10_000;
@@ -33,13 +32,8 @@ internal sealed class LastFirings(InvocationHistory? history, int capacity = Las
     }
 
     /// <summary>Reads the invocations that have ended since the previous call.</summary>
-    public async ValueTask UpdateAsync()
+    public async ValueTask UpdateAsync(IHistoryReader history)
     {
-        if (history is null)
-        {
-            return;
-        }
-
         var filter = new HistoryFilter
         {
             Trigger = TriggerKind.Timer,
@@ -65,7 +59,8 @@ internal sealed class LastFirings(InvocationHistory? history, int capacity = Las
         }
     }
 
-    private void Add(IEnumerable<HistoryEntry> entries)
+    /// <summary>Adds invocations. A key that the history omits thereby stays in memory only.</summary>
+    public void Add(params IEnumerable<HistoryEntry> entries)
     {
         lock (_firings)
         {
@@ -93,8 +88,16 @@ internal sealed class LastFirings(InvocationHistory? history, int capacity = Las
                 }
             }
 
+            if (_firings.Count <= capacity)
+            {
+                return;
+            }
+
+            // Removing a tenth avoids a sort for each invocation.
             var oldest = _firings.OrderBy(item => item.Value.StartedMicros);
-            foreach (var (timer, _) in oldest.Take(_firings.Count - capacity).ToList())
+            foreach (
+                var (timer, _) in oldest.Take(_firings.Count - capacity + (capacity / 10)).ToList()
+            )
             {
                 _firings.Remove(timer);
             }
