@@ -118,6 +118,9 @@ internal sealed record Behaviors
     /// <summary>Whether the host's JSON options apply to all HTTP requests, and only to them.</summary>
     public bool UseHostJson { get; init; }
 
+    /// <summary>Whether the id of a workflow refuses the requests of other partition keys.</summary>
+    public bool StrictWorkflowIds { get; init; }
+
     /// <summary>Whether libraries continue inside a workflow, and a start replays workflows.</summary>
     public bool StrictReplay { get; init; }
 

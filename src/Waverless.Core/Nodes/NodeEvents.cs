@@ -45,7 +45,11 @@ internal sealed class NodeEvents
             Limiter = node.Limiter,
             SeparatesTenants = node.Parts.Settings.Behaviors.PropagateContext,
             PrefersStops = settings.Behaviors.StrictCancellation,
-            Starts = new(node.Catalog, () => parts.Contexts.Formats.Oldest is null),
+            Starts = new(
+                node.Catalog,
+                node.Parts.Settings.JobRetention,
+                () => parts.Contexts.Formats.Oldest is null
+            ),
             HasHostLimits = !settings.Limits.IsEmpty,
             Cascades = node.Cascades,
             Time = parts.Time,

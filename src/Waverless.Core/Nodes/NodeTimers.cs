@@ -1,7 +1,5 @@
 using Waverless.Concurrency;
-using Waverless.Kv.Messages;
 using Waverless.Timers;
-using Waverless.Workflows;
 
 namespace Waverless.Nodes;
 
@@ -17,14 +15,6 @@ internal sealed class NodeTimers
         {
             IsLocal = node.IsLocal,
             IsServed = partition => node.Connection?.IsServed(partition) ?? true,
-            IsRunning = async (function, id) =>
-                await new WorkflowLocation(
-                    parts.Engine,
-                    function.App.Partitions,
-                    await WorkflowNames.FindAsync(writes.Commits, function.Address, id, default),
-                    id
-                ).ReadAsync(default)
-                    is { Status.HasEnded: false },
             Commits = writes.Commits,
             Local = node.LocalEngine,
             Catalog = node.Catalog,

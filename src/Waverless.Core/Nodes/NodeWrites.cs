@@ -44,12 +44,14 @@ internal sealed class NodeWrites
             Quotas = events.Quotas,
             Contexts = parts.Contexts,
             Losses = settings.Behaviors.Losses,
-            HasWorkflowEnded = async (function, id, ct) =>
+            FindWorkflow = async (function, id, ct) =>
                 node.Catalog.Current.Apps.TryGetValue(function.App, out var app)
                 && await new WorkflowLocation(parts.Engine, app.Partitions, function, id).ReadAsync(
                     ct
                 )
-                    is { Status.HasEnded: true },
+                    is { Status: { } status }
+                    ? (status.HasEnded, status.Key)
+                    : null,
         };
         Jobs = new JobRuns(
             parts.Engine,

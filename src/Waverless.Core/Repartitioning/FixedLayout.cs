@@ -2,7 +2,6 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Workflows;
 
 namespace Waverless.Repartitioning;
 
@@ -18,7 +17,7 @@ internal sealed class FixedLayout(LayoutStore store, IPartitionLayouts known)
     [
         ("timer/c/", "A timer"),
         ("timer/k/", "A timer"),
-        (WorkflowRecords.Prefix, "A workflow"),
+        (WorkflowKeys.StatusPrefix, "A workflow"),
         (new KvKey(JobRecords.Prefix.ToArray()), "A job"),
         ("idempotency/", "An idempotency key"),
     ];

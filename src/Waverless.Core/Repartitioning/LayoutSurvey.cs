@@ -21,7 +21,7 @@ internal sealed class LayoutSurvey(LayoutStore store)
             ? others.Any()
                 || await store.HasAsync(0, KeyArea.Data, default)
                 || await store.HasAsync(0, KeyArea.System, "timer/c/")
-                || await store.HasAsync(0, KeyArea.System, WorkflowRecords.Prefix)
+                || await store.HasAsync(0, KeyArea.System, WorkflowKeys.StatusPrefix)
                 || await store.HasAsync(0, KeyArea.System, "idempotency/")
                 || await store.HasAsync(0, KeyArea.System, new KvKey(JobRecords.Prefix.ToArray()))
                 || await HasEventsAsync(EventState.Ready)
@@ -95,7 +95,7 @@ internal sealed class LayoutSurvey(LayoutStore store)
 
     private ValueTask<bool> HasMovingWorkflowAsync(KeyPartitioner to) =>
         store
-            .AllAsync(0, KeyArea.System, KvRange.Prefix(WorkflowRecords.Prefix))
+            .AllAsync(0, KeyArea.System, KvRange.Prefix(WorkflowKeys.StatusPrefix))
             .AnyAsync(entry => WorkflowScan.Read(store.IdOf(0), entry)?.HomeIn(to).Number > 0);
 
     private async Task<bool> IsSpreadAsync(int count) =>

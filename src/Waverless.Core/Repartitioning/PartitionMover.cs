@@ -75,11 +75,15 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
                 break;
             case LayoutStep.Clean when fence is { IsMoving: true }:
                 await ForwardingOf(plan).ForwardAllAsync(EventState.Delayed, revision);
-                await CleanAsync(fence, revision);
+                await CleanAsync(fence, revision, hasLostKeys: at < plan.Other.Count);
                 break;
             case LayoutStep.Undo:
                 fence = new(plan.Epoch, FencePhase.Undoing);
-                await CleanAsync(fence, await store.SetFenceAsync(at, revision, fence));
+                await CleanAsync(
+                    fence,
+                    await store.SetFenceAsync(at, revision, fence),
+                    hasLostKeys: true
+                );
                 break;
             default:
                 break;
@@ -158,7 +162,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
     }
 
     /// <summary>Deletes the hidden records and all marks.</summary>
-    private async Task CleanAsync(PartitionFence fence, ulong revision)
+    private async Task CleanAsync(PartitionFence fence, ulong revision, bool hasLostKeys)
     {
         // In reverse order, system records come before data. The app may need their keys again.
         var range = KvRange.Prefix(new KvKey(RelocationMarks.Prefix.ToArray())) with
@@ -187,8 +191,12 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
             await Task.Yield();
         }
 
-        // A later erasure reaches only the partition that has the key then.
-        await store.CommitAsync(at, Erasure.Purge.ToCommit());
+        if (hasLostKeys)
+        {
+            // A later erasure reaches only the partition that has the key then. This costs a checkpoint.
+            await store.CommitAsync(at, Erasure.Purge.ToCommit());
+        }
+
         await store.SetFenceAsync(at, revision, fence with { Phase = FencePhase.Stable });
     }
 

@@ -35,13 +35,14 @@ public static class FunctionContextWorkflowExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         var batch = new KvBatch();
-        var id = new WorkflowSender(context.Host, context.Call).AddStart(
+        var adding = new WorkflowSender(context.Host, context.Call).AddStartAsync(
             batch,
             function,
             JsonCodec.WritePayload(input, type, context.Behaviors.Losses),
-            options
+            options,
+            () => context.CancellationToken
         );
-        return StartAsync(context, batch, id);
+        return StartAsync(context, batch, adding);
     }
 
     /// <inheritdoc
@@ -136,9 +137,10 @@ public static class FunctionContextWorkflowExtensions
     private static async ValueTask<string> StartAsync(
         FunctionContext context,
         KvBatch batch,
-        string id
+        ValueTask<string> adding
     )
     {
+        var id = await adding;
         await CommitAsync(context, batch);
         return id;
     }
@@ -147,7 +149,7 @@ public static class FunctionContextWorkflowExtensions
     {
         var sender = new WorkflowSender(context.Host, context.Call);
         var batch = new KvBatch();
-        batch.Add(await sender.WithoutPausedKeyAsync(message, () => context.CancellationToken));
+        batch.Add(await sender.AddressAsync(message, () => context.CancellationToken));
         await CommitAsync(context, batch);
     }
 

@@ -19,7 +19,10 @@ public interface IWorkflows
     /// <param name="input">Input of the workflow, at most 1 MiB.</param>
     /// <param name="options">Id and delay. Null for a new id and no delay.</param>
     /// <param name="ct">Cancels the wait for the start of the commit.</param>
-    /// <exception cref="ArgumentException">The address, the id or the delay is invalid.</exception>
+    /// <exception cref="ArgumentException">
+    /// The address, the id or the delay is invalid. With the defaults of 1.2, also if the id belongs to
+    /// another partition key.
+    /// </exception>
     /// <exception cref="KvWriteException">The store rejected the workflow.</exception>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     ValueTask<string> StartAsync(

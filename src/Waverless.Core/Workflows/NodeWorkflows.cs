@@ -6,21 +6,19 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Logs;
 using Waverless.Kv.Messages;
 using static Waverless.Workflows.WorkflowMessage;
 
 namespace Waverless.Workflows;
 
 /// <summary>Gives host code access to the workflows of the whole cluster.</summary>
-internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeReadiness ready)
-    : WorkSender,
-        IWorkflows,
-        IHasLossPolicy
+internal sealed partial class NodeWorkflows(
+    CommitPipeline commits,
+    JobRuns runs,
+    NodeReadiness ready
+) : WorkSender, IWorkflows, IHasLossPolicy
 {
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
-    private static readonly byte[] Start = new WorkflowInput(WorkflowInputKind.Start).Encode();
-    private static readonly byte[] Restart = WorkflowMessage.Restart.Encode();
 
     private readonly OldMarkers _markers = new(commits);
 
@@ -33,194 +31,6 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CancellationToken,
         ValueTask<Workflow?>
     >? LimitWait { get; set; }
-
-    public async ValueTask<string> StartAsync(
-        string function,
-        ReadOnlyMemory<byte> input = default,
-        WorkflowOptions? options = null,
-        CancellationToken ct = default
-    )
-    {
-        CallerContext.Leave();
-        return (await StartCoreAsync(function, input, options ?? new(), mayQueue: true, ct)).Id;
-    }
-
-    public async ValueTask<bool> TryStartAsync(
-        string function,
-        ReadOnlyMemory<byte> input,
-        WorkflowOptions options,
-        CancellationToken ct = default
-    )
-    {
-        CallerContext.Leave();
-        ArgumentNullException.ThrowIfNull(options);
-        return options.Id is null
-            ? throw new ArgumentException("The options have no id.", nameof(options))
-            : (await StartCoreAsync(function, input, options, mayQueue: false, ct)).IsNew;
-    }
-
-    private async ValueTask<(string Id, bool IsNew)> StartCoreAsync(
-        string function,
-        ReadOnlyMemory<byte> input,
-        WorkflowOptions options,
-        bool mayQueue,
-        CancellationToken ct
-    )
-    {
-        var sender = commits.Contexts.OfHost(Scope);
-        var start = await CreateStartAsync(function, input, options, ct);
-        await FollowOutboxAsync(start.Target, start.Options.OrderingKey!, ct);
-        return (start.Options.OrderingKey!, await BeginAsync(start, sender, null, mayQueue, ct));
-    }
-
-    /// <summary>Returns the message for <see cref="BeginAsync"/>.</summary>
-    public async ValueTask<Message> CreateStartAsync(
-        string function,
-        ReadOnlyMemory<byte> input,
-        WorkflowOptions options,
-        CancellationToken ct
-    )
-    {
-        var address = AddressOf(function);
-        await commits.OpenAsync(ready, address.App, ct);
-        WorkflowMessage.EnsureDeployed(commits.Catalog, address);
-        var message = WorkflowMessage.Start(
-            function,
-            options.Id ?? commits.Jobs.NewKey(),
-            input.ToArray(),
-            options.Delay
-        );
-        message = options.RestartIfEnded ? message with { Request = Restart } : message;
-        return WorkflowMessage.Bind(message, options, commits.Catalog, commits.Jobs, sender: null);
-    }
-
-    /// <summary>Starts a workflow. Returns false, and commits nothing, if its id is in use.</summary>
-    public async ValueTask<bool> BeginAsync(
-        Message message,
-        WorkContext sender,
-        ISharedTransaction? within,
-        bool mayQueue,
-        CancellationToken ct
-    )
-    {
-        var (address, id) = (message.Target, message.Options.OrderingKey!);
-        var deployed = WorkflowMessage.EnsureDeployed(commits.Catalog, address);
-        address = await WorkflowNames.FindAsync(commits, address, id, ct);
-        var original = message = message with { Target = address };
-        var restarts = message.Request.Span.SequenceEqual(Restart);
-        message = restarts ? message with { Request = Start } : message;
-
-        // Most ids are new, so the first attempt reads nothing.
-        var location = LocationOf(address, id);
-        var run = WorkflowRecords.Starting(address, id, commits.Jobs.Now);
-        var commit = location.IfUnchanged();
-        commit.RequireAbsent(StartMarkers.KeyOf(address.Function, id, false), KeyArea.System);
-        commit.RequireAbsent(StartMarkers.KeyOf(address.Function, id, true), KeyArea.System);
-        while (
-            await location.FindOtherAsync(deployed.Manifest, commit, ct) is not null
-            || !await TryBeginAsync(
-                commit,
-                location,
-                run.WithKey(message.PartitionKey, deployed),
-                message,
-                sender,
-                within,
-                ct
-            )
-        )
-        {
-            await location.ReadAsync(ct);
-            if (await location.FindOtherAsync(deployed.Manifest, new(), ct) is { } other)
-            {
-                message = original with { Target = other };
-                return await BeginAsync(message, sender, within, mayQueue, ct);
-            }
-
-            if (
-                await location.OrQueuedAsync(ct) is { } existing
-                && !(existing.HasEnded && restarts)
-            )
-            {
-                // A termination can be waiting, so the workflow's queue decides. Earlier releases would
-                // misread the message.
-                await _markers.CheckAsync(location, existing, ct);
-                var isInDoubt =
-                    _markers.IsInDoubt(location, existing)
-                    && message.Options.Delay <= TimeSpan.Zero;
-                var queued = isInDoubt
-                    ? original
-                    : WorkflowMessage.AfterStop(message, commits.Jobs.NowMs);
-                return (restarts || isInDoubt)
-                    && mayQueue
-                    && commits.Contexts.Formats.Oldest is null
-                    && await TryCommitAsync(
-                        location.Directory,
-                        new() { Transaction = within },
-                        [queued],
-                        ct,
-                        sender
-                    );
-            }
-
-            commit = location.IfUnchanged();
-            run = location.Status is null
-                ? run
-                : await location.RestartedAsync(commits.Jobs.Now, ct);
-        }
-
-        return true;
-    }
-
-    /// <summary>Assigns an id to a run and sends its start. Returns false after a conflict.</summary>
-    private async ValueTask<bool> TryBeginAsync(
-        Commit commit,
-        WorkflowLocation location,
-        Workflow run,
-        Message start,
-        WorkContext sender,
-        ISharedTransaction? within,
-        CancellationToken ct
-    )
-    {
-        var home = run.HomeIn(location.Layout);
-        start = start with { Home = home };
-        run = run with { Context = sender.Lasting.Named(start.Options.FairnessKey).For(run.Key) };
-        List<Message> messages = [start];
-        var isDelayed = start.Options.Delay > TimeSpan.Zero;
-        if (isDelayed || run.WaitsFor is [WorkflowRecords.Restarting])
-        {
-            run = run with { IsReserved = true };
-            messages[0] = start with { Request = WorkflowMessage.StartOf(run.CreatedAt).Encode() };
-            if (isDelayed && home != location.Directory)
-            {
-                // Lists show a workflow when its first message has stored the status in its partition.
-                messages.Add(
-                    Control($"{run.Function}", run.Id, WorkflowInputKind.Wake) with
-                    {
-                        Home = home,
-                    }
-                );
-            }
-        }
-
-        location.Assign(commit, run).Transaction = within;
-        if (!await TryCommitAsync(location.Directory, commit, messages, ct, sender))
-        {
-            return false;
-        }
-
-        if (location.IsLeftBehindBy(run))
-        {
-            // If this commit is rejected, the ended run stays in lists until it expires.
-            await commits.CommitQuietlyAsync(
-                location.Home,
-                location.Replace(null),
-                CancellationToken.None
-            );
-        }
-
-        return true;
-    }
 
     public async ValueTask<Workflow?> FindAsync(
         string function,
@@ -264,21 +74,32 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CallerContext.Leave();
         var address = AddressOf(function);
         await commits.OpenAsync(ready, address.App, ct);
+        var stored = await WorkflowNames.FindAsync(commits, address, id, ct);
+        return await WaitAsync(stored, id, () => FindAsync(function, id, ct), ct);
+    }
+
+    /// <summary>Waits until a search returns an ended workflow or null.</summary>
+    private ValueTask<Workflow?> WaitAsync(
+        FunctionAddress address,
+        string id,
+        Func<ValueTask<Workflow?>> find,
+        CancellationToken ct
+    )
+    {
         var signal = WorkflowInput.SignalOf(
-            (await WorkflowNames.FindAsync(commits, address, id, ct)).Function,
+            address.Function,
             id,
             LocationOf(address, id).Directory
         );
-        ValueTask<Workflow?> Find() => FindAsync(function, id, ct);
         ValueTask<Workflow?> Wait(CancellationToken token) =>
             runs.WaitAsync(
                 signal,
-                Find,
+                find,
                 static workflow => workflow.HasEnded,
                 MaxPollInterval,
                 token
             );
-        return await (LimitWait?.Invoke(Wait, Find, ct) ?? Wait(ct));
+        return LimitWait?.Invoke(Wait, find, ct) ?? Wait(ct);
     }
 
     public async ValueTask<IReadOnlyList<WorkflowStep>?> ReadHistoryAsync(
@@ -403,6 +224,16 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
                 return false;
             }
 
+            if (await location.IsTerminatingAsync(workflow, ct))
+            {
+                var revived = new Commit();
+                revived.Delete(
+                    StartMarkers.TerminationOf(message.Target.Function, id),
+                    KeyArea.System
+                );
+                await TryCommitAsync(location.Directory, revived, [], ct);
+            }
+
             var running = workflow with
             {
                 State = WorkflowState.Running,
@@ -451,7 +282,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         return await TryCommitAsync(
             LocationOf(message.Target, id).Directory,
             new Commit(),
-            [WorkflowMessage.InFlowOf(workflow, message)],
+            [To(workflow, message, commits.Jobs.Behaviors)],
             ct
         );
     }

@@ -192,7 +192,7 @@ internal static class WorkPlacement
     /// <summary>Returns the status key for a status or history key. Null for other system keys.</summary>
     public static byte[]? StatusKeyOf(ReadOnlySpan<byte> systemKey) =>
         PartsOf(systemKey) is ["workflow" or "workflow-history", var function, var id, _]
-            ? WorkflowRecords.KeyOf(function, id)
+            ? WorkflowKeys.StatusOf(function, id)
             : null;
 
     /// <summary>Returns the partition of a pointer or start marker. Null for other system keys.</summary>

@@ -93,7 +93,11 @@ public sealed record Workflow
     /// <summary>Calls and children from before <c>ContinueAsNew</c> that have not responded.</summary>
     internal HistoryItem[] EarlierCalls { get; init; } = [];
 
-    internal bool WasStopped => State is WorkflowState.Cancelled or WorkflowState.Terminated;
+    /// <summary>Whether a cancellation or termination came too late to change the outcome.</summary>
+    internal bool HasLateStop { get; init; }
+
+    internal bool WasStopped =>
+        State is WorkflowState.Cancelled or WorkflowState.Terminated || (HasEnded && HasLateStop);
 
     internal bool HasRevoked(long step) =>
         Revoked?.Any(range => range.First <= step && step <= range.Last) == true;

@@ -8,6 +8,10 @@ internal static class WorkflowLimits
     /// <summary>Maximum number of steps before a workflow must call <c>ContinueAsNew</c>.</summary>
     public const int StepsMax = 10_000;
 
+    /// <summary>Maximum number of open children and calls at <c>ContinueAsNew</c>.</summary>
+    /// <remarks>Each turn rewrites them with the status.</remarks>
+    public const int EarlierCallsMax = 2_500;
+
     /// <summary>Number of additional steps that compensations can use.</summary>
     public const int CompensationStepsMax = 1_000;
 

@@ -92,6 +92,11 @@ internal static class BehaviorSettings
                 options.Compatibility.StrictReplay,
                 isLatest
             ),
+            StrictWorkflowIds = Choose(
+                nameof(Behaviors.StrictWorkflowIds),
+                options.Compatibility.StrictWorkflowIds,
+                isLatest
+            ),
             UseHostJson = Choose(
                 nameof(Behaviors.UseHostJson),
                 options.Compatibility.UseHostJson,

@@ -107,6 +107,10 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? UseHostJson { get; set; }
 
+    /// <summary>Whether the id of a workflow refuses the requests of other partition keys.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? StrictWorkflowIds { get; set; }
+
     /// <summary>Whether libraries continue inside a workflow, and a start replays workflows.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? StrictReplay { get; set; }

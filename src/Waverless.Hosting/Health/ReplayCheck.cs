@@ -95,7 +95,7 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
 
     private async Task ScanAsync(PartitionId partition)
     {
-        var range = KvRange.Prefix(WorkflowRecords.Prefix);
+        var range = KvRange.Prefix(WorkflowKeys.StatusPrefix);
         while (node.IsReady)
         {
             var page = await node.Engine.ScanAsync(
@@ -135,7 +135,7 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
             range = full is { } skipped
                 ? range with
                 {
-                    From = $"{WorkflowRecords.Prefix}{skipped.Function}0",
+                    From = $"{WorkflowKeys.StatusPrefix}{skipped.Function}0",
                 }
                 : range.ContinueAt(next);
         }

@@ -59,13 +59,17 @@ internal static class GuestWork
         ReadOnlySpan<byte> input,
         WorkflowOptions options
     ) =>
-        SenderOf(batch.Guest)
-            .AddStart(
-                batch.ReserveMessage(input.Length),
-                function,
-                GuestArguments.Json(input, "input"),
-                options
-            );
+        HostWait.For(
+            batch.Guest,
+            SenderOf(batch.Guest)
+                .AddStartAsync(
+                    batch.ReserveMessage(input.Length),
+                    function,
+                    GuestArguments.Json(input, "input"),
+                    options,
+                    () => batch.Guest.Cancellation
+                )
+        );
 
     internal static void SignalWorkflow(
         this GuestBatch batch,
@@ -96,8 +100,5 @@ internal static class GuestWork
     private static WorkflowSender SenderOf(GuestContext guest) => new(guest.Host, guest.Call);
 
     private static Message Address(GuestContext guest, Message message) =>
-        HostWait.For(
-            guest,
-            SenderOf(guest).WithoutPausedKeyAsync(message, () => guest.Cancellation)
-        );
+        HostWait.For(guest, SenderOf(guest).AddressAsync(message, () => guest.Cancellation));
 }

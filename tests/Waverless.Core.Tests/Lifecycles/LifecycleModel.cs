@@ -56,6 +56,10 @@ internal sealed class LifecycleModel
             case Verb.Restart when run.EndedAt is not null:
                 _workflows[target] = Start("order", label, number);
                 break;
+            case Verb.Restart when run.HasCancellation:
+                var due = Now + number;
+                run.Restart ??= () => _workflows[target] = Start("order", label, due - Now);
+                break;
             case Verb.Signal or Verb.WinRace or Verb.Cancel or Verb.Terminate:
                 var isOpen = run is { EndedAt: null };
                 run?.Receive(verb);

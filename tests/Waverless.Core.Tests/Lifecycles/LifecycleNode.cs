@@ -40,6 +40,7 @@ internal sealed class LifecycleNode(Sim sim, bool isKeyed)
             StrictJobs = true,
             StrictReplay = true,
             StrictTimers = true,
+            StrictWorkflowIds = true,
         };
         sim.Settings = new()
         {
@@ -72,9 +73,9 @@ internal sealed class LifecycleNode(Sim sim, bool isKeyed)
         var (verb, target, number, isFromFunction) = operation;
         var (node, time) = (_node.Node, number * LifecycleApp.Hour);
         var key = isKeyed ? $"tenant{sim.Random.Next(3)}" : null;
-        if (verb == Verb.Restart && node.RuleStore.Rules.IsPaused(FunctionAddress.Parse(Order)))
+        if (verb is Verb.Start or Verb.Restart)
         {
-            // Requests that wait behind a change of the key have no defined order.
+            // An id keeps its key.
             key = (await node.Workflows.FindAsync(Order, target))?.PartitionKey ?? key;
         }
 

@@ -23,6 +23,7 @@ internal sealed class ModelRun(
     private int? _due = startAt;
     private Action? _elapsed;
     private int _events;
+    private int _laterEvents;
     private int _openCalls;
     private bool _isInTry;
     private bool _isRequested;
@@ -30,6 +31,7 @@ internal sealed class ModelRun(
     private string? _outcome;
     private LifecycleModel.Work? _call;
     private LifecycleModel.Work? _cleanUp;
+    private ModelRun? _next;
     private ModelRun? _child;
 
     /// <summary>The line of the script at which the code waits.</summary>
@@ -41,10 +43,16 @@ internal sealed class ModelRun(
 
     public bool HasCancellation => _isRequested;
 
+    /// <summary>Starts the run that follows the clean-up. Null if there is none.</summary>
+    public Func<ModelRun>? Restart { get; set; }
+
     public void Receive(Verb verb)
     {
         switch (EndedAt is null ? verb : default)
         {
+            case Verb.Signal when Restart is not null:
+                _laterEvents++;
+                break;
             case Verb.Signal:
                 _inbox.Enqueue(() => TakeEvent(arrived: 1));
                 break;
@@ -59,6 +67,7 @@ internal sealed class ModelRun(
                 Cancel();
                 break;
             case Verb.Terminate:
+                Restart = null;
                 model.Withdraw(_call);
                 model.Withdraw(_cleanUp);
                 _child?.Receive(verb);
@@ -100,6 +109,8 @@ internal sealed class ModelRun(
             _inbox.Dequeue()();
         }
 
+        (Restart, _laterEvents) = (null, 0);
+        _next?.Receive(Verb.Cancel);
         if (_isCancelled || _outcome is not null || EndedAt is not null)
         {
             return;
@@ -227,6 +238,8 @@ internal sealed class ModelRun(
     private void End(string state)
     {
         (State, Line, EndedAt) = (state, "end", model.Now);
+        _next = Restart?.Invoke();
+        _next?._events = _laterEvents;
         reply?.Invoke(state == "Succeeded");
     }
 }

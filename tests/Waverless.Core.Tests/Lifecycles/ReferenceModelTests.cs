@@ -60,6 +60,12 @@ public sealed class ReferenceModelTests
     [InlineData("Start w0 + Cancel w0; Pause order 1; Start* w0; Wait 960; Pause order")]
     [InlineData("Start w0; Pause order 1; Signal w0; Rename; Cancel w0; Crash; Pause order")]
     [InlineData("Limit 1; Start w0 + Signal w0; Pause order 1; Cancel w0, crash at 2; Pause order")]
+    [InlineData("Start w0 + Signal w0; Cancel w0 + Restart w0 1 + Signal w0; Wait 1")]
+    [InlineData("Hold 1; Start w0 + Signal w0; Cancel w0; Restart* w0 1 + Signal w0; Hold; Wait 1")]
+    [InlineData("Hold 1; Start w0 + Signal w0; Cancel w0; Restart* w0 1; Cancel w0; Hold; Wait 1")]
+    [InlineData(
+        "Start w0 1 + Signal w0; Wait 1; Hold 1; Wait 1; Cancel w0; Restart w0 + Signal w0; Hold"
+    )]
     public void A_rare_sequence_follows_the_tables_with_and_without_keys(string script)
     {
         Run(seed: 1, script);
@@ -90,6 +96,12 @@ public sealed class ReferenceModelTests
             List<string> expected = [],
                 actual = [];
             var wasHeld = model.IsHeld;
+
+            // After a crash, a further cancellation can also take a later reply of a paused clean-up along.
+            var cancelsAgain =
+                operations[0] is { Verb: Verb.Cancel, Target: var id }
+                && model.Find(id) is { HasCancellation: true }
+                && model.Paused.Contains("order");
             foreach (var operation in operations)
             {
                 var label = $"{operation.Target}.{log.Count}";
@@ -98,7 +110,7 @@ public sealed class ReferenceModelTests
             }
 
             // The tables leave open whether an attempt that is both unwanted and interrupted runs again.
-            crashAt = wasHeld || model.IsHeld ? 0 : crashAt;
+            crashAt = wasHeld || model.IsHeld || cancelsAgain ? 0 : crashAt;
             log.Add(
                 string.Join<Operation>(" + ", operations)
                     + (crashAt > 0 ? $", crash at {crashAt}" : "")
@@ -147,6 +159,7 @@ public sealed class ReferenceModelTests
                 0,
                 Pick(false, true)
             );
+            var restart = start with { Verb = Verb.Restart, Number = Pick(0, 0, 1) };
             var signal = new Operation(Verb.Signal, id, 0, Pick(false, true));
             var end = Pick<Operation>(
                 new(Verb.Cancel, id),
@@ -163,8 +176,9 @@ public sealed class ReferenceModelTests
                     [end]
                 ),
                 < 12 when run?.Line == "race" => [new(Verb.WinRace, id)],
-                // The model has no restart that waits for a clean-up.
-                < 2 => [run!.HasCancellation ? start with { Verb = Verb.Start } : start],
+                < 12 when run is { HasCancellation: true, Restart: null } => [restart, signal],
+                < 2 => [start],
+                < 5 when !run!.HasCancellation => [end, restart, signal],
                 < 20 => [signal],
                 < 26 => [end],
                 < 28 => [new(Verb.Terminate, id), start with { Verb = Verb.Restart }, signal],

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -66,20 +67,20 @@ internal sealed class KeyChain(KvKey key)
 
     public int Terminations { get; private set; }
 
-    public static bool IsStop(EventRecord record) =>
-        record.Kind == EventKind.Message
-        && (Terminates(record) || record.Key.Span.StartsWith("flow\nCancel\n"u8));
-
     /// <summary>Counts an event that arrives (1) or ends (-1). Returns whether it is a stop.</summary>
     public bool CountStop(EventRecord record, int change)
     {
-        if (!IsStop(record))
+        if (!WorkflowInput.IsStop(record))
         {
             return false;
         }
 
         Stops = Math.Max(0, Stops + change);
-        Terminations = Math.Clamp(Terminations + (Terminates(record) ? change : 0), 0, Stops);
+        Terminations = Math.Clamp(
+            Terminations + (WorkflowInput.IsTerminationIn(record.Key.Span) ? change : 0),
+            0,
+            Stops
+        );
         return true;
     }
 
@@ -114,7 +115,4 @@ internal sealed class KeyChain(KvKey key)
     public void Remove(PendingEvent pending) => _waiting!.Remove(pending, out _, out _);
 
     public PendingEvent Dequeue() => _waiting!.Dequeue();
-
-    private static bool Terminates(EventRecord record) =>
-        record.Key.Span.StartsWith("flow\nTerminate\n"u8);
 }

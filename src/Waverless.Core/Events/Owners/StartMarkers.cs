@@ -10,8 +10,9 @@ namespace Waverless.Events;
 /// partition also stores its record without the input. The turn that receives the start deletes the record.
 /// </summary>
 /// <param name="catalog">Deployed apps.</param>
+/// <param name="retention">Time for which the marker of a termination is kept.</param>
 /// <param name="isUnderstood">Returns whether all nodes delete the records.</param>
-internal sealed class StartMarkers(AppCatalog catalog, Func<bool> isUnderstood)
+internal sealed class StartMarkers(AppCatalog catalog, TimeSpan retention, Func<bool> isUnderstood)
 {
     /// <summary>The message that only deletes outdated markers.</summary>
     public static WorkflowInput Check { get; } = new(WorkflowInputKind.Wake, Name: "markers");
@@ -20,15 +21,23 @@ internal sealed class StartMarkers(AppCatalog catalog, Func<bool> isUnderstood)
     public static byte[] KeyOf(string function, string id, bool restarts) =>
         Encoding.UTF8.GetBytes($"workflow-start/{function}/{id}/{(restarts ? "again" : "")}");
 
-    /// <summary>Adds a marker to a commit if the event is a start.</summary>
+    /// <summary>Returns the key that stores the last termination that names its run.</summary>
+    public static byte[] TerminationOf(string function, string id) =>
+        [.. KeyOf(function, id, false), .. "end"u8];
+
+    /// <summary>Adds a marker to a commit if the event is a start, or a termination with its run.</summary>
     /// <remarks>The store skips a repeated event but not its marker, so a check must follow.</remarks>
     public void Add(Commit commit, OutboxTarget target, EventRecord record, bool mayRepeat = false)
     {
         var (home, function, state, _, priority) = target;
         if (
             state != EventState.Ready
-            || !WorkflowInput.IsStartIn(record.Key.Span)
-            || WorkflowInput.Of(record) is not { } start
+            || !(
+                WorkflowInput.IsStartIn(record.Key.Span)
+                || WorkflowInput.IsTerminationIn(record.Key.Span)
+            )
+            || WorkflowInput.Of(record) is not { } input
+            || input is { Stops: true, Step: 0 }
         )
         {
             return;
@@ -41,8 +50,19 @@ internal sealed class StartMarkers(AppCatalog catalog, Func<bool> isUnderstood)
             return;
         }
 
+        if (input.Stops)
+        {
+            commit.PutFor(
+                TerminationOf(function, id),
+                record.Key.Span,
+                (long)retention.TotalMilliseconds,
+                KeyArea.System
+            );
+            return;
+        }
+
         record = record with { Payload = default, Source = null, Cascade = default };
-        commit.Put(KeyOf(function, id, start.Restarts), record.ToBytes(), KeyArea.System);
+        commit.Put(KeyOf(function, id, input.Restarts), record.ToBytes(), KeyArea.System);
         if (mayRepeat)
         {
             var (lane, check) = (

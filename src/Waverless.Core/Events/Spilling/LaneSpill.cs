@@ -123,7 +123,7 @@ internal sealed class LaneSpill(
 
         partition.Recovered(pending);
         Scope(pending);
-        var isStop = parts.PrefersStops && KeyChain.IsStop(pending.Record);
+        var isStop = parts.PrefersStops && WorkflowInput.IsStop(pending.Record);
         if (
             !TryPassBacklog(share, pending, isStop)
             && (share.Spilled is not null || !TryPlace(share, pending, scan: null))

@@ -45,12 +45,13 @@ internal sealed class CommitPipeline(
     /// <summary>The types whose keys accept no plain writes. Null if such writes are allowed.</summary>
     public EntityCatalog? GuardedEntities { get; init; }
 
+    /// <summary>Reads the workflow with a stored name and an id. Returns null if there is none.</summary>
     public required Func<
         FunctionAddress,
         string,
         CancellationToken,
-        Task<bool>
-    > HasWorkflowEnded { get; init; }
+        Task<(bool HasEnded, string? Key)?>
+    > FindWorkflow { get; init; }
 
     public required LossPolicy Losses { get; init; }
 

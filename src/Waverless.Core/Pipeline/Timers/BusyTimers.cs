@@ -3,6 +3,7 @@ using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Timers;
 
@@ -61,7 +62,10 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
                     TimerKeys.WorkflowOf(own.Span)
                 )
                     is { Value: var id }
-                && await parts.IsRunning(function, Encoding.UTF8.GetString(id.Span))
+                && Encoding.UTF8.GetString(id.Span) is var text
+                && await WorkflowNames.FindAsync(parts.Commits, function.Address, text, default)
+                    is var stored
+                && await parts.Commits.FindWorkflow(stored, text, default) is { HasEnded: false }
             )
             {
                 return new KvKey(id);

@@ -61,9 +61,6 @@ internal sealed record DeadlineParts
     /// </summary>
     public required Func<PartitionId, bool> IsServed { get; init; }
 
-    /// <summary>Returns whether the workflow with an id exists and has not ended.</summary>
-    public required Func<DeployedFunction, string, Task<bool>> IsRunning { get; init; }
-
     public bool IsStrict => Commits.Jobs.Behaviors.StrictTimers;
 
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();

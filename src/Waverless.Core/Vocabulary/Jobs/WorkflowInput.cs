@@ -55,12 +55,13 @@ internal enum WorkflowInputKind
 /// <param name="Kind">Purpose of the message.</param>
 /// <param name="Step">
 /// Number of the step that the message belongs to. 0 if there is none. A delayed start and its announcement
-/// store the creation time of their workflow here, in Unix milliseconds.
+/// store the creation time of their workflow here, in Unix milliseconds. A termination can do the same.
 /// </param>
 /// <param name="Name">Name of the event. Empty if there is none.</param>
 /// <param name="Type">
 /// Extra data, or null if there is none. A response stores its media type, status and headers here. A
 /// message that starts a workflow stores its <see cref="ReplyAddress"/>, and a failure its stack trace.
+/// See also <see cref="SenderKey"/>.
 /// </param>
 internal sealed record WorkflowInput(
     WorkflowInputKind Kind,
@@ -78,6 +79,12 @@ internal sealed record WorkflowInput(
     /// <summary>Whether the message can create a workflow.</summary>
     public bool IsStart => Kind is WorkflowInputKind.Start or WorkflowInputKind.Announce;
 
+    /// <summary>Whether the message is a cancellation or termination.</summary>
+    public bool Stops => Kind is WorkflowInputKind.Cancel or WorkflowInputKind.Terminate;
+
+    /// <summary>Partition key that the receiver of an event or stop must have. Null for any.</summary>
+    public string? SenderKey => Stops || Kind == WorkflowInputKind.Event ? Type : null;
+
     /// <summary>Whether the message replaces a workflow that has ended.</summary>
     public bool Restarts =>
         this
@@ -90,6 +97,14 @@ internal sealed record WorkflowInput(
     /// <summary>Returns <see cref="IsStart"/> for an event's key.</summary>
     public static bool IsStartIn(ReadOnlySpan<byte> key) =>
         key.StartsWith("flow\nStart\n"u8) || key.StartsWith("flow\nAnnounce\n"u8);
+
+    /// <summary>Returns <see cref="Stops"/> for an event.</summary>
+    public static bool IsStop(EventRecord record) =>
+        record.Kind == EventKind.Message
+        && (IsTerminationIn(record.Key.Span) || record.Key.Span.StartsWith("flow\nCancel\n"u8));
+
+    public static bool IsTerminationIn(ReadOnlySpan<byte> key) =>
+        key.StartsWith("flow\nTerminate\n"u8);
 
     /// <summary>Returns whether an event's key describes the result or the failure of a call.</summary>
     public static bool IsReplyIn(ReadOnlySpan<byte> key) =>

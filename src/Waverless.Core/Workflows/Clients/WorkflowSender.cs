@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -11,11 +12,12 @@ namespace Waverless.Workflows;
 internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
 {
     /// <summary>Adds the start of a workflow to a batch, and returns the workflow's id.</summary>
-    public string AddStart(
+    public ValueTask<string> AddStartAsync(
         KvBatch batch,
         string function,
         ReadOnlyMemory<byte> json,
-        WorkflowOptions? options
+        WorkflowOptions? options,
+        Func<CancellationToken> cancellation
     )
     {
         var host =
@@ -39,60 +41,139 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
             host.Records,
             call
         );
-        if (delay > TimeSpan.Zero)
-        {
-            // The workflow must accept events and cancellations during the delay, and needs a
-            // status record to do so. Send an extra message that creates the record immediately.
-            batch.Add(
-                message with
-                {
-                    Payload = restarts ? message.Payload : default,
-                    Options = message.Options with { Delay = TimeSpan.Zero },
-                    Request = WorkflowMessage
-                        .Announce(start.Step, restarts ? delay : null)
-                        .Encode(),
-                }
-            );
-        }
+        var target = message.Resolve(call.Address.App);
+        return AddAsync();
 
-        batch.Add(message);
-        return message.Options.OrderingKey!;
+        // Invalid arguments throw before the first await.
+        async ValueTask<string> AddAsync()
+        {
+            if (
+                options?.Id is not null
+                && host.Behaviors.StrictWorkflowIds
+                && host.Catalog.TryFind(target.App, target.Function, out var deployed)
+                && await FindAsync(host, deployed, message, cancellation()) is { } existing
+            )
+            {
+                Demand(
+                    host,
+                    message,
+                    KeyConflicts.Find(
+                        deployed,
+                        existing,
+                        restarts ? WorkflowMessage.Restart : start,
+                        message.PartitionKey
+                    )
+                );
+                if (!restarts)
+                {
+                    // An outage could hold the duplicate until the status has expired.
+                    return id;
+                }
+            }
+
+            if (delay > TimeSpan.Zero)
+            {
+                // The workflow must accept events and cancellations during the delay, and needs a
+                // status record to do so. Send an extra message that creates the record immediately.
+                batch.Add(
+                    message with
+                    {
+                        Payload = restarts ? message.Payload : default,
+                        Options = message.Options with { Delay = TimeSpan.Zero },
+                        Request = WorkflowMessage
+                            .Announce(start.Step, restarts ? delay : null)
+                            .Encode(),
+                    }
+                );
+            }
+
+            batch.Add(message);
+            return message.Options.OrderingKey!;
+        }
     }
 
     /// <summary>
-    /// Gives a message the key of its workflow if the sender's key is paused. Otherwise, the message would
-    /// hold back a workflow of another key.
+    /// Adds the sender's partition key to a request. If the sender's fairness key is paused, the request gets
+    /// that of its workflow. Otherwise, the request would hold back a workflow of another key.
     /// </summary>
-    /// <param name="message">An event or a cancellation.</param>
+    /// <param name="message">An event, a cancellation or a termination.</param>
     /// <param name="cancellation">Returns the token. Called only if the workflow must be read.</param>
-    public async ValueTask<Message> WithoutPausedKeyAsync(
+    /// <param name="workflow">The workflow, if the caller has read its status.</param>
+    /// <exception cref="InvocationRefusedException">The workflow has another partition key.</exception>
+    public async ValueTask<Message> AddressAsync(
         Message message,
-        Func<CancellationToken> cancellation
+        Func<CancellationToken> cancellation,
+        Workflow? workflow = null
     )
     {
         var target = message.Resolve(call.Address.App);
         if (
-            (AmbientContext.Current?.NamedKey ?? call.FairnessKey) is not { } key
-            || node is not INodeHost { Workflows: var host }
-            || !host.Rules.IsPaused(target, key)
-            || !host.Catalog.Apps.TryGetValue(target.App, out var app)
+            node is not INodeHost { Workflows: var host }
+            || !host.Catalog.TryFind(target.App, target.Function, out var deployed)
         )
         {
             return message;
         }
 
+        if (call.PartitionKey is { } own && KeyConflicts.HaveSameKind(host.Function, deployed))
+        {
+            var input = WorkflowInput.Decode(message.Request.Span)! with { Type = own };
+            message = message with { Request = input.Encode() };
+            if (
+                host.Behaviors.StrictWorkflowIds
+                && (workflow ??= await FindAsync(host, deployed, message, cancellation()))
+                    is { } owner
+                && KeyConflicts.Find(deployed, owner, input, null) is { } conflict
+            )
+            {
+                Demand(host, message, conflict);
+            }
+        }
+
+        return
+            (AmbientContext.Current?.NamedKey ?? call.FairnessKey) is { } key
+            && host.Rules.IsPaused(target, key)
+            && (workflow ?? await FindAsync(host, deployed, message, cancellation())) is { } found
+            ? WorkflowMessage.InFlowOf(found, message)
+            : message;
+    }
+
+    // A function that may not send the message must not learn the workflow's key.
+    private static void Demand(IWorkflowHost host, Message message, string? conflict)
+    {
+        var batch = new KvBatch();
+        batch.Add(message);
+        host.DemandAccess(batch);
+        if (conflict is not null)
+        {
+            throw new InvocationRefusedException(InvocationStatus.PermissionDenied, conflict);
+        }
+    }
+
+    private static async ValueTask<Workflow?> FindAsync(
+        IWorkflowHost host,
+        DeployedFunction target,
+        Message message,
+        CancellationToken ct
+    )
+    {
         try
         {
-            var location = new WorkflowLocation(
-                host.Engine,
-                app.Partitions,
-                target,
-                message.Options.OrderingKey!
-            );
-            await location.ReadAsync(cancellation());
-            return location.Status is { } workflow
-                ? WorkflowMessage.InFlowOf(workflow, message)
-                : message;
+            foreach (var name in target.Manifest.FormerNames.Prepend(target.Manifest.Name))
+            {
+                var location = new WorkflowLocation(
+                    host.Engine,
+                    target.App.Partitions,
+                    new(target.Address.App, name),
+                    message.Options.OrderingKey!
+                );
+                if ((await location.ReadAsync(ct)).Status is { } status)
+                {
+                    return status;
+                }
+            }
+
+            return null;
         }
         catch (StorageException failure)
         {

@@ -31,6 +31,11 @@ internal static class WorkflowJson
                 json.WriteNumber("ended", ended.ToUnixTimeMilliseconds());
             }
 
+            if (workflow.HasLateStop)
+            {
+                json.WriteBoolean("lateStop", true);
+            }
+
             if (workflow.Undone is { } undone)
             {
                 json.WriteNumber("undoneFirst", undone.First);
@@ -135,6 +140,7 @@ internal static class WorkflowJson
                 EarlierCalls = json.TryGetProperty("calls", out var calls)
                     ? [.. calls.EnumerateArray().Chunk(3).Select(CallOf)]
                     : [],
+                HasLateStop = json.TryGetProperty("lateStop", out _),
                 Key = Text(json, "key"),
                 Context = new()
                 {

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Jobs;
@@ -20,7 +19,7 @@ internal sealed class WorkflowLocation(
     string id
 )
 {
-    private readonly byte[] _statusKey = WorkflowRecords.KeyOf(function.Function, id);
+    private readonly byte[] _statusKey = WorkflowKeys.StatusOf(function.Function, id);
 
     // The status records in the directory and in Home. Either can belong to an earlier run.
     private KvEntry? _inDirectory;
@@ -48,8 +47,7 @@ internal sealed class WorkflowLocation(
     /// <summary>The pointer record. Null if there is none.</summary>
     public KvEntry? Pointer { get; private set; }
 
-    public byte[] PointerKey =>
-        Encoding.UTF8.GetBytes($"workflow-pointer/{function.Function}/{id}/");
+    public byte[] PointerKey => WorkflowKeys.PointerOf(function.Function, id);
 
     /// <summary>Returns whether a layout can have workflows outside the partition of their id.</summary>
     public static bool HasPointers(KeyPartitioner layout) => layout.IsKeyed || layout.HasChanged;
@@ -119,17 +117,20 @@ internal sealed class WorkflowLocation(
                 || Status is null or { WasStopped: true }
                 || Status.EndedAt?.ToUnixTimeMilliseconds() < start.CreatedMs
             )
-            ? WorkflowRecords.Starting(
-                function,
-                id,
-                DateTimeOffset.FromUnixTimeMilliseconds(start.CreatedMs)
-            ) with
+            && DateTimeOffset.FromUnixTimeMilliseconds(start.CreatedMs) is var sent
+            ? WorkflowRecords.Starting(function, id, Status?.Restarted(sent).CreatedAt ?? sent) with
             {
                 Key = start.PartitionKey,
                 Context = start.Context,
             }
             : Status;
     }
+
+    /// <summary>Returns whether a termination of a run has been committed.</summary>
+    public async ValueTask<bool> IsTerminatingAsync(Workflow run, CancellationToken ct) =>
+        await ReadAsync(Directory, StartMarkers.TerminationOf(function.Function, id), ct)
+            is { } marker
+        && WorkflowInput.Decode(marker.Value.Span)?.Step == run.CreatedAt.ToUnixTimeMilliseconds();
 
     /// <summary>Returns the status of a run that replaces the ended workflow.</summary>
     public async ValueTask<Workflow> RestartedAsync(DateTimeOffset now, CancellationToken ct)

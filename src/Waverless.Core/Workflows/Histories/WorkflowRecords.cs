@@ -15,9 +15,6 @@ namespace Waverless.Workflows;
 /// <param name="id">Id of the workflow.</param>
 internal sealed class WorkflowRecords(string function, string id)
 {
-    /// <summary>Prefix of the keys that store the status of workflows.</summary>
-    public const string Prefix = "workflow/";
-
     /// <summary>
     /// What a workflow waits for while its records still contain the history of an earlier run.
     /// </summary>
@@ -43,10 +40,6 @@ internal sealed class WorkflowRecords(string function, string id)
 
     /// <summary>Size of all records in bytes.</summary>
     public long Bytes { get; private set; }
-
-    /// <summary>Returns the key of the record with the status of a workflow.</summary>
-    public static byte[] KeyOf(string function, string id) =>
-        Encoding.UTF8.GetBytes($"{Prefix}{function}/{id}/");
 
     /// <summary>Returns the prefix of the keys that store the history of a workflow.</summary>
     public static byte[] HistoryOf(string function, string id) =>

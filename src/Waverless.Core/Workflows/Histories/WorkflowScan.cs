@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;
@@ -65,7 +66,7 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
     )
     {
         var prefix =
-            WorkflowRecords.Prefix
+            WorkflowKeys.StatusPrefix
             + (names is [var function] ? $"{function}/{query.IdPrefix}" : "");
         var range = KvRange.Prefix(prefix) with { Reverse = true, Limit = 100 };
         if (before is not null)

@@ -320,7 +320,7 @@ internal sealed class StepLoop(
             if (
                 waiting.IsConsumed
                 || WorkflowInput.Of(waiting.Record) is not { } message
-                || !progress.TryMarkSeen(waiting)
+                || !progress.TryMarkSeen(waiting, message)
             )
             {
                 continue;

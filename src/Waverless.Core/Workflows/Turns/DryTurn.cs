@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;
@@ -13,7 +14,7 @@ internal static class DryTurn
         try
         {
             var store = new RecordReader(turn.Host.Engine, turn.Call.Home);
-            var key = WorkflowRecords.KeyOf(turn.Address.Function, turn.Id);
+            var key = WorkflowKeys.StatusOf(turn.Address.Function, turn.Id);
             var records = new WorkflowRecords(turn.Address.Function, turn.Id);
             var before = await store.ReadEntryAsync(key, turn.StoppingToken);
             var history = await records.LoadAsync(store, turn.StoppingToken);

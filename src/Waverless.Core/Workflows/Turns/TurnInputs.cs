@@ -16,6 +16,10 @@ internal static class TurnInputs
         {
             WorkflowInputKind.Start
                 when status is { IsReserved: true, HasEnded: false }
+                    && (
+                        !turn.Input.Restarts
+                        || status.WaitsFor is ["start" or WorkflowRecords.Restarting]
+                    )
                     && ParentOf(turn.Input) is null => turn.Input.Step
                 == status.CreatedAt.ToUnixTimeMilliseconds(),
             _ when turn.Input is { IsStart: true, Type: WorkflowInput.IfStopped } => status
@@ -49,6 +53,13 @@ internal static class TurnInputs
             ),
             Parent = ParentOf(turn.Input),
         };
+
+    /// <summary>Returns the creation time of the run with which the turn replaces an ended run.</summary>
+    /// <remarks>A termination names a queued run by the time of its start's message.</remarks>
+    public static DateTimeOffset RestartTimeOf(TurnContext turn) =>
+        turn.Input.Step != 0 || turn.Host.Behaviors.StrictCancellation
+            ? NewStatus(turn).CreatedAt
+            : turn.Now;
 
     /// <summary>Returns the workflow that has sent a start. Null if the start has another sender.</summary>
     public static ReplyAddress? ParentOf(WorkflowInput start) =>

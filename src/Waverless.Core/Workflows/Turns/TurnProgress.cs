@@ -37,9 +37,23 @@ internal sealed class TurnProgress(
     public bool IsEnding =>
         run.HasEnded || run.BlockedReason is not null || Termination is not null;
 
-    /// <summary>Marks a waiting message as seen. Returns false if it was seen or recorded before.</summary>
-    public bool TryMarkSeen(PendingEvent message) =>
-        (_seen ??= []).Add(message.Id) && !journal.Records.HasRecorded(message.Id.ToString());
+    /// <summary>
+    /// Marks a waiting message as seen. Returns false if the message was seen or recorded before, or if its
+    /// own turn will refuse its partition key.
+    /// </summary>
+    public bool TryMarkSeen(PendingEvent message, WorkflowInput input) =>
+        (_seen ??= []).Add(message.Id)
+        && !journal.Records.HasRecorded(message.Id.ToString())
+        && !(
+            KeyConflicts.Find(
+                turn.Host.Function,
+                journal.Status,
+                input,
+                message.Record.PartitionKey
+            )
+                is { } conflict
+            && KeyConflicts.IsRefused(turn.Host.Behaviors, conflict)
+        );
 
     /// <summary>
     /// Passes an input to the workflow's code, unless the input belongs to a step that has already

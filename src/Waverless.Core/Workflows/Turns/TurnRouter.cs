@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 
@@ -45,6 +46,62 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
             );
     }
 
+    /// <summary>Makes the message a dead letter if the workflow has another partition key.</summary>
+    /// <param name="turn">The turn.</param>
+    /// <param name="status">The run that has the id.</param>
+    /// <param name="isRequired">Whether to refuse even if the host accepts other keys.</param>
+    public static async ValueTask DemandKeyAsync(
+        TurnContext turn,
+        Workflow status,
+        bool isRequired = false
+    )
+    {
+        if (
+            KeyConflicts.Find(turn.Host.Function, status, turn.Input, turn.Outbox.StartKey)
+                is not { } conflict
+            || !(isRequired || KeyConflicts.IsRefused(turn.Host.Behaviors, conflict))
+        )
+        {
+            return;
+        }
+
+        await ClearMarkersAsync(turn);
+        if (turn.Input.Stops)
+        {
+            // Earlier turns may have held their inputs for this message.
+            turn.Host.SetContext(status.Context);
+            turn.Outbox.SendSelf(new(WorkflowInputKind.Wake), TimeSpan.Zero);
+        }
+
+        await turn.CommitBatchAsync(step: null);
+        throw new InvocationRefusedException(InvocationStatus.PermissionDenied, conflict);
+    }
+
+    /// <summary>Records a stop that arrives after the end, so that a restart can follow the stop.</summary>
+    public static async ValueTask RecordLateStopAsync(
+        TurnContext turn,
+        Workflow? status,
+        KvEntry? stored
+    )
+    {
+        if (
+            turn is { Input.Stops: true, Host.Behaviors.StrictCancellation: true }
+            && status is { HasEnded: true, WasStopped: false }
+            && stored is { } entry
+        )
+        {
+            var commit = new Commit();
+            commit.RequireRevision(entry.Key.Span, entry.Number, KeyArea.System);
+            commit.PutFor(
+                entry.Key.Span,
+                WorkflowJson.Write(status with { HasLateStop = true }),
+                Math.Max(1, entry.DeadlineMs - turn.NowMs),
+                KeyArea.System
+            );
+            await turn.Host.TryCommitAsync(turn.Call.Home, commit);
+        }
+    }
+
     /// <summary>Deletes the markers of this message and of earlier starts with the next commit.</summary>
     public static async ValueTask ClearMarkersAsync(TurnContext turn)
     {
@@ -73,7 +130,10 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         var at = layout.HasChanged || (restarts && isStart) ? layout.IdOfValue(turn.Id) : here;
         var key = StartMarkers.KeyOf(turn.Address.Function, turn.Id, restarts);
         var store = new RecordReader(turn.Host.Engine, at, at == here ? revision : 0);
-        if (await store.ReadEntryAsync(key, turn.StoppingToken) is not { } marker)
+        if (
+            at != layout.IdOfValue(turn.Id)
+            || await store.ReadEntryAsync(key, turn.StoppingToken) is not { } marker
+        )
         {
             return;
         }
@@ -145,11 +205,8 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
             if (
                 turn.Input
                     is { IsStart: true }
-                        or {
-                            Kind: WorkflowInputKind.Event
-                                or WorkflowInputKind.Cancel
-                                or WorkflowInputKind.Terminate
-                        }
+                        or { Stops: true }
+                        or { Kind: WorkflowInputKind.Event }
                 && await location.FindOtherAsync(turn.Call.Function, claim, turn.StoppingToken)
                     is { } other
             )
@@ -180,7 +237,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
                 records.RemoveAll();
                 records.WriteTo(turn.Outbox.Batch.Commit);
                 turn.Outbox.Batch.Commit.Delete(
-                    WorkflowRecords.KeyOf(turn.Address.Function, turn.Id),
+                    WorkflowKeys.StatusOf(turn.Address.Function, turn.Id),
                     KeyArea.System
                 );
             }
@@ -215,6 +272,20 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         if (input.Kind == WorkflowInputKind.Release)
         {
             return await TryReleaseAsync();
+        }
+
+        // A parent receives the error as a reply, and an outdated delayed start has no effect.
+        if (
+            input.IsStart
+            && status is not null
+            && TurnInputs.ParentOf(input) is null
+            && (
+                input is not { Kind: WorkflowInputKind.Start, Step: not 0 }
+                || TurnInputs.CanAffect(turn, status)
+            )
+        )
+        {
+            await DemandKeyAsync(turn, status);
         }
 
         if (
@@ -258,17 +329,13 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
 
     private async ValueTask BeginRunAsync(Commit claim)
     {
-        var now =
-            turn.Input.Step == 0
-                ? turn.Now
-                : DateTimeOffset.FromUnixTimeMilliseconds(turn.Input.Step);
         var run = location.Status is null
             ? TurnInputs.NewStatus(turn) with
             {
                 WaitsFor = ["start"],
                 ChangedAt = turn.Now,
             }
-            : await location.RestartedAsync(now, turn.StoppingToken);
+            : await location.RestartedAsync(TurnInputs.RestartTimeOf(turn), turn.StoppingToken);
         run = run.WithKey(turn.Call.PartitionKey, turn.Host.Function);
         if (
             await turn.Host.TryCommitAsync(location.Directory, location.Assign(claim, run))

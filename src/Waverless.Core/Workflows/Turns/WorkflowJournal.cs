@@ -83,7 +83,7 @@ internal sealed class WorkflowJournal(
     {
         Status = status with { ChangedAt = turn.Now };
         IsStatusOutdated = false;
-        var key = WorkflowRecords.KeyOf(turn.Address.Function, turn.Id);
+        var key = WorkflowKeys.StatusOf(turn.Address.Function, turn.Id);
         var json = WorkflowJson.Write(Status);
         if (Status.HasEnded)
         {

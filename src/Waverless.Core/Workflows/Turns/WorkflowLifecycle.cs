@@ -13,11 +13,6 @@ internal sealed class WorkflowLifecycle(
     WorkflowTimers timers
 )
 {
-    /// <summary>Number of open calls and children that the status keeps from earlier histories.</summary>
-    private const int EarlierCallsMax = 1_000;
-
-    private static readonly TimeSpan RestartInterval = TimeSpan.FromSeconds(5);
-
     public static ReadOnlySpan<byte> RetriedReason => "The parent workflow was retried."u8;
 
     /// <summary>Whether this turn has ended the workflow.</summary>
@@ -69,16 +64,7 @@ internal sealed class WorkflowLifecycle(
         }
         else if (run.NextInput is { } next)
         {
-            var status = journal.Status with
-            {
-                State = WorkflowState.Running,
-                Error = null,
-                Continuations = journal.Status.Continuations + 1,
-                EarlierCalls = turn.Host.Behaviors.StrictCancellation
-                    ? [.. journal.FindOpenCalls().TakeLast(EarlierCallsMax)]
-                    : [],
-            };
-            BeginAgain(run, status, next, run.Unread);
+            ContinueAsNew(run, next);
         }
         else
         {
@@ -91,46 +77,64 @@ internal sealed class WorkflowLifecycle(
         }
     }
 
-    /// <summary>Keeps a restart that follows a cancellation until the clean-up has ended.</summary>
-    public void KeepRestart()
+    /// <summary>
+    /// Handles a restart that finds an open run. After a cancellation, the restart follows the clean-up.
+    /// Returns false if the turn must still receive its message.
+    /// </summary>
+    public async ValueTask<bool> TryPostponeRestartAsync()
     {
-        if (
-            !turn.Input.Restarts
-            || journal.SinceCancellation() is not [_, ..] later
-            || later.Exists(IsRestart)
-        )
+        if (!turn.Input.Restarts || journal.Records.HasRecorded(turn.Cause))
         {
-            return;
+            return false;
         }
 
-        if (!turn.Host.Behaviors.StrictCancellation)
+        var delay = WorkflowMessage.RestartDelayOf(turn.Input);
+        var later = journal.Status.WaitsFor is [WorkflowRecords.Restarting]
+            ? []
+            : journal.SinceCancellation();
+        var followsCleanup = later is not [] && !later.Exists(IsRestart);
+        if (followsCleanup && turn.Host.Behaviors.StrictCancellation)
+        {
+            // The commit that ends the run cannot create a run in another partition.
+            await TurnRouter.DemandKeyAsync(turn, journal.Status, isRequired: true);
+            var next = TurnInputs.NewStatus(turn);
+            next = next with
+            {
+                Context = StartContext,
+                CreatedAt = next.CreatedAt + (delay ?? default),
+            };
+            journal.Records.AppendWaiting(
+                turn.Cause,
+                new(HistoryKind.Raised, 0, turn.NowMs)
+                {
+                    Name = HistoryItem.Restart,
+                    Type = Encoding.UTF8.GetString(WorkflowJson.Write(next)),
+                    Data = turn.Event.Payload,
+                }
+            );
+            return true;
+        }
+
+        if (delay is { } time && !TurnRouter.IsAnnouncedBy(turn, journal.Status))
+        {
+            // The current run may end during the delay, so the restart is decided when it is due.
+            if (turn.Input.Type != WorkflowInput.IfStopped || followsCleanup)
+            {
+                turn.Outbox.SendSelf(WorkflowMessage.Restart, time, turn.Event.Payload);
+            }
+
+            return true;
+        }
+
+        if (followsCleanup)
         {
             turn.Host.Behaviors.Traps.Report(
                 nameof(Behaviors.StrictCancellation),
                 $"A workflow of '{turn.Address}' was not restarted, because its cancelled run has not ended."
             );
         }
-        else if (
-            turn.Outbox.StartKey != journal.Status.Key
-            && turn.Host.Function.App.Manifest.IsKeyed
-        )
-        {
-            // The commit that ends the run cannot create a run in another partition.
-            turn.Outbox.SendSelf(WorkflowMessage.Restart, RestartInterval, turn.Event.Payload);
-        }
-        else
-        {
-            var status = TurnInputs.NewStatus(turn) with { Context = StartContext };
-            journal.Records.AppendWaiting(
-                turn.Cause,
-                new(HistoryKind.Raised, 0, turn.NowMs)
-                {
-                    Name = HistoryItem.Restart,
-                    Type = Encoding.UTF8.GetString(WorkflowJson.Write(status)),
-                    Data = turn.Event.Payload,
-                }
-            );
-        }
+
+        return false;
     }
 
     /// <summary>
@@ -204,11 +208,9 @@ internal sealed class WorkflowLifecycle(
     {
         journal.Truncate(0);
         journal.RemoveRecords();
-        var delay = WorkflowMessage.RestartDelayOf(turn.Input);
-        var now = delay is null
-            ? turn.Now
-            : DateTimeOffset.FromUnixTimeMilliseconds(turn.Input.Step);
-        var status = journal.Status.HasEnded ? journal.Status.Restarted(now) : journal.Status;
+        var status = journal.Status.HasEnded
+            ? journal.Status.Restarted(TurnInputs.RestartTimeOf(turn))
+            : journal.Status;
         journal.Put(status with { WaitsFor = ["start"] });
     }
 
@@ -227,7 +229,12 @@ internal sealed class WorkflowLifecycle(
             )
         )
         {
-            turn.Outbox.SendSelf(WorkflowMessage.StartOf(createdAt), delay, turn.Event.Payload);
+            var left = delay - TimeSpan.FromMilliseconds(turn.NowMs - input.Step);
+            turn.Outbox.SendSelf(
+                WorkflowMessage.StartOf(createdAt),
+                left.Ticks > 0 ? left : default,
+                turn.Event.Payload
+            );
         }
     }
 
@@ -311,6 +318,10 @@ internal sealed class WorkflowLifecycle(
                 Result = result,
                 WaitsFor = [],
                 EarlierCalls = [],
+                HasLateStop =
+                    state is WorkflowState.Succeeded or WorkflowState.Failed
+                    && turn.Host.Behaviors.StrictCancellation
+                    && journal.SinceCancellation() is not [],
                 EndedAt = turn.Now,
             }
         );
@@ -339,6 +350,30 @@ internal sealed class WorkflowLifecycle(
                 Encoding.UTF8.GetBytes(text)
             );
         }
+    }
+
+    private void ContinueAsNew(WorkflowRun run, ReadOnlyMemory<byte> input)
+    {
+        HistoryItem[] open = turn.Host.Behaviors.StrictCancellation
+            ? [.. journal.FindOpenCalls()]
+            : [];
+        if (open.Length > WorkflowLimits.EarlierCallsMax)
+        {
+            var error =
+                $"ContinueAsNew found {open.Length} open children and calls; expected at most "
+                + $"{WorkflowLimits.EarlierCallsMax}. Await them, or use StartDetached.";
+            End(WorkflowState.Failed, error, null);
+            return;
+        }
+
+        var status = journal.Status with
+        {
+            State = WorkflowState.Running,
+            Error = null,
+            Continuations = journal.Status.Continuations + 1,
+            EarlierCalls = open,
+        };
+        BeginAgain(run, status, input, run.Unread);
     }
 
     private void ReportEnd(Workflow ended, string? error)
@@ -371,7 +406,7 @@ internal sealed class WorkflowLifecycle(
         var events = run
             .Unread.SkipWhile(item => !ReferenceEquals(item, restart))
             .Where(item => item.Kind == HistoryKind.Raised && !IsRestart(item));
-        BeginAgain(run, status, restart.Data, events);
+        BeginAgain(run, status, restart.Data, events, kept.CreatedAt - turn.Now);
         HasEnded = false;
     }
 
@@ -379,16 +414,35 @@ internal sealed class WorkflowLifecycle(
         WorkflowRun run,
         Workflow status,
         ReadOnlyMemory<byte> input,
-        IEnumerable<HistoryItem> unread
+        IEnumerable<HistoryItem> unread,
+        TimeSpan delay = default
     )
     {
+        var isDelayed = delay > TimeSpan.Zero;
         journal.Records.RemoveAll();
-        foreach (var item in unread.Prepend(turn.StartWith(input)))
+        foreach (var item in isDelayed ? unread : unread.Prepend(turn.StartWith(input)))
         {
             journal.Records.AppendWaiting(turn.Cause, item);
         }
 
-        turn.Outbox.SendSelf(new WorkflowInput(WorkflowInputKind.Wake), TimeSpan.Zero);
-        journal.Put(status with { LastStep = run.Cursor.LastStep, WaitsFor = [] });
+        status = status with { LastStep = run.Cursor.LastStep, WaitsFor = [] };
+        if (isDelayed)
+        {
+            var start = turn.Outbox.ToSelf(WorkflowMessage.StartOf(status.CreatedAt), delay, input);
+            turn.Outbox.Batch.Add(
+                start with
+                {
+                    PartitionKey = status.Key,
+                    Sender = new(status.Context),
+                }
+            );
+            status = status with { WaitsFor = ["start"], IsReserved = true };
+        }
+        else
+        {
+            turn.Outbox.SendSelf(new WorkflowInput(WorkflowInputKind.Wake), TimeSpan.Zero);
+        }
+
+        journal.Put(status);
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -155,6 +156,21 @@ internal static class WorkflowMessage
                 Priority = (MessagePriority)workflow.Context.Priority,
             },
         };
+
+    /// <summary>Addresses a request to a run. A restart can then wait for the run's termination.</summary>
+    public static Message To(Workflow run, Message request, Behaviors behaviors) =>
+        InFlowOf(
+            run,
+            behaviors.StrictCancellation && WorkflowInput.IsTerminationIn(request.Request.Span)
+                ? request with
+                {
+                    Request = new WorkflowInput(
+                        WorkflowInputKind.Terminate,
+                        run.CreatedAt.ToUnixTimeMilliseconds()
+                    ).Encode(),
+                }
+                : request
+        );
 
     /// <summary>Returns the function of a deployed workflow.</summary>
     /// <exception cref="ArgumentException">The function is not a workflow.</exception>

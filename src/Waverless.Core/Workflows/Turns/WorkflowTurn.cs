@@ -36,7 +36,7 @@ internal sealed class WorkflowTurn(
         {
             var store = new RecordReader(turn.Host.Engine, turn.Call.Home, turn.Host.EventRevision);
             var stored = await store.ReadEntryAsync(
-                WorkflowRecords.KeyOf(turn.Address.Function, turn.Id),
+                WorkflowKeys.StatusOf(turn.Address.Function, turn.Id),
                 turn.StoppingToken
             );
             var status = stored is { } json
@@ -61,9 +61,15 @@ internal sealed class WorkflowTurn(
                 }
 
                 turn.Call.PartitionKey = status.Key;
+                await (turn.Input.IsStart ? default : TurnRouter.DemandKeyAsync(turn, status));
             }
 
-            await TurnRouter.ClearMarkersAsync(turn);
+            // A start that was committed with its status has no marker.
+            var hasOwnStatus =
+                turn.Input is { IsStart: true, Restarts: false }
+                && stored?.Number == turn.Host.EventRevision;
+            await (hasOwnStatus ? default : TurnRouter.ClearMarkersAsync(turn));
+            await TurnRouter.RecordLateStopAsync(turn, status, stored);
             if (
                 !TurnInputs.CanAffect(turn, status)
                 || (
@@ -88,26 +94,13 @@ internal sealed class WorkflowTurn(
 
             ContextRule.ApplyCulture(turn.Call.Context.Baggage);
             (journal, var loaded) = await LoadAsync(turn, status, definition.Cache, store);
-            if (
-                status is { HasEnded: false }
-                && WorkflowMessage.RestartDelayOf(turn.Input) is { } delay
-                && !TurnRouter.IsAnnouncedBy(turn, status)
-            )
+            var timers = new WorkflowTimers(turn, journal);
+            var lifecycle = new WorkflowLifecycle(turn, journal, timers);
+            if (status is { HasEnded: false } && await lifecycle.TryPostponeRestartAsync())
             {
-                // The current run may end during the delay, so the restart is decided when it is due.
-                if (
-                    turn.Input.Type != WorkflowInput.IfStopped
-                    || journal.SinceCancellation() is not []
-                )
-                {
-                    turn.Outbox.SendSelf(WorkflowMessage.Restart, delay, turn.Event.Payload);
-                }
-
                 return await journal.CommitAsync(definition.Cache, loaded);
             }
 
-            var timers = new WorkflowTimers(turn, journal);
-            var lifecycle = new WorkflowLifecycle(turn, journal, timers);
             loaded = await new WorkflowTurn(
                 turn,
                 definition,
@@ -407,7 +400,6 @@ internal sealed class WorkflowTurn(
         if (journal.HasStarted || journal.Status.HasEnded)
         {
             RejectDuplicate(turn);
-            lifecycle.KeepRestart();
             return false;
         }
 

@@ -21,7 +21,7 @@ internal sealed record StatusKind(
     public static StatusKind Workflows { get; } =
         new(
             "workflows",
-            WorkflowRecords.Prefix,
+            WorkflowKeys.StatusPrefix,
             [.. Enum.GetValues<WorkflowState>().Select(WorkflowDescriptions.NameOf)],
             (partition, entry) =>
                 WorkflowScan.Read(partition, entry) is { } found

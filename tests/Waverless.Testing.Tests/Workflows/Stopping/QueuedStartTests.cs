@@ -116,10 +116,9 @@ public sealed class QueuedStartTests
     }
 
     [Theory]
-    [InlineData("acme", 0)]
-    [InlineData("acme", 5)]
-    [InlineData("other", 0)]
-    public async Task A_restart_in_the_cleanup_has_its_own_key_and_lifetime(string key, int seconds)
+    [InlineData(0)]
+    [InlineData(5)]
+    public async Task A_restart_in_the_cleanup_has_its_own_lifetime(int seconds)
     {
         await using var host = await StartHostAsync("1.2", isKeyed: true);
         var workflows = host.Services.GetRequiredService<IWorkflows>();
@@ -129,7 +128,7 @@ public sealed class QueuedStartTests
         await workflows.CancelAsync(Flow, "1");
         await workflows.StartAsync(
             Flow,
-            new Order(key, 2),
+            new Order("acme", 2),
             Again with
             {
                 Delay = TimeSpan.FromSeconds(seconds),
@@ -139,7 +138,7 @@ public sealed class QueuedStartTests
         await workflows.RaiseEventAsync(Flow, "1", "add", 10);
 
         var ended = (await workflows.WaitAsync(Flow, "1"))!;
-        Assert.Equal(("12", key), (ended.Result?.Text, ended.PartitionKey));
+        Assert.Equal(("12", "acme"), (ended.Result?.Text, ended.PartitionKey));
     }
 
     [Theory]

@@ -42,11 +42,12 @@ internal sealed class JoinedWorkflows(
         }
 
         WorkflowMessage.EnsureDeployed(Commits.Catalog, address);
-        var id = new WorkflowSender(run.Host, run.Call).AddStart(
+        var id = await new WorkflowSender(run.Host, run.Call).AddStartAsync(
             batch,
             function,
             input.ToArray(),
-            options
+            options,
+            () => run.CancellationToken
         );
         await SendAsync(run, address.App, batch, ct);
         return id;
@@ -157,16 +158,25 @@ internal sealed class JoinedWorkflows(
         CallerContext.Leave();
         var (function, id) = ($"{message.Target}", message.Options.OrderingKey!);
         var batch = new KvBatch();
-        if (await workflows.FindAsync(function, id, ct) is { HasEnded: false } workflow)
+        var workflow = await workflows.FindAsync(function, id, ct);
+        if (workflow is { HasEnded: false })
         {
-            message = WorkflowMessage.InFlowOf(workflow, message);
+            message = WorkflowMessage.To(workflow, message, Commits.Jobs.Behaviors);
         }
         else if (!await HasPendingAsync(function, id, orInputs: false))
         {
             return false;
         }
 
-        batch.Add(message);
+        batch.Add(
+            run is null
+                ? message
+                : await new WorkflowSender(run.Host, run.Call).AddressAsync(
+                    message,
+                    () => run.CancellationToken,
+                    workflow
+                )
+        );
         await SendAsync(run, message.Target.App, batch, ct);
         return true;
     }

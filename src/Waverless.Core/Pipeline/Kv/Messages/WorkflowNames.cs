@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Jobs;
@@ -38,15 +37,14 @@ internal static class WorkflowNames
         foreach (var name in names.Distinct())
         {
             // A status or pointer replaces a marker, and a restart replaces either with the other.
-            var status = Encoding.UTF8.GetBytes($"workflow/{name}/{id}/");
-            var pointer = Encoding.UTF8.GetBytes($"workflow-pointer/{name}/{id}/");
+            var status = WorkflowKeys.StatusOf(name, id);
             foreach (
                 var key in new[]
                 {
                     StartMarkers.KeyOf(name, id, false),
                     StartMarkers.KeyOf(name, id, true),
                     status,
-                    pointer,
+                    WorkflowKeys.PointerOf(name, id),
                     status,
                 }
             )
@@ -104,7 +102,11 @@ internal static class WorkflowNames
                 (rules.IsPaused(target) || (key is not null && rules.IsPaused(target, key)))
                 && WorkflowInput.Decode(message.Request.Span)
                     is { IsStart: true, Name: "", Type: null };
-            if (!isPausedStart || !await commits.HasWorkflowEnded(target, id, ct))
+            if (
+                !isPausedStart
+                || await commits.FindWorkflow(target, id, ct) is not { HasEnded: true } ended
+                || ended.Key != (message.PartitionKey ?? ended.Key)
+            )
             {
                 resolved.Add(message with { Target = target });
             }

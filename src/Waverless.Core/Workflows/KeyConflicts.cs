@@ -1,0 +1,71 @@
+using Waverless.Apps;
+using Waverless.Compatibility;
+using Waverless.Jobs;
+using Waverless.Kv;
+
+namespace Waverless.Workflows;
+
+/// <summary>Finds the requests that reach the workflow of another partition key.</summary>
+internal static class KeyConflicts
+{
+    /// <summary>Returns the error for a request of another key. Null if the keys agree.</summary>
+    /// <param name="function">Function of the workflow.</param>
+    /// <param name="run">The run that has the id.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="startKey">Partition key of the request, if the request is a start.</param>
+    public static string? Find(
+        DeployedFunction function,
+        Workflow run,
+        WorkflowInput request,
+        string? startKey
+    )
+    {
+        var key = request.IsStart ? startKey : request.SenderKey;
+        if (
+            key == run.Key
+            || !function.App.Manifest.IsKeyed
+            || (!request.Restarts && (key is null || run.Key is null))
+        )
+        {
+            return null;
+        }
+
+        var kind = request.Kind switch
+        {
+            WorkflowInputKind.Event => $"the event '{request.Name}'",
+            WorkflowInputKind.Cancel => "a cancellation",
+            WorkflowInputKind.Terminate => "a termination",
+            _ => "a start",
+        };
+        return $"The workflow '{run.Id}' of '{run.Function}' has {Describe(run.Key)}, but {kind} was sent "
+            + $"with {Describe(key)}. Ids are unique across all keys, so include the key in the id.";
+    }
+
+    /// <summary>Returns whether the host refuses a conflict. Otherwise reports the trap.</summary>
+    public static bool IsRefused(Behaviors behaviors, string conflict)
+    {
+        if (!behaviors.StrictWorkflowIds)
+        {
+            behaviors.Traps.Report(nameof(Behaviors.StrictWorkflowIds), conflict);
+        }
+
+        return behaviors.StrictWorkflowIds;
+    }
+
+    /// <summary>Returns whether two functions belong to one app, and their keys have one name.</summary>
+    public static bool HaveSameKind(DeployedFunction sender, DeployedFunction target) =>
+        sender.Address.App == target.Address.App
+        && NamesOf(sender).Union(NamesOf(target), StringComparer.OrdinalIgnoreCase).Count() == 1;
+
+    // A function without a declaration can inherit any key of its app.
+    private static IEnumerable<string> NamesOf(DeployedFunction function) =>
+        function.Manifest.PartitionBy is { } own
+            ? [own.Placeholder]
+            : function
+                .App.Manifest.Functions.Select(one => one.PartitionBy?.Placeholder)
+                .OfType<string>()
+                .Concat(function.App.Manifest.EntityKeys.Select(key => key.Name));
+
+    private static string Describe(string? key) =>
+        key is null ? "no partition key" : $"the partition key '{PartitionKeyText.Display(key)}'";
+}

@@ -1,0 +1,233 @@
+using Waverless.Concurrency;
+using Waverless.Events;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
+
+namespace Waverless.Workflows;
+
+internal sealed partial class NodeWorkflows
+{
+    private static readonly byte[] Start = new WorkflowInput(WorkflowInputKind.Start).Encode();
+    private static readonly byte[] Restart = WorkflowMessage.Restart.Encode();
+
+    public async ValueTask<string> StartAsync(
+        string function,
+        ReadOnlyMemory<byte> input = default,
+        WorkflowOptions? options = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        return (await StartCoreAsync(function, input, options ?? new(), mayQueue: true, ct)).Id;
+    }
+
+    public async ValueTask<bool> TryStartAsync(
+        string function,
+        ReadOnlyMemory<byte> input,
+        WorkflowOptions options,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(options);
+        return options.Id is null
+            ? throw new ArgumentException("The options have no id.", nameof(options))
+            : (await StartCoreAsync(function, input, options, mayQueue: false, ct)).IsNew;
+    }
+
+    private async ValueTask<(string Id, bool IsNew)> StartCoreAsync(
+        string function,
+        ReadOnlyMemory<byte> input,
+        WorkflowOptions options,
+        bool mayQueue,
+        CancellationToken ct
+    )
+    {
+        var sender = commits.Contexts.OfHost(Scope);
+        var start = await CreateStartAsync(function, input, options, ct);
+        await FollowOutboxAsync(start.Target, start.Options.OrderingKey!, ct);
+        return (start.Options.OrderingKey!, await BeginAsync(start, sender, null, mayQueue, ct));
+    }
+
+    /// <summary>Returns the message for <see cref="BeginAsync"/>.</summary>
+    public async ValueTask<Message> CreateStartAsync(
+        string function,
+        ReadOnlyMemory<byte> input,
+        WorkflowOptions options,
+        CancellationToken ct
+    )
+    {
+        var address = AddressOf(function);
+        await commits.OpenAsync(ready, address.App, ct);
+        WorkflowMessage.EnsureDeployed(commits.Catalog, address);
+        var message = WorkflowMessage.Start(
+            function,
+            options.Id ?? commits.Jobs.NewKey(),
+            input.ToArray(),
+            options.Delay
+        );
+        message = options.RestartIfEnded ? message with { Request = Restart } : message;
+        return WorkflowMessage.Bind(message, options, commits.Catalog, commits.Jobs, sender: null);
+    }
+
+    /// <summary>Starts a workflow. Returns false, and commits nothing, if its id is in use.</summary>
+    public async ValueTask<bool> BeginAsync(
+        Message message,
+        WorkContext sender,
+        ISharedTransaction? within,
+        bool mayQueue,
+        CancellationToken ct
+    )
+    {
+        var (address, id) = (message.Target, message.Options.OrderingKey!);
+        var deployed = WorkflowMessage.EnsureDeployed(commits.Catalog, address);
+        address = await WorkflowNames.FindAsync(commits, address, id, ct);
+        var original = message = message with { Target = address };
+        var restarts = message.Request.Span.SequenceEqual(Restart);
+        message = restarts ? message with { Request = Start } : message;
+
+        // Most ids are new, so the first attempt reads nothing.
+        var location = LocationOf(address, id);
+        var run = WorkflowRecords.Starting(address, id, commits.Jobs.Now);
+        var commit = location.IfUnchanged();
+        commit.RequireAbsent(StartMarkers.KeyOf(address.Function, id, false), KeyArea.System);
+        commit.RequireAbsent(StartMarkers.KeyOf(address.Function, id, true), KeyArea.System);
+        while (
+            await location.FindOtherAsync(deployed.Manifest, commit, ct) is not null
+            || !await TryBeginAsync(
+                commit,
+                location,
+                run.WithKey(message.PartitionKey, deployed),
+                message,
+                sender,
+                within,
+                ct
+            )
+        )
+        {
+            await location.ReadAsync(ct);
+            if (await location.FindOtherAsync(deployed.Manifest, new(), ct) is { } other)
+            {
+                message = original with { Target = other };
+                return await BeginAsync(message, sender, within, mayQueue, ct);
+            }
+
+            var existing = await location.OrQueuedAsync(ct);
+            if (
+                (location.Status ?? existing) is { } owner
+                && KeyConflicts.Find(
+                    deployed,
+                    owner,
+                    WorkflowInput.Decode(original.Request.Span)!,
+                    message.PartitionKey
+                )
+                    is { } conflict
+                && KeyConflicts.IsRefused(commits.Jobs.Behaviors, conflict)
+            )
+            {
+                // The sender of an outbox has already committed, so its start becomes a dead letter.
+                await _markers.CheckAsync(location, existing, ct);
+                return within is null
+                    ? throw new ArgumentException(conflict)
+                    : await QueueAsync(original);
+            }
+
+            if (
+                restarts
+                && !mayQueue
+                && existing is { HasEnded: false }
+                && await location.IsTerminatingAsync(existing, ct)
+            )
+            {
+                await WaitAsync(address, id, FindTerminatingAsync, ct);
+                return await BeginAsync(original, sender, within, mayQueue, ct);
+            }
+
+            if (existing is not null && !(existing.HasEnded && restarts))
+            {
+                // A termination can be waiting, so the workflow's queue decides. Earlier releases would
+                // misread the message.
+                await _markers.CheckAsync(location, existing, ct);
+                var isInDoubt =
+                    _markers.IsInDoubt(location, existing)
+                    && message.Options.Delay <= TimeSpan.Zero;
+                var queued = isInDoubt
+                    ? original
+                    : WorkflowMessage.AfterStop(message, commits.Jobs.NowMs);
+                return (restarts || isInDoubt)
+                    && mayQueue
+                    && commits.Contexts.Formats.Oldest is null
+                    && await QueueAsync(queued);
+            }
+
+            commit = location.IfUnchanged();
+            run = location.Status is null
+                ? run
+                : await location.RestartedAsync(commits.Jobs.Now, ct);
+        }
+
+        return true;
+
+        ValueTask<bool> QueueAsync(Message start) =>
+            TryCommitAsync(location.Directory, new() { Transaction = within }, [start], ct, sender);
+
+        async ValueTask<Workflow?> FindTerminatingAsync() =>
+            await FindAsync($"{address}", id, ct) is { } found
+            && await location.IsTerminatingAsync(found, ct)
+                ? found
+                : null;
+    }
+
+    /// <summary>Assigns an id to a run and sends its start. Returns false after a conflict.</summary>
+    private async ValueTask<bool> TryBeginAsync(
+        Commit commit,
+        WorkflowLocation location,
+        Workflow run,
+        Message start,
+        WorkContext sender,
+        ISharedTransaction? within,
+        CancellationToken ct
+    )
+    {
+        var home = run.HomeIn(location.Layout);
+        start = start with { Home = home };
+        run = run with { Context = sender.Lasting.Named(start.Options.FairnessKey).For(run.Key) };
+        List<Message> messages = [start];
+        var isDelayed = start.Options.Delay > TimeSpan.Zero;
+        if (isDelayed || run.WaitsFor is [WorkflowRecords.Restarting])
+        {
+            run = run with { IsReserved = true };
+            messages[0] = start with { Request = WorkflowMessage.StartOf(run.CreatedAt).Encode() };
+            if (isDelayed && home != location.Directory)
+            {
+                // Lists show a workflow when its first message has stored the status in its partition.
+                messages.Add(
+                    WorkflowMessage.Control($"{run.Function}", run.Id, WorkflowInputKind.Wake) with
+                    {
+                        Home = home,
+                    }
+                );
+            }
+        }
+
+        location.Assign(commit, run).Transaction = within;
+        if (!await TryCommitAsync(location.Directory, commit, messages, ct, sender))
+        {
+            return false;
+        }
+
+        if (location.IsLeftBehindBy(run))
+        {
+            // If this commit is rejected, the ended run stays in lists until it expires.
+            await commits.CommitQuietlyAsync(
+                location.Home,
+                location.Replace(null),
+                CancellationToken.None
+            );
+        }
+
+        return true;
+    }
+}
