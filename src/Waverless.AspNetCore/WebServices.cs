@@ -10,6 +10,7 @@ using Waverless.AspNetCore.Users;
 using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
+using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 using Waverless.Telemetry;
 
@@ -31,6 +32,9 @@ internal static class WebServices
         services.AddSingleton<IUserAuthorization>(provider =>
             provider.GetRequiredService<MappedRules>()
         );
+        services.AddSingleton(provider => new JobOwners(
+            provider.GetRequiredService<MappedRules>().OwnerOf
+        ));
         services.AddTransient(provider => new FunctionCatalog(
             provider.GetRequiredService<MappedRules>(),
             provider

@@ -3,10 +3,12 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features.Authentication;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
+using Waverless.Events;
 using Waverless.Flow;
 
 namespace Waverless.AspNetCore.Endpoints;
@@ -59,6 +61,27 @@ internal sealed class CallerIdentity(IServiceProvider services, WaverlessHttpOpt
         );
         return Mark + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
     }
+
+    /// <summary>Returns the owner of the jobs that a request may lead to. Null if there is none.</summary>
+    public string? OwnerOfWork(HttpContext context)
+    {
+        try
+        {
+            return
+                options.TenantOf is null && context is DefaultHttpContext && UserOf(context) is null
+                ? null
+                : OwnerOf(context);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // The callback can need a request or a tenant that this work lacks, and most work starts no job.
+            return Baggage.UnknownOwner;
+        }
+    }
+
+    /// <summary>Returns the user of a request, without creating an anonymous user.</summary>
+    public static ClaimsPrincipal? UserOf(HttpContext context) =>
+        context.Features.Get<IHttpAuthenticationFeature>()?.User;
 
     /// <summary>
     /// Returns the principal of the caller's idempotency keys, and the principal that earlier releases used

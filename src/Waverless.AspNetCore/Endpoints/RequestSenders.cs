@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.AspNetCore.Users;
 using Waverless.Compatibility;
 using Waverless.Flow;
 using Waverless.Hosting;
@@ -29,10 +30,13 @@ internal sealed class RequestSenders : IStartupFilter
                 isolation is not null
                 || hasUsers
                 || (behaviors.JoinServices && ContextServices.AreBound(services))
-                || services.GetRequiredService<ContextRule>().ReadsScopes
+                || services.GetRequiredService<ContextRule>()
+                    is { ReadsScopes: true }
+                        or { HasOwners: true }
             )
             {
-                app.Use((http, rest) => RunAsync(http, rest, isolation));
+                var rules = services.GetRequiredService<MappedRules>();
+                app.Use((http, rest) => RunAsync(http, rest, rules, isolation));
             }
 
             next(app);
@@ -41,10 +45,17 @@ internal sealed class RequestSenders : IStartupFilter
     private static async Task RunAsync(
         HttpContext http,
         RequestDelegate next,
+        MappedRules rules,
         ExecutionContext? isolation
     )
     {
-        AmbientContext.Enter(default, new(() => http.RequestServices, () => http.User, isolation));
+        AmbientContext.Enter(
+            default,
+            new(() => http.RequestServices, () => CallerIdentity.UserOf(http), isolation)
+            {
+                Owner = () => rules.Callers.OwnerOfWork(http),
+            }
+        );
         try
         {
             await next(http);

@@ -1,11 +1,11 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features.Authentication;
 using Microsoft.AspNetCore.Http.Timeouts;
 using Waverless.Apps;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Problems;
 using Waverless.AspNetCore.Users;
+using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Runtime;
 
@@ -295,6 +295,7 @@ internal sealed class FunctionCalls(
         var (principal, former) = wishes.IdempotencyKey is null
             ? default
             : callers.PrincipalsOf(identity);
+        var jobUser = wishes.RespondAsync ? callers.OwnerOf(identity) : null;
         return new InvocationRequest(function.Address, payload)
         {
             Target = function,
@@ -308,13 +309,16 @@ internal sealed class FunctionCalls(
             IdempotencyKey = wishes.IdempotencyKey,
             Principal = principal,
             FormerPrincipal = former,
-            Baggage = contexts.OfRequest(
-                contexts.Carried is null ? null : context.RequestServices,
-                contexts.HasCallers
-                    ? context.Features.Get<IHttpAuthenticationFeature>()?.User
-                    : null
-            ),
-            JobUser = wishes.RespondAsync ? callers.OwnerOf(identity) : null,
+            Baggage = contexts
+                .OfRequest(
+                    contexts.Carried is null ? null : context.RequestServices,
+                    contexts.HasCallers ? CallerIdentity.UserOf(context) : null
+                )
+                .With(
+                    BaggageTag.Owner,
+                    contexts.HasOwners ? jobUser ?? callers.OwnerOfWork(identity) : null
+                ),
+            JobUser = jobUser,
             Trace = TraceHeaders.Incoming(context),
             HttpMethod = context.Request.Method,
             HttpPath = context.Request.Path.Value,

@@ -20,7 +20,6 @@ internal sealed class FunctionRules
 {
     private readonly ConditionalWeakTable<DeployedFunction, FunctionTarget> _targets = [];
     private readonly IServiceProvider _services;
-    private readonly CallerIdentity _callers;
     private readonly string? _policy;
 
     public FunctionRules(
@@ -29,7 +28,7 @@ internal sealed class FunctionRules
         CallerIdentity callers
     )
     {
-        (_services, _callers, _policy) = (services, callers, options.FunctionPolicy);
+        (_services, Callers, _policy) = (services, callers, options.FunctionPolicy);
         Node = new(services);
         Details = new(services, options);
         Calls = new(
@@ -44,6 +43,8 @@ internal sealed class FunctionRules
     public IEndpointRouteBuilder? Routes { get; init; }
 
     public NodeAccess Node { get; }
+
+    public CallerIdentity Callers { get; }
 
     public FailureDetails Details { get; }
 
@@ -108,7 +109,7 @@ internal sealed class FunctionRules
 
     /// <summary>Returns whether a job belongs to the caller, or has no owner.</summary>
     public bool IsOwner(Job job, UserCaller caller) =>
-        job.User is null || caller.Identify(identity => _callers.Owns(identity, job.User));
+        job.User is null || caller.Identify(identity => Callers.Owns(identity, job.User));
 
     private FunctionTarget? Find(FunctionAddress address) =>
         Node.Catalog.TryFind(address.App, address.Function, out var found) ? TargetOf(found) : null;

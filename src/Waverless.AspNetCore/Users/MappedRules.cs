@@ -1,4 +1,6 @@
+using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.AspNetCore.Endpoints;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Nodes;
@@ -14,6 +16,13 @@ internal sealed class MappedRules(IServiceProvider services) : IUserAuthorizatio
         var options = HttpSettings.Read(services, null);
         return new(services, options, new(services, options));
     });
+
+    /// <summary>Identifies the users of requests that do not address a function.</summary>
+    public CallerIdentity Callers =>
+        (_mapped is [var first, ..] ? first : _configured.Value).Callers;
+
+    public string? OwnerOf(ClaimsPrincipal user) =>
+        new UserCaller(user, null).Identify(Callers.OwnerOfWork);
 
     public void Add(FunctionRules rules) => _mapped.Add(rules);
 

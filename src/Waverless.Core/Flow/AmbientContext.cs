@@ -70,6 +70,9 @@ internal sealed record AmbientSender(
     ExecutionContext? Isolation = null
 )
 {
+    /// <summary>Returns the owner of the jobs that a request starts. Null for a function.</summary>
+    public Func<string?>? Owner { get; init; }
+
     /// <summary>0 for a request.</summary>
     public ulong InvocationId { get; init; }
 

@@ -38,7 +38,7 @@ internal sealed class NodeWrites
             settings.Deferred
         )
         {
-            Binder = new(settings.Behaviors),
+            Binder = new(settings.Behaviors, parts.Contexts),
             GuardedEntities = settings.Behaviors.StrictEntities ? parts.Entities : null,
             Jobs = events.Jobs,
             Quotas = events.Quotas,

@@ -95,9 +95,7 @@ public sealed class FunctionContext : IInputErrors
     /// Scheduled time of the timer. Null if the invocation was not started by a timer.
     /// </summary>
     public TimerFiring? Timer =>
-        Call is { Trigger: TriggerKind.Timer, Event: { } cause }
-            ? TimerFiring.Decode(cause.Key.Span)
-            : null;
+        Call is { Trigger: TriggerKind.Timer, Event: { } cause } ? TimerFiring.Of(cause) : null;
 
     /// <summary>
     /// Id of the event that started the invocation. All attempts have the same id. Null if the

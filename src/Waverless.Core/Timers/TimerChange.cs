@@ -1,3 +1,4 @@
+using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
@@ -42,14 +43,38 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
         var scope = catalog.Apps.GetValueOrDefault(app) is { Partitions.IsKeyed: true }
             ? key
             : null;
+        var tenant = context.Baggage.Tenant;
         foreach (var change in timers)
         {
             var (name, timer) = change;
-            var stored = TimerKeys.TimerOf(name, scope);
+            var fullName = TimerNames.Stored(name, tenant);
+            var stored = TimerKeys.TimerOf(fullName, scope);
+            if (TimerNames.SharedKeyOf(stored, tenant) is { } shared)
+            {
+                Delete(commit, shared);
+            }
+
             if (timer is null)
             {
                 Delete(commit, stored);
                 continue;
+            }
+
+            if (Encoding.UTF8.GetByteCount(fullName) > TimerLimits.NameBytesMax)
+            {
+                return CommitResult.Rejected(
+                    CommitRejection.TooLarge,
+                    $"The timer '{name}' was not set. With its tenant, the name exceeds "
+                        + $"{TimerLimits.NameBytesMax} bytes. Use a shorter name."
+                );
+            }
+
+            if (context.PrefersTags && tenant is null && !TimerNames.IsShared(name))
+            {
+                return CommitResult.Rejected(
+                    CommitRejection.NotDeliverable,
+                    $"The timer '{name}' belongs to a tenant. Set the timer in a scope of that tenant."
+                );
             }
 
             if (!catalog.TryFind(app, timer.Function, out var function))

@@ -24,8 +24,12 @@ public sealed record TimerFiring(string Name, DateTimeOffset Scheduled, int Miss
     public static TimerFiring? Of(FunctionEvent item)
     {
         ArgumentNullException.ThrowIfNull(item);
-        return item.Kind == EventKind.Timer ? Decode(item.Record.Key.Span) : null;
+        return item.Kind == EventKind.Timer ? Of(item.Record) : null;
     }
+
+    /// <summary>Returns the occurrence with the name that the timer's tenant has chosen.</summary>
+    internal static TimerFiring? Of(EventRecord record) =>
+        Decode(record.Key.Span, record.Context.Baggage.Tenant);
 
     /// <summary>
     /// Encodes a <see cref="TimerFiring"/> in little-endian format. A timer event stores these bytes
@@ -41,7 +45,7 @@ public sealed record TimerFiring(string Name, DateTimeOffset Scheduled, int Miss
     }
 
     /// <summary>Decodes a firing. Returns null if the bytes are invalid.</summary>
-    internal static TimerFiring? Decode(ReadOnlySpan<byte> encoded)
+    internal static TimerFiring? Decode(ReadOnlySpan<byte> encoded, string? tenant = null)
     {
         if (encoded.Length < FixedBytes)
         {
@@ -52,7 +56,7 @@ public sealed record TimerFiring(string Name, DateTimeOffset Scheduled, int Miss
         return ms is < 0 or > 253_402_300_799_999
             ? null
             : new TimerFiring(
-                Encoding.UTF8.GetString(encoded[FixedBytes..]),
+                TimerNames.Local(Encoding.UTF8.GetString(encoded[FixedBytes..]), tenant),
                 DateTimeOffset.FromUnixTimeMilliseconds(ms),
                 BinaryPrimitives.ReadInt32LittleEndian(encoded[sizeof(long)..])
             );

@@ -42,6 +42,16 @@ internal static class TimerReplacement
                 );
                 var earlier = (changes ??= []).GetValueOrDefault(new KvKey(key));
                 changes[new KvKey(key)] = new(key, timer, timer is null || earlier.WasDeleted);
+                if (
+                    !earlier.WasDeleted
+                    && TimerNames.SharedKeyOf(key, timer?.Context.Baggage.Tenant) is { } shared
+                )
+                {
+                    changes[new KvKey(shared)] = new(shared, timer, WasDeleted: false)
+                    {
+                        NewKey = key,
+                    };
+                }
             }
         }
 
@@ -188,7 +198,7 @@ internal static class TimerReplacement
                 commit.RequireRevision(key, number, KeyArea.System);
             }
 
-            TimerChange.Move(commit, key, old with { Context = timer.Context });
+            TimerChange.Move(commit, change.NewKey ?? key, old with { Context = timer.Context });
         }
         else
         {
@@ -211,5 +221,9 @@ internal static class TimerReplacement
         }
     }
 
-    private readonly record struct Change(byte[] Key, TimerRecord? Timer, bool WasDeleted);
+    private readonly record struct Change(byte[] Key, TimerRecord? Timer, bool WasDeleted)
+    {
+        /// <summary>Key of the tenant's timer that replaces this shared timer. Otherwise null.</summary>
+        public byte[]? NewKey { get; init; }
+    }
 }

@@ -17,6 +17,9 @@ public sealed record TimerState(NamedTimer Timer, DateTimeOffset Next, bool IsDe
     /// <summary><see cref="PartitionKey"/> in normal form.</summary>
     internal string? Scope { get; init; }
 
+    /// <summary>Tenant that was removed from the stored name. Null if the name is complete.</summary>
+    internal string? Tenant { get; init; }
+
     /// <inheritdoc cref="TimerRecord.FairnessKey"/>
     internal string? FairnessKey { get; init; }
 }

@@ -13,7 +13,8 @@ public static class WaverlessScopeExtensions
     /// </summary>
     /// <remarks>
     /// All work that the function starts inherits the value. Without the defaults of 1.2, timers, batches,
-    /// workflows and injected services do not.
+    /// workflows and injected services do not. With these defaults, the value named <c>tenant</c> also
+    /// separates idempotency keys, debounce keys and timer names.
     /// </remarks>
     /// <typeparam name="TService">Type of the service. It must be registered as scoped.</typeparam>
     /// <param name="builder">The node's builder.</param>

@@ -96,7 +96,7 @@ internal static class GuestVariables
             yield return ("WAVERLESS_KEY", ReplaceNuls(Encoding.UTF8.GetString(cause.Key.Span)));
             yield return ("WAVERLESS_REVISION", Text(found.Revision));
         }
-        else if (cause.Kind == EventKind.Timer && TimerFiring.Decode(cause.Key.Span) is { } firing)
+        else if (cause.Kind == EventKind.Timer && TimerFiring.Of(cause) is { } firing)
         {
             yield return ("WAVERLESS_TIMER", ReplaceNuls(firing.Name));
             yield return ("WAVERLESS_SCHEDULED", $"{firing.Scheduled:yyyy-MM-ddTHH:mm:ss.fffZ}");

@@ -1,3 +1,5 @@
+using Waverless.Events;
+
 namespace Waverless.Invocations;
 
 /// <summary>Copies values from the scoped services of a caller to those of a function. Thread-safe.</summary>
@@ -6,6 +8,11 @@ internal sealed class CarriedServices(IEnumerable<CarriedService> services)
 {
     /// <summary>Maximum length of all encoded values together, in characters.</summary>
     public const int CharsMax = 2048;
+
+    public bool HasTenant =>
+        services.Any(one =>
+            one.Name.Equals(Baggage.TenantName, StringComparison.OrdinalIgnoreCase)
+        );
 
     /// <summary>Returns the values in a scope, or else the inherited ones. Null if there are none.</summary>
     /// <exception cref="InvalidOperationException">The values are too long.</exception>

@@ -35,6 +35,11 @@ internal sealed class ContextRule(Behaviors behaviors)
 
     public bool HasCallers => behaviors.PropagateContext;
 
+    /// <summary>Whether jobs belong to the user whose request has led to them.</summary>
+    public bool HasOwners => behaviors is { PropagateContext: true, AuthorizeUsers: true };
+
+    private bool HasTenants => behaviors.PropagateContext && Carried is { HasTenant: true };
+
     /// <summary>Sets the cultures of the calling asynchronous method.</summary>
     public static void ApplyCulture(Baggage baggage)
     {
@@ -55,7 +60,12 @@ internal sealed class ContextRule(Behaviors behaviors)
     /// <summary>Returns the context of work that code starts through a service of the host.</summary>
     /// <param name="scope">The scope that has provided the service. Null for the root.</param>
     /// <param name="user">The user that the sender has named. Null for the user of the request.</param>
-    public WorkContext OfHost(IServiceProvider? scope, ClaimsPrincipal? user = null)
+    /// <param name="hasOwner">Whether the work names its owner itself.</param>
+    public WorkContext OfHost(
+        IServiceProvider? scope,
+        ClaimsPrincipal? user = null,
+        bool hasOwner = false
+    )
     {
         var ambient = AmbientContext.Current;
         var context = Narrow(ambient?.Inherited ?? default, "An injected service");
@@ -63,6 +73,11 @@ internal sealed class ContextRule(Behaviors behaviors)
         if (HasCallers && (user ?? ambient?.Sender?.User?.Invoke()) is { } caller)
         {
             baggage = baggage.With(BaggageTag.Caller, IdOf(caller));
+        }
+
+        if (HasOwners && !hasOwner && OwnerOf(user, ambient?.Sender) is { } owner)
+        {
+            baggage = baggage.With(BaggageTag.Owner, owner);
         }
 
         if (HostCultures is var (formats, texts))
@@ -84,6 +99,39 @@ internal sealed class ContextRule(Behaviors behaviors)
         };
     }
 
+    /// <summary>Returns the tenant of code that reads through a service of the host, or null.</summary>
+    public string? TenantOfHost(IServiceProvider? scope)
+    {
+        var ambient = AmbientContext.Current;
+        return HasTenants
+            ? Read(
+                ambient?.Inherited.Baggage ?? default,
+                ambient?.Sender?.Scope(),
+                scope,
+                runsHooks: false
+            ).Tenant
+            : null;
+    }
+
+    /// <summary>Returns the <see cref="Idempotency.RecordScope.Tenant"/> of an idempotency key.</summary>
+    public string? TenantOfKey(Baggage sender)
+    {
+        if (behaviors.PropagateContext)
+        {
+            return sender.Tenant ?? (HasTenants ? "" : null);
+        }
+
+        if (sender.Tenant is not null)
+        {
+            behaviors.Traps.Report(
+                nameof(Behaviors.PropagateContext),
+                "The tenant of CarryScoped() does not separate idempotency keys."
+            );
+        }
+
+        return null;
+    }
+
     /// <summary>Returns the values that a request to a function names itself.</summary>
     public Baggage OfRequest(IServiceProvider? scope, ClaimsPrincipal? user) =>
         default(Baggage)
@@ -97,7 +145,8 @@ internal sealed class ContextRule(Behaviors behaviors)
         var key = behaviors.PropagateContext ? request.PartitionKey : null;
         if (
             request.Hops > 0
-            || OfHost(scope, request.User).WithLongKey(key) is not { IsEmpty: false } sender
+            || OfHost(scope, request.User, request.Baggage.Owner is not null).WithLongKey(key)
+                is not { IsEmpty: false } sender
         )
         {
             return request;
@@ -110,7 +159,12 @@ internal sealed class ContextRule(Behaviors behaviors)
     }
 
     /// <summary>Adds the values of the sender's scopes, of which either can be null.</summary>
-    public Baggage Read(Baggage baggage, IServiceProvider? outer, IServiceProvider? inner = null)
+    public Baggage Read(
+        Baggage baggage,
+        IServiceProvider? outer,
+        IServiceProvider? inner = null,
+        bool runsHooks = true
+    )
     {
         try
         {
@@ -124,7 +178,7 @@ internal sealed class ContextRule(Behaviors behaviors)
                 }
             }
 
-            return Hooks.Length == 0 ? baggage : RunHooks(baggage, inner ?? outer);
+            return Hooks.Length == 0 || !runsHooks ? baggage : RunHooks(baggage, inner ?? outer);
         }
         catch (ObjectDisposedException failure)
         {
@@ -174,6 +228,11 @@ internal sealed class ContextRule(Behaviors behaviors)
             )
             : found;
 
+    private string? OwnerOf(ClaimsPrincipal? named, AmbientSender? sender) =>
+        named is null || named == sender?.User?.Invoke()
+            ? sender?.Owner?.Invoke()
+            : Services?.GetService<JobOwners>()?.Of(named);
+
     private Baggage RunHooks(Baggage baggage, IServiceProvider? scope)
     {
         if (scope is null)
@@ -195,6 +254,9 @@ internal sealed class ContextRule(Behaviors behaviors)
 
 /// <summary>Changes the headers of work that a sender starts.</summary>
 internal sealed record HeaderHook(Action<IServiceProvider, IDictionary<string, string>> Run);
+
+/// <summary>Returns the owner of the jobs of a user without a request. Null if there is none.</summary>
+internal sealed record JobOwners(Func<ClaimsPrincipal, string?> Of);
 
 /// <summary>A service of the host that starts work.</summary>
 internal abstract class WorkSender

@@ -98,7 +98,7 @@ internal sealed partial class FormatGate
                 is {
                     Timing: DebounceTiming,
                     Kind: EventKind.Message,
-                    Context.Baggage.Scoped: not null
+                    Context.Baggage.Tenant: not null
                 }
                 ? "CarryScoped() with debounce"
             : isStart && record.Context.Baggage.Scoped is not null ? "CarryScoped() with a workflow"
@@ -106,7 +106,9 @@ internal sealed partial class FormatGate
     }
 
     private static string? FeatureOf(Baggage baggage, FormatLevel level) =>
-        baggage.NeedsTags ? "headers"
+        baggage.Owner is not null && baggage[BaggageTag.Header] is null
+            ? "the owners of jobs (AuthorizeUsers)"
+        : baggage.NeedsTags ? "headers"
         : baggage.Scoped is not null && level < FormatLevel.Carried ? "CarryScoped()"
         : null;
 

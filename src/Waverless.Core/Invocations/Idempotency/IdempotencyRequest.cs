@@ -34,6 +34,9 @@ internal readonly record struct IdempotencyRequest(
 
     public bool IsHttp { get; private init; }
 
+    /// <summary>Baggage of the call, which contains its tenant.</summary>
+    public Baggage Baggage { get; init; }
+
     /// <summary>Value that selected the partition of the call. Null if there is none.</summary>
     public string? PartitionKey { get; init; }
 

@@ -11,7 +11,6 @@ namespace Waverless.Invocations.Idempotency;
 /// kind of the operation, the function, and a hash of the principal and the idempotency key. The
 /// format of these keys is part of the disk format.
 /// </summary>
-/// <remarks>A scope is the partition key of the operation in a keyed layout, or null.</remarks>
 internal static class IdempotencyScope
 {
     private const char Call = 'c';
@@ -26,7 +25,7 @@ internal static class IdempotencyScope
         FunctionAddress function,
         string principal,
         string key,
-        string? scope = null
+        RecordScope scope = default
     ) => Of(Call, function.Function, principal, key, scope);
 
     /// <summary>Returns the system key for a message's idempotency key.</summary>
@@ -38,22 +37,23 @@ internal static class IdempotencyScope
         string principal,
         FunctionAddress target,
         string key,
-        string? scope = null
+        RecordScope scope = default
     ) => Of(Queued, target.Function, principal, key, scope);
 
     /// <summary>Returns the system key for a message that an app sends with an idempotency key.</summary>
-    public static byte[] OfMessage(Message message, string app, string? scope) =>
+    public static byte[] OfMessage(Message message, string app, RecordScope scope) =>
         OfMessage(message.Principal ?? app, message.Target, message.Options.IdempotencyKey!, scope);
 
     /// <summary>Returns the system key for a batch that host code commits.</summary>
-    public static byte[] OfBatch(string key, string? scope = null) => Of(Batch, "", "", key, scope);
+    public static byte[] OfBatch(string key, RecordScope scope = default) =>
+        Of(Batch, "", "", key, scope);
 
     private static byte[] Of(
         char kind,
         string function,
         string principal,
         string key,
-        string? partitionKey
+        RecordScope within
     )
     {
         var head = Encoding.UTF8.GetBytes($"idempotency/{kind}/{function}/");
@@ -62,6 +62,30 @@ internal static class IdempotencyScope
         BinaryPrimitives.WriteInt32LittleEndian(scope, principalBytes);
         Encoding.UTF8.GetBytes(principal, scope.AsSpan(sizeof(int)));
         Encoding.UTF8.GetBytes(key, scope.AsSpan(sizeof(int) + principalBytes));
-        return [.. head, .. SHA256.HashData(scope), .. Encoding.UTF8.GetBytes(partitionKey ?? "")];
+        if (within.Tenant is { } tenant)
+        {
+            // No UTF-8 text contains 0xFF.
+            scope = [.. scope, 0xFF, .. Encoding.UTF8.GetBytes(tenant)];
+        }
+
+        return
+        [
+            .. head,
+            .. SHA256.HashData(scope),
+            .. Encoding.UTF8.GetBytes(within.PartitionKey ?? ""),
+        ];
     }
+}
+
+/// <summary>The values within which an idempotency key is unique.</summary>
+/// <param name="PartitionKey">Partition key of the operation in a keyed layout. Otherwise null.</param>
+/// <param name="Tenant">Empty for work without a tenant. Null if tenants share their keys.</param>
+internal readonly record struct RecordScope(string? PartitionKey, string? Tenant)
+{
+    /// <summary>This scope, and the scope from before tenants were separated if that differs.</summary>
+    public RecordScope[] WithShared =>
+        Tenant is null ? [this] : [this, this with { Tenant = null }];
+
+    public static RecordScope In(KeyPartitioner? layout, string? key, string? tenant) =>
+        new(layout is { IsKeyed: true } ? key : null, tenant);
 }

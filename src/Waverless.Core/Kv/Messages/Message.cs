@@ -25,6 +25,9 @@ internal sealed record Message(
     /// </summary>
     public string? Principal { get; init; }
 
+    /// <summary>Tenant to which the idempotency key belongs. Null if tenants share their keys.</summary>
+    public string? KeyTenant { get; init; }
+
     /// <summary>Flags that the platform sets on the event.</summary>
     public EventFlags Flags { get; init; }
 

@@ -25,7 +25,7 @@ internal sealed class JobQueue(CommitPipeline commits)
         CancellationToken ct
     )
     {
-        message = Bind(message, out var home, out var scope);
+        message = Bind(commits.Binder.WithTenant(message, context), out var home, out var scope);
         var id = new JobId(message.Job!.Key, home);
         var once = message.Options.IdempotencyKey is null
             ? null
@@ -111,14 +111,16 @@ internal sealed class JobQueue(CommitPipeline commits)
             )
         );
 
-    private Message Bind(Message message, out PartitionId home, out string? scope)
+    private Message Bind(Message message, out PartitionId home, out RecordScope scope)
     {
         var (catalog, app) = (commits.Catalog, message.Target.App);
         var bound = message.Bind(catalog, app, inherited: null);
         home = bound.PartitionIn(catalog, app);
-        scope = catalog.Apps.GetValueOrDefault(app) is { Partitions.IsKeyed: true }
-            ? bound.PartitionKey
-            : null;
+        scope = RecordScope.In(
+            catalog.Apps.GetValueOrDefault(app)?.Partitions,
+            bound.PartitionKey,
+            bound.KeyTenant
+        );
         return bound;
     }
 
@@ -141,7 +143,7 @@ internal sealed class JobQueue(CommitPipeline commits)
 
     private async ValueTask<QueuedJob?> FindAtAsync(
         PartitionId home,
-        string? scope,
+        RecordScope scope,
         Message message,
         CancellationToken ct
     )

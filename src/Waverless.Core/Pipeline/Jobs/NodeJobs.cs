@@ -259,6 +259,7 @@ internal sealed class NodeJobs(
                 {
                     Id = id.ToString(),
                     Function = entry.Message.Target,
+                    User = entry.Message.Sender?.Value.Baggage.Owner,
                     State = JobState.Waiting,
                     CreatedAt = DateTimeOffset.FromUnixTimeMilliseconds(id.CreatedMs),
                 };

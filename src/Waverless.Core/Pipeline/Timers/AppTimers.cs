@@ -22,6 +22,8 @@ internal sealed class AppTimers(
     public string? NormalKey { get; init; } =
         ownKey is null ? null : PartitionKeyText.Encode(ownKey);
 
+    public string? Tenant => commits.Contexts.TenantOfHost(Scope);
+
     public ITimers ForKey(string partitionKey)
     {
         ArgumentException.ThrowIfNullOrEmpty(partitionKey);
@@ -57,18 +59,20 @@ internal sealed class AppTimers(
     {
         CallerContext.Leave();
         TimerKeys.CheckName(name);
+        var tenant = Tenant;
         await commits.OpenAsync(ready, app, ct);
         var (home, scope) = Locate(partition);
-        var key = TimerKeys.TimerOf(name, scope);
-        var into = new ArrayBufferWriter<byte>();
-        var read = await commits.Engine.GetAsync(
-            home,
-            new KvKey(key),
-            ReadOptions.System,
-            into,
-            ct
-        );
-        return read.Found ? State(key, into.WrittenSpan) : null;
+        var own = TimerKeys.TimerOf(TimerNames.Stored(name, tenant), scope);
+
+        // A concurrent set moves the shared timer to the tenant, so the shared timer is read first.
+        var shared = await ReadAsync(TimerNames.SharedKeyOf(own, tenant));
+        return await ReadAsync(own) ?? shared;
+
+        async ValueTask<TimerState?> ReadAsync(byte[]? key) =>
+            key is not null
+            && await new RecordReader(commits.Engine, home).ReadRecordAsync(key, ct) is { } value
+                ? State(key, value.Span, tenant)
+                : null;
     }
 
     public async ValueTask<IReadOnlyList<TimerState>> ListAsync(
@@ -80,6 +84,7 @@ internal sealed class AppTimers(
     {
         CallerContext.Leave();
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
+        var tenant = Tenant;
         await commits.OpenAsync(ready, app, ct);
         var (home, scope) = Locate(partition);
         ThrowIfNumbered(partition);
@@ -87,7 +92,7 @@ internal sealed class AppTimers(
             ownKey is null && Layout is { IsKeyed: true } layout
                 ? [.. layout.AllPartitions().Select(number => layout.IdOf(number))]
                 : [home];
-        return await ListAsync(homes, scope, after, limit, ct);
+        return await ListAsync(homes, scope, tenant, after, limit, ct);
     }
 
     /// <summary>Returns a page of the timers that one partition stores.</summary>
@@ -96,11 +101,12 @@ internal sealed class AppTimers(
         TimerState? after,
         int limit,
         CancellationToken ct
-    ) => ListAsync([Locate(partition).Home], scope: null, after, limit, ct);
+    ) => ListAsync([Locate(partition).Home], scope: null, tenant: null, after, limit, ct);
 
     private async ValueTask<IReadOnlyList<TimerState>> ListAsync(
         PartitionId[] homes,
         string? scope,
+        string? tenant,
         TimerState? after,
         int limit,
         CancellationToken ct
@@ -120,7 +126,7 @@ internal sealed class AppTimers(
 
             var last = after.IsDeclared
                 ? TimerKeys.TimerOf(after.Timer.Name, isDeclared: true)
-                : TimerKeys.TimerOf(after.Timer.Name, after.Scope);
+                : TimerKeys.TimerOf(TimerNames.Stored(after.Timer.Name, after.Tenant), after.Scope);
 
             // Appending a zero byte to a key gives the next possible key in sort order.
             byte[] from = [.. last, 0];
@@ -142,7 +148,7 @@ internal sealed class AppTimers(
             {
                 if (
                     IsListed(entry.Value.Span)
-                    && State(entry.Key.Span, entry.Value.Span) is { } state
+                    && State(entry.Key.Span, entry.Value.Span, tenant) is { } state
                 )
                 {
                     found.Add(state);
@@ -210,10 +216,17 @@ internal sealed class AppTimers(
         || commits.Catalog.Apps.GetValueOrDefault(app) is not { Manifest.IsKeyed: true }
         || TimerRecord.Decode(stored)?.PartitionKey == NormalKey;
 
-    public static TimerState? State(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored) =>
-        TimerRecord.Decode(stored) is { } record
+    /// <summary>Returns null if the record is invalid, or belongs to another tenant.</summary>
+    public static TimerState? State(
+        ReadOnlySpan<byte> key,
+        ReadOnlySpan<byte> stored,
+        string? tenant
+    ) =>
+        TimerKeys.NameOf(key) is var name
+        && TimerNames.IsVisible(name, tenant)
+        && TimerRecord.Decode(stored) is { } record
             ? new TimerState(
-                new NamedTimer(TimerKeys.NameOf(key), record.Function, record.When)
+                new NamedTimer(TimerNames.Local(name, tenant), record.Function, record.When)
                 {
                     Payload = record.Payload,
                 },
@@ -222,6 +235,7 @@ internal sealed class AppTimers(
             )
             {
                 Scope = TimerKeys.ScopeOf(key),
+                Tenant = TimerNames.IsShared(name) ? null : tenant,
                 FairnessKey = record.FairnessKey,
             }
             : null;

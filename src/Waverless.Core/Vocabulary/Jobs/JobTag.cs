@@ -68,6 +68,10 @@ internal sealed record JobTag(
         return key.Span.StartsWith("{"u8) ? key : default;
     }
 
+    /// <summary>Returns the tag with the owner of its sender, unless the tag has a user.</summary>
+    public JobTag OwnedBy(Baggage sender) =>
+        User is null && sender.Owner is { } owner ? this with { User = owner } : this;
+
     /// <summary>Encodes this tag as the value for <see cref="EventRecord.Key"/>.</summary>
     /// <param name="request">HTTP request that the function reads. Empty if there is none.</param>
     public byte[] Encode(ReadOnlySpan<byte> request = default)

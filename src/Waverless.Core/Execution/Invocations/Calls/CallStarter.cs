@@ -36,6 +36,7 @@ internal sealed class CallStarter(
             function,
             request with
             {
+                Baggage = invocation.Context.Baggage,
                 PartitionKey = function.App.Manifest.IsKeyed
                     ? invocation.PartitionKey
                     : invocation.Request?.PartitionKey,

@@ -15,6 +15,8 @@ internal sealed class IdempotentJobs(InvocationRun run)
     public async ValueTask<string> EnqueueAsync(Message job, CancellationToken ct)
     {
         job = job.Bind(run.Catalog, run.Call.Address.App, run.Call.PartitionKey);
+        var context = run.Outgoing();
+        job = run.Commits.Binder.WithTenant(job, context);
         var batch = new KvBatch();
         batch.Add(job with { IsFromWorkflow = run.IsStep });
         OutgoingMessages.Validate(
@@ -29,7 +31,7 @@ internal sealed class IdempotentJobs(InvocationRun run)
         {
             return run.IsAtomic
                 ? await BufferAsync(job, batch, ct)
-                : IdOf(await _queue.EnqueueAsync(job, run.Outgoing(), ct), job);
+                : IdOf(await _queue.EnqueueAsync(job, context, ct), job);
         }
         catch (StorageException failure)
         {

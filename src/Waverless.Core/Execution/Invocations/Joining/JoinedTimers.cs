@@ -62,10 +62,14 @@ internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, Nod
             return stored;
         }
 
-        var key = TimerKeys.TimerOf(name, Timers.Locate(partition).Scope);
+        var tenant = Timers.Tenant;
+        var key = TimerKeys.TimerOf(
+            TimerNames.Stored(name, tenant),
+            Timers.Locate(partition).Scope
+        );
         return await InspectAsync(
             run,
-            writes => FindChange(writes, key, out var changed) ? changed : stored
+            writes => FindChange(writes, key, tenant, out var changed) ? changed : stored
         );
     }
 
@@ -80,13 +84,18 @@ internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, Nod
         return
             Reader is { } run
             && IsOf(run, partition)
-            && await InspectAsync(run, writes => FindChange(writes, null, out _))
+            && await InspectAsync(run, writes => FindChange(writes, null, null, out _))
             ? throw Refusal(run, "list timers after a change of timers")
             : await Timers.ListAsync(after, limit, partition, ct);
     }
 
     /// <summary>Finds the last uncommitted change of a timer, or with null of any timer.</summary>
-    private static bool FindChange(AtomicBuffer? writes, byte[]? key, out TimerState? state)
+    private static bool FindChange(
+        AtomicBuffer? writes,
+        byte[]? key,
+        string? tenant,
+        out TimerState? state
+    )
     {
         (state, var isFound) = (null, false);
         var reader = (writes?.Buffered ?? new Commit()).Read();
@@ -98,7 +107,7 @@ internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, Nod
             )
             {
                 (state, isFound) = (
-                    one.Tag == CommitTag.Put ? AppTimers.State(one.Key, one.Value) : null,
+                    one.Tag == CommitTag.Put ? AppTimers.State(one.Key, one.Value, tenant) : null,
                     true
                 );
             }

@@ -8,35 +8,36 @@ using Waverless.Kv.Messages;
 
 namespace Waverless.Invocations.Idempotency;
 
-/// <summary>Finds the idempotency records that an app stored before it was repartitioned.</summary>
+/// <summary>Finds idempotency records from before a repartitioning or the separation of tenants.</summary>
 /// <remarks>These records do not change, so a read before the commit is enough.</remarks>
 internal static class FormerRecords
 {
-    /// <summary>Returns where the earlier layouts of an app kept a record that may still exist.</summary>
+    /// <summary>Returns where an earlier record of an operation may still exist.</summary>
     /// <param name="commits">The commit pipeline.</param>
-    /// <param name="layout">Current layout of the app.</param>
+    /// <param name="layout">Current layout of the app. Null if the app is not deployed.</param>
+    /// <param name="current">Place of a new record.</param>
     /// <param name="key">Partition key of the operation. Null if it has none.</param>
     /// <param name="partitionIn">Returns the operation's partition in a layout.</param>
-    public static IEnumerable<(PartitionId Home, string? Scope)> PlacesOf(
+    public static IEnumerable<(PartitionId Home, RecordScope Scope)> PlacesOf(
         CommitPipeline commits,
-        KeyPartitioner layout,
+        KeyPartitioner? layout,
+        (PartitionId Home, RecordScope Scope) current,
         string? key,
         Func<KeyPartitioner, int> partitionIn
     ) =>
-        layout.Former.IsEmpty
+        layout is not { Former.IsEmpty: false } && current.Scope.Tenant is null
             ? []
-            : layout
-                .Former.Where(former => IsRetained(commits, former))
-                .Select(former =>
-                    (
-                        layout.IdOf(partitionIn(former.Partitions)),
-                        former.Partitions.IsKeyed ? key : null
-                    )
-                )
-                .Distinct();
+            : (
+                from former in layout?.Former ?? []
+                where IsRetained(commits, former)
+                from scope in RecordScope
+                    .In(former.Partitions, key, current.Scope.Tenant)
+                    .WithShared
+                select (layout!.IdOf(partitionIn(former.Partitions)), scope)
+            ).Union(current.Scope.WithShared.Skip(1).Select(shared => (current.Home, shared)));
 
-    /// <summary>Returns where earlier layouts kept the record of a bound message.</summary>
-    public static IEnumerable<(PartitionId Home, string? Scope)> PlacesOf(
+    /// <summary>Returns where an earlier record of a bound message may still exist.</summary>
+    public static IEnumerable<(PartitionId Home, RecordScope Scope)> PlacesOf(
         CommitPipeline commits,
         string app,
         Message message
@@ -45,6 +46,10 @@ internal static class FormerRecords
             ? PlacesOf(
                 commits,
                 target.Partitions,
+                (
+                    message.PartitionIn(commits.Catalog, app),
+                    RecordScope.In(target.Partitions, message.PartitionKey, message.KeyTenant)
+                ),
                 message.PartitionKey,
                 layout => message.PartitionIn(target, layout)
             )
@@ -57,13 +62,15 @@ internal static class FormerRecords
     /// <param name="commits">The commit pipeline.</param>
     /// <param name="app">App that stores the record.</param>
     /// <param name="function">Function of the operation. Null for a batch.</param>
-    /// <param name="keyOf">Returns the key of the record without a scope.</param>
+    /// <param name="tenant">Tenant of the idempotency key.</param>
+    /// <param name="keyOf">Returns the key of the record in a scope.</param>
     /// <param name="ct">Cancels the search.</param>
-    public static ValueTask<(PartitionId Home, string? Scope)[]> SearchAsync(
+    public static ValueTask<(PartitionId Home, RecordScope Scope)[]> SearchAsync(
         CommitPipeline commits,
         string app,
         DeployedFunction? function,
-        Func<byte[]> keyOf,
+        string? tenant,
+        Func<RecordScope, byte[]> keyOf,
         CancellationToken ct
     )
     {
@@ -78,7 +85,9 @@ internal static class FormerRecords
             }
         }
 
-        return count == 0 ? new([]) : ScanAsync(commits, layout!, count, endedMs, keyOf(), ct);
+        return count == 0
+            ? new([])
+            : ScanAsync(commits, layout!, count, endedMs, tenant, keyOf, ct);
     }
 
     /// <summary>Finds the record of a message under a changed or removed partition key, or null.</summary>
@@ -100,7 +109,8 @@ internal static class FormerRecords
             commits,
             target.App,
             function,
-            () => IdempotencyScope.OfMessage(message, app, scope: null),
+            message.KeyTenant,
+            scope => IdempotencyScope.OfMessage(message, app, scope),
             ct
         );
         foreach (var (home, scope) in places)
@@ -133,7 +143,7 @@ internal static class FormerRecords
         string? key
     ) => key is null || function?.Manifest.PartitionBy?.InPayload(payload) == key;
 
-    /// <summary>Returns whether an earlier layout can have the record of one of the messages.</summary>
+    /// <summary>Returns whether one of the messages can have an earlier record.</summary>
     public static bool MayContain(
         CommitPipeline commits,
         string app,
@@ -151,7 +161,7 @@ internal static class FormerRecords
         return false;
     }
 
-    /// <summary>Returns the messages for which no earlier layout has a record.</summary>
+    /// <summary>Returns the messages that have no earlier record.</summary>
     public static async ValueTask<List<Message>> WithoutDuplicatesAsync(
         CommitPipeline commits,
         string app,
@@ -211,12 +221,13 @@ internal static class FormerRecords
             function?.Manifest.Kvs.Any(grant => grant.Pattern.Intersects(rule.Pattern)) == true;
     }
 
-    private static async ValueTask<(PartitionId Home, string? Scope)[]> ScanAsync(
+    private static async ValueTask<(PartitionId Home, RecordScope Scope)[]> ScanAsync(
         CommitPipeline commits,
         KeyPartitioner layout,
         int count,
         long endedMs,
-        byte[] prefix,
+        string? tenant,
+        Func<RecordScope, byte[]> keyOf,
         CancellationToken ct
     )
     {
@@ -226,20 +237,25 @@ internal static class FormerRecords
             : long.MaxValue;
         var all = await Enumerable
             .Range(0, count)
-            .Select(number => InAsync(layout.IdOf(number)))
+            .SelectMany(
+                _ => new RecordScope(null, tenant).WithShared,
+                (number, scope) => InAsync(layout.IdOf(number), scope)
+            )
             .AllEndedAsync();
         return [.. all.SelectMany(places => places)];
 
-        async Task<List<(PartitionId, string?)>> InAsync(PartitionId home)
+        async Task<List<(PartitionId, RecordScope)>> InAsync(PartitionId home, RecordScope scope)
         {
-            var places = new List<(PartitionId, string?)>();
+            var prefix = keyOf(scope);
+            var places = new List<(PartitionId, RecordScope)>();
             var range = KvRange.Prefix(new KvKey(prefix));
             while (true)
             {
                 var page = await commits.Engine.ScanAsync(home, range, ReadOptions.System, ct);
                 foreach (var entry in page.Entries.Where(entry => entry.DeadlineMs <= lastMs))
                 {
-                    places.Add((home, Encoding.UTF8.GetString(entry.Key.Span[prefix.Length..])));
+                    var key = Encoding.UTF8.GetString(entry.Key.Span[prefix.Length..]);
+                    places.Add((home, scope with { PartitionKey = key }));
                 }
 
                 if (page.Next is not { } next)

@@ -73,7 +73,8 @@ internal static class IdempotentBatch
                     commits,
                     home.App,
                     function: null,
-                    () => IdempotencyScope.OfBatch(key),
+                    scope.Tenant,
+                    within => IdempotencyScope.OfBatch(key, within),
                     ct
                 )
             )
@@ -108,7 +109,7 @@ internal static class IdempotentBatch
     }
 
     /// <summary>Returns the scope of a batch's record, and where earlier layouts kept the record.</summary>
-    private static (string?, IEnumerable<(PartitionId Home, string? Scope)>) PlacesOf(
+    private static (RecordScope, IEnumerable<(PartitionId Home, RecordScope Scope)>) PlacesOf(
         CommitPipeline commits,
         string app,
         PartitionId home,
@@ -116,11 +117,7 @@ internal static class IdempotentBatch
         in CommitOrigin origin
     )
     {
-        if (commits.Catalog.Apps.GetValueOrDefault(home.App)?.Partitions is not { } layout)
-        {
-            return (null, []);
-        }
-
+        var layout = commits.Catalog.Apps.GetValueOrDefault(home.App)?.Partitions;
         var first = origin is { Messages: [var message, ..], Timers: null or [] } ? message : null;
         var reader = commit.Read();
         while (first is not null && reader.TryRead(out var operation))
@@ -129,11 +126,22 @@ internal static class IdempotentBatch
         }
 
         var key = first is null ? origin.InheritedKey : first.PartitionKey;
+        var scope = RecordScope.In(
+            layout,
+            key,
+            commits.Contexts.TenantOfKey(origin.Context.Baggage)
+        );
         return (
-            layout.IsKeyed ? key : null,
+            scope,
             first is null
-                ? FormerRecords.PlacesOf(commits, layout, key, one => one.IdOfValue(key).Number)
-                : FormerRecords.PlacesOf(commits, app, first)
+                ? FormerRecords.PlacesOf(
+                    commits,
+                    layout,
+                    (home, scope),
+                    key,
+                    one => one.IdOfValue(key).Number
+                )
+                : FormerRecords.PlacesOf(commits, app, first with { KeyTenant = scope.Tenant })
         );
     }
 

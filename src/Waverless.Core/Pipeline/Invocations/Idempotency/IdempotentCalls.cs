@@ -39,18 +39,21 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             request.FingerprintOf(payload),
             payload.With(request.Query)
         );
-        var place = (request.Home, Scope: layout.IsKeyed ? key : null);
+        var tenant = commits.Contexts.TenantOfKey(request.Baggage);
+        var place = (request.Home, Scope: RecordScope.In(layout, key, tenant));
         var call = CallAt(place, request.Principal, request.IsHttp);
         return RunAsync(
             function,
             call,
             deadline,
-            request.Former is null && layout.Former.IsEmpty ? run : RunUnlessStoredAsync,
+            request.Former is null && tenant is null && layout.Former.IsEmpty
+                ? run
+                : RunUnlessStoredAsync,
             ct
         );
 
         IdempotentCall CallAt(
-            (PartitionId Home, string? Scope) at,
+            (PartitionId Home, RecordScope Scope) at,
             string principal,
             bool mayBeJob
         ) =>
@@ -73,6 +76,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             var earlier = FormerRecords.PlacesOf(
                 commits,
                 layout,
+                place,
                 key,
                 one => one.IdOfValue(key).Number
             );
@@ -89,6 +93,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
 
                 if (
                     request.Former is { } former
+                    && at.Scope.Tenant is null
                     && await FindAsync(function, CallAt(at, former.Principal, request.IsHttp))
                         is { } found
                 )
@@ -108,7 +113,14 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
                 commits,
                 function.Address.App,
                 function,
-                () => IdempotencyScope.OfCall(function.Address, request.Principal, request.Key),
+                tenant,
+                scope =>
+                    IdempotencyScope.OfCall(
+                        function.Address,
+                        request.Principal,
+                        request.Key,
+                        scope
+                    ),
                 CancellationToken.None
             );
             InvocationResult? match = null;

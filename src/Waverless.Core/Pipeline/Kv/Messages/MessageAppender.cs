@@ -105,10 +105,11 @@ internal readonly ref struct MessageAppender(
             Baggage = message.BaggageWith(sender.Baggage),
             Priority = passesPriority ? priority : EventPosition.NormalPriority,
         };
+        var job = message.Job?.OwnedBy(context.Baggage);
         var record = new EventRecord
         {
             Kind = EventKind.Message,
-            Key = message.Job?.Encode(message.Request.Span) ?? message.Request,
+            Key = job?.Encode(message.Request.Span) ?? message.Request,
             Payload = message.Payload,
             OrderingKey = options.OrderingKey is { } key ? Encoding.UTF8.GetBytes(key) : default,
             Cascade = isRoot ? default : origin.Cascade with { Depth = depth },
@@ -127,7 +128,7 @@ internal readonly ref struct MessageAppender(
             (state, dueMs, priority) = HeldEvent.Arrival;
         }
 
-        if (message.Job is { } job && elsewhere is null)
+        if (job is not null && elsewhere is null)
         {
             jobs.Enqueued(commit, home, target.Function, record, job, dueMs);
         }
@@ -148,7 +149,7 @@ internal readonly ref struct MessageAppender(
                 IdempotencyScope.OfMessage(
                     message,
                     app,
-                    layout.IsKeyed ? message.PartitionKey : null
+                    RecordScope.In(layout, message.PartitionKey, message.KeyTenant)
                 ),
                 (long)retention.TotalMilliseconds,
                 FingerprintOf(message)

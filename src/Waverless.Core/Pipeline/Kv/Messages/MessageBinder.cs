@@ -1,13 +1,26 @@
 using System.Globalization;
 using Waverless.Apps;
 using Waverless.Compatibility;
+using Waverless.Events;
+using Waverless.Invocations;
 
 namespace Waverless.Kv.Messages;
 
 /// <summary>Gives the messages and timers of commits their partition keys. Thread-safe.</summary>
-internal sealed class MessageBinder(Behaviors behaviors)
+internal sealed class MessageBinder(Behaviors behaviors, ContextRule contexts)
 {
     private long _spread;
+
+    /// <summary>Returns a message with the tenant of its idempotency key.</summary>
+    public Message WithTenant(Message message, in WorkContext writer) =>
+        message is { Options.IdempotencyKey: not null, KeyTenant: null }
+        && contexts.TenantOfKey(message.BaggageWith((message.Sender?.Value ?? writer).Baggage))
+            is { } tenant
+            ? message with
+            {
+                KeyTenant = tenant,
+            }
+            : message;
 
     /// <summary>Returns an origin with its inherited key and with bound messages.</summary>
     /// <param name="catalog">Deployed apps.</param>
@@ -38,7 +51,7 @@ internal sealed class MessageBinder(Behaviors behaviors)
         Message[]? changed = null;
         for (var index = 0; index < messages.Count; index++)
         {
-            var bound = messages[index].Bind(catalog, app, key);
+            var bound = WithTenant(messages[index].Bind(catalog, app, key), origin.Context);
             if (origin.IsHostBatch && UnreadableKeys.Mark(catalog, app, bound) is { } marked)
             {
                 if (behaviors.DeadLetterUnreadableKeys)

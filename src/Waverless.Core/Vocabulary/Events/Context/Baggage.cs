@@ -19,6 +19,9 @@ internal enum BaggageTag : ushort
 
     /// <summary>The text of a partition key whose normal form is truncated.</summary>
     LongKey = 40,
+
+    /// <summary>The identity of the user to which jobs belong.</summary>
+    Owner = 41,
 }
 
 /// <summary>The values of a <see cref="WorkContext"/> that the node passes on without using them.</summary>
@@ -30,6 +33,12 @@ internal readonly record struct Baggage
 
     /// <summary>Maximum size of the names and values of all headers in UTF-8.</summary>
     public const int HeaderBytesMax = 8 * 1024;
+
+    /// <summary>An owner that matches no user, for work whose user is ambiguous.</summary>
+    public const string UnknownOwner = "\u001f";
+
+    /// <summary>Name of the value of <c>CarryScoped</c> that is the tenant. Its case is ignored.</summary>
+    public const string TenantName = "tenant";
 
     // Sorted values, each after its tag and length as two characters. One string has value equality.
     private readonly string? _packed;
@@ -49,6 +58,21 @@ internal readonly record struct Baggage
     public int MemoryBytes => sizeof(char) * (_packed?.Length ?? 0);
 
     public string? Scoped => this[BaggageTag.Scoped];
+
+    public string? Owner => this[BaggageTag.Owner];
+
+    /// <summary>The tenant, escaped as in a URL. Null if there is none.</summary>
+    /// <remarks>Other carried values can differ for each request, so they must not separate keys.</remarks>
+    public string? Tenant =>
+        Scoped
+            ?.Split('&')
+            .FirstOrDefault(pair =>
+                pair.StartsWith(TenantName + "=", StringComparison.OrdinalIgnoreCase)
+            )
+            ?[(TenantName.Length + 1)..]
+            is { Length: > 0 } tenant
+            ? tenant
+            : null;
 
     /// <summary>Whether there is a required value that only tagged fields can store.</summary>
     public bool NeedsTags =>
@@ -155,7 +179,12 @@ internal readonly record struct Baggage
         );
 
     public Baggage Intersect(Baggage other) =>
-        this == other ? this : new(Values.Intersect(other.Values));
+        this == other
+            ? this
+            : new Baggage(Values.Intersect(other.Values)).With(
+                BaggageTag.Owner,
+                Owner == other.Owner ? Owner : UnknownOwner
+            );
 
     private Baggage Replace(BaggageTag tag, IEnumerable<string> texts) =>
         new(Values.Where(one => one.Tag != tag).Concat(texts.Select(text => (tag, text))));
