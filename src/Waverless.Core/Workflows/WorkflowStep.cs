@@ -6,7 +6,8 @@ namespace Waverless.Workflows;
 public sealed record WorkflowStep
 {
     /// <summary>
-    /// Number of the step, for <see cref="IWorkflows.RetryAsync"/>. 0 for events and for the start.
+    /// Number of the step, for <see cref="IWorkflows.RetryAsync"/>. 0 for events, for the start, and for
+    /// steps that a cancellation has refused.
     /// </summary>
     public required long Number { get; init; }
 

@@ -110,11 +110,17 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// </summary>
     public const string Restart = "/restart";
 
-    /// <summary>
-    /// <see cref="StepOrigin.Request"/> of a step that began as clean-up. For other steps, the negated value
-    /// of <see cref="StepPlaces.Refused"/>.
-    /// </summary>
+    /// <summary><see cref="StepOrigin.Request"/> of a step that began as clean-up. Otherwise 0.</summary>
     public int Cleanup { get; init; }
+
+    /// <summary><see cref="StepPlaces.Refused"/> at the start of a step.</summary>
+    public int RefusedBefore { get; init; }
+
+    /// <summary>Steps that cancelled code requested in vain after an input. Replays ignore them.</summary>
+    public (HistoryKind Kind, string Name)[] Refused { get; init; } = [];
+
+    /// <summary>Open steps that continue as clean-up, although an input has made their branch lose.</summary>
+    public long[] Spared { get; init; } = [];
 
     /// <summary>Name of the step or event.</summary>
     public string Name { get; init; } = "";

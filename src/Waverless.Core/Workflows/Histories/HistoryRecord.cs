@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Text;
 using System.Text;
 using Waverless.Binary;
 
@@ -8,14 +7,19 @@ namespace Waverless.Workflows;
 /// <summary>Stores a part of a workflow's history as an appendable list of items.</summary>
 /// <remarks>
 /// Format: version (1 byte), flags (1 byte), entries. Each entry begins with its kind (1 byte). Kind
-/// 0 holds the id of the event that produced the next items. All other kinds hold one history item.
-/// Strings and data are length-prefixed. Numbers are encoded as LEB128. The name of a clean-up step
-/// ends with a line feed and its request number.
+/// 0 holds the id of the event that produced the next items. Kinds below 64 hold one history item.
+/// Strings and data are length-prefixed. Numbers are encoded as LEB128. Each other kind holds a number
+/// and a name for an optional field of the preceding item. These entries have the layout of an item, with
+/// the number as its time, so that earlier versions can decode the record.
 /// </remarks>
 internal sealed class HistoryRecord
 {
     private const byte Version = 1;
     private const byte CauseKind = 0;
+    private const HistoryKind CleanupField = (HistoryKind)64;
+    private const HistoryKind RefusedBeforeField = (HistoryKind)65;
+    private const HistoryKind RefusedField = (HistoryKind)66;
+    private const HistoryKind SparedField = (HistoryKind)67;
     private const int HeaderBytes = 2;
 
     private readonly ArrayBufferWriter<byte> _bytes;
@@ -46,14 +50,18 @@ internal sealed class HistoryRecord
             Write(cause);
         }
 
-        _bytes.Write([(byte)item.Kind]);
-        Write((ulong)item.Step);
-        Write((ulong)item.TimeMs);
-        Write((ulong)item.DueMs);
-        Write(item.Cleanup == 0 ? item.Name : $"{item.Name}\n{item.Cleanup:x}");
-        Write(item.Type ?? "");
-        Write((ulong)item.Data.Length);
-        _bytes.Write(item.Data.Span);
+        Write(item);
+        WriteField(CleanupField, item.Cleanup);
+        WriteField(RefusedBeforeField, item.RefusedBefore);
+        foreach (var (kind, name) in item.Refused)
+        {
+            WriteField(RefusedField, (long)kind, name);
+        }
+
+        foreach (var step in item.Spared)
+        {
+            WriteField(SparedField, step);
+        }
     }
 
     /// <summary>Decodes a record. Returns null if the bytes are malformed.</summary>
@@ -90,18 +98,11 @@ internal sealed class HistoryRecord
                 && Leb128.TryReadBytes(ref rest, out var data)
             )
             {
-                var end = name.IndexOf((byte)'\n');
-                var cleanup = 0;
-                if (end >= 0 && Utf8Parser.TryParse(name[(end + 1)..], out cleanup, out _, 'x'))
-                {
-                    name = name[..end];
-                }
-
-                items.Add(
+                Add(
+                    items,
                     new HistoryItem((HistoryKind)kind, (long)step, (long)timeMs)
                     {
                         DueMs = (long)dueMs,
-                        Cleanup = cleanup,
                         Name = Encoding.UTF8.GetString(name),
                         Type = type.IsEmpty ? null : Encoding.UTF8.GetString(type),
                         Data = stored.Slice(stored.Length - rest.Length - data.Length, data.Length),
@@ -117,6 +118,48 @@ internal sealed class HistoryRecord
         var bytes = new ArrayBufferWriter<byte>(stored.Length + 128);
         bytes.Write(stored.Span);
         return new HistoryRecord(bytes);
+    }
+
+    private static void Add(List<HistoryItem> items, HistoryItem entry)
+    {
+        if (entry.Kind < CleanupField || items is not [.., var item])
+        {
+            items.Add(entry);
+            return;
+        }
+
+        var number = entry.TimeMs;
+        items[^1] = entry.Kind switch
+        {
+            CleanupField => item with { Cleanup = (int)number },
+            RefusedBeforeField => item with { RefusedBefore = (int)number },
+            RefusedField => item with
+            {
+                Refused = [.. item.Refused, ((HistoryKind)number, entry.Name)],
+            },
+            SparedField => item with { Spared = [.. item.Spared, number] },
+            _ => item,
+        };
+    }
+
+    private void WriteField(HistoryKind kind, long number, string name = "")
+    {
+        if (number != 0)
+        {
+            Write(new HistoryItem(kind, 0, number) { Name = name });
+        }
+    }
+
+    private void Write(HistoryItem item)
+    {
+        _bytes.Write([(byte)item.Kind]);
+        Write((ulong)item.Step);
+        Write((ulong)item.TimeMs);
+        Write((ulong)item.DueMs);
+        Write(item.Name);
+        Write(item.Type ?? "");
+        Write((ulong)item.Data.Length);
+        _bytes.Write(item.Data.Span);
     }
 
     private void Write(string text)

@@ -6,6 +6,8 @@ namespace Waverless.Workflows;
 /// <summary>Converts the history of a workflow to the steps and events that users see.</summary>
 internal sealed class WorkflowTimeline
 {
+    private const string RefusedText = "The step was cancelled before it began.";
+
     private readonly List<WorkflowStep> _steps = [];
 
     // _stepIndexes maps each step number to its index in _steps. _waits lists the steps that are
@@ -47,6 +49,12 @@ internal sealed class WorkflowTimeline
         {
             _steps[place] = With(_steps[place], item);
             _waits.RemoveAll(wait => wait.Place == place);
+        }
+
+        foreach (var (kind, name) in item.Refused)
+        {
+            var step = CreateStep(new(kind, 0, item.TimeMs) { Name = name });
+            _steps.Add(step with { EndedAt = step.StartedAt, Error = RefusedText });
         }
     }
 

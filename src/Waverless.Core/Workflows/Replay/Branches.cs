@@ -1,4 +1,40 @@
+using System.Runtime.CompilerServices;
+
 namespace Waverless.Workflows;
+
+/// <summary>Code that ends when a token is cancelled: a branch of a race, a wait, or a whole run.</summary>
+internal sealed class Branch(Branch? parent, int number, CancellationToken own)
+{
+    public Branch? Parent => parent;
+
+    /// <summary>Index in <see cref="Branches.Tasks"/>. A wait has the number of its parent.</summary>
+    public int Number => number;
+
+    public bool IsInRace => parent is not null && parent.Number != number;
+
+    /// <summary>Token that is also cancelled when a parent loses.</summary>
+    public CancellationToken Token { get; } =
+        parent is null
+            ? own
+            : CancellationTokenSource.CreateLinkedTokenSource(parent.Token, own).Token;
+
+    /// <summary>This branch or its nearest parent that has lost. Null if none has.</summary>
+    public Branch? Lost => own.IsCancellationRequested ? this : parent?.Lost;
+
+    /// <summary>Whether a step has thrown because this branch has lost.</summary>
+    public bool HasThrown { get; set; }
+
+    /// <summary>In a trial, the exceptions that the code had received before the branch began.</summary>
+    public required IReadOnlyList<CaughtExceptions.Entry> Caught { get; init; }
+
+    /// <summary>Returns a token for the branches below <see cref="Lost"/>, which can still lose.</summary>
+    public CancellationToken FindNextLoss() =>
+        Lost is null ? Token
+        : Lost == this ? default
+        : CancellationTokenSource.CreateLinkedTokenSource(parent!.FindNextLoss(), own).Token;
+
+    public IEnumerable<Branch> WithParents() => [this, .. parent?.WithParents() ?? []];
+}
 
 /// <summary>
 /// Runs parts of a workflow's code that can be cancelled separately. A branch needs no history item,
@@ -9,14 +45,14 @@ internal sealed class Branches(TurnScheduler scheduler, CancellationToken workfl
     /// <summary>Number of steps that cancelled branches can begin between two history items.</summary>
     private const int SkippedMax = WorkflowLimits.StepsMax;
 
-    private readonly AsyncLocal<(CancellationToken Token, int Number)> _branch = new();
+    private readonly AsyncLocal<Branch?> _branch = new();
     private (int Position, int Count) _skipped;
 
-    /// <summary>Token of the branch that the calling code belongs to.</summary>
-    public CancellationToken Current => _branch.Value.Token;
+    /// <summary>The branch that the calling code belongs to. Null if there is none.</summary>
+    public Branch? Current => _branch.Value;
 
     /// <summary>Index of the calling code's branch in <see cref="Tasks"/>.</summary>
-    public int Number => _branch.Value.Number;
+    public int Number => Current?.Number ?? 0;
 
     /// <summary>The branches that have begun. With strict cancellation, the whole code is first.</summary>
     public List<Task?> Tasks { get; } = [];
@@ -48,7 +84,7 @@ internal sealed class Branches(TurnScheduler scheduler, CancellationToken workfl
                 var branch in branches.TakeWhile(_ => tasks is not [.., { IsCompleted: true }])
             )
             {
-                sources.Add(CancellationTokenSource.CreateLinkedTokenSource(Current));
+                sources.Add(new());
                 tasks.Add(Start(branch, sources[^1].Token));
             }
 
@@ -67,31 +103,24 @@ internal sealed class Branches(TurnScheduler scheduler, CancellationToken workfl
     }
 
     /// <summary>Begins a wait that also ends when a token is cancelled.</summary>
-    public T Cancellable<T>(Func<T> begin, CancellationToken ct)
-    {
-        return !ct.CanBeCanceled || ct == workflowToken ? begin()
-            : !Current.CanBeCanceled ? InBranch(begin, Number, ct)
-            : InBranch(
-                begin,
-                Number,
-                CancellationTokenSource.CreateLinkedTokenSource(Current, ct).Token
-            );
-    }
+    public T Cancellable<T>(Func<T> begin, CancellationToken ct) =>
+        !ct.CanBeCanceled || ct == workflowToken ? begin() : InBranch(begin, Number, ct);
 
     /// <summary>Returns a cancelled step for a branch that has lost or was cancelled.</summary>
-    public OpenStep Skip(HistoryKind kind, int position, CancellationToken token)
+    public OpenStep Skip(HistoryKind kind, int position)
     {
         // A loop that catches every exception would never end, so its step finally stays pending.
-        var skipped = OpenStep.Unrecorded(kind);
+        var (skipped, branch) = (OpenStep.Unrecorded(kind), Current);
         _skipped = (position, _skipped.Position == position ? _skipped.Count + 1 : 1);
-        if (_skipped.Count <= SkippedMax)
+        if (_skipped.Count <= SkippedMax && kind != HistoryKind.Write)
         {
             // A separate continuation, so that only code that awaits the step receives its exception.
             scheduler.Post(
                 _ =>
                 {
                     Thrown++;
-                    TurnScheduler.Continue(() => skipped.Cancel(token));
+                    branch?.Lost?.HasThrown = true;
+                    TurnScheduler.Continue(() => skipped.Cancel(branch?.Token ?? default));
                 },
                 null
             );
@@ -101,11 +130,13 @@ internal sealed class Branches(TurnScheduler scheduler, CancellationToken workfl
     }
 
     /// <summary>Starts code whose steps, also its later ones, end when a token is cancelled.</summary>
-    private T InBranch<T>(Func<T> start, int number, CancellationToken token)
+    /// <remarks>In a stack trace, this method marks the root of the branch.</remarks>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    internal T InBranch<T>(Func<T> start, int number, CancellationToken token)
     {
         scheduler.EnsureCurrent();
         var outer = _branch.Value;
-        _branch.Value = (token, number);
+        _branch.Value = new(outer, number, token) { Caught = scheduler.Caught?.Current ?? [] };
         try
         {
             return start();

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Waverless.Workflows;
 
 /// <summary>Shows in a trial which steps lie between an exception and its rethrow.</summary>
-internal sealed class CaughtExceptions
+internal sealed class CaughtExceptions(bool capturesFrames)
 {
     /// <summary>Number of exceptions that are kept for a method and its callers.</summary>
     private const int KeptMax = 8;
@@ -28,7 +28,7 @@ internal sealed class CaughtExceptions
         earlier?.IsRethrown = true;
         _current.Value =
         [
-            _last = new(thrown),
+            _last = new(thrown) { Frame = capturesFrames ? CodeFrame.CaptureFirst() : null },
             .. Current.Where(one => one != earlier).Take(KeptMax - 1),
         ];
         Count++;
@@ -37,6 +37,9 @@ internal sealed class CaughtExceptions
     public sealed class Entry(Exception exception)
     {
         public Exception Exception => exception;
+
+        /// <summary>The position that threw. Null if it was not captured.</summary>
+        public CodeFrame? Frame { get; init; }
 
         public bool IsRethrown { get; set; }
     }

@@ -8,6 +8,9 @@ internal sealed class StepOrigin
 {
     public required StepKey Key { get; init; }
 
+    /// <inheritdoc cref="Branches.Current"/>
+    public required Branch? Branch { get; init; }
+
     /// <summary>Index of the step in the history.</summary>
     public required int Position { get; init; }
 
@@ -30,7 +33,7 @@ internal sealed class StepOrigin
     public required IReadOnlyList<CaughtExceptions.Entry>? Caught { get; init; }
 
     /// <summary>The calling methods. Null if they were not captured.</summary>
-    public CodeFrame[]? Frames { get; set; }
+    public required CodeFrame[]? Frames { get; set; }
 
     public bool PrecedesRethrow => Caught?.Any(one => one.IsRethrown) == true;
 
@@ -44,7 +47,7 @@ internal sealed class StepOrigin
 }
 
 /// <summary>
-/// Decides which steps of cancelled code are clean-up. Unless <see cref="StepPlaces"/> has recognized
+/// Decides which steps of cancelled code are clean-up. If <see cref="StepPlaces"/> cannot judge
 /// a step, the step is clean-up if an earlier exception would have led to the step, and an
 /// exception at the step would not. The history records the decision.
 /// </summary>
@@ -61,8 +64,8 @@ internal sealed class CleanupSteps(WorkflowRun run)
         Dictionary<StepKey, (int All, int Cleanup)>
     >? _trials;
     private int _newTrials;
-    private int _input;
     private int _skips;
+    private bool _isLateResult;
 
     /// <summary>Creates a run of the same code for a history, without effects.</summary>
     public Func<List<HistoryItem>, WorkflowRun>? CreateTrial { get; set; }
@@ -76,6 +79,9 @@ internal sealed class CleanupSteps(WorkflowRun run)
 
     public StepOrigin? Cause { get; set; }
 
+    /// <summary>Index of the last input that the code has received.</summary>
+    public int Input { get; private set; }
+
     /// <summary>Number of steps that cancelled code has requested since the last input.</summary>
     public int Requests { get; private set; }
 
@@ -84,17 +90,20 @@ internal sealed class CleanupSteps(WorkflowRun run)
 
     public void OnInput()
     {
-        (_input, Cause) = (run.Cursor.Position - 1, Begun.LastOrDefault());
+        (Input, Cause) = (run.Cursor.Position - 1, Begun.LastOrDefault());
         Requests = Thrown = _newTrials = 0;
+        _isLateResult =
+            run.History[Input] is { Kind: HistoryKind.Completed } result
+            && run.Open.Find(result.Step) is { IsDropped: true };
 
         // A result can change the path of the clean-up.
         if (
             _trials?.Count > TrialsMax
             || (
                 _trials is not null
-                && !run.History[_input].Data.IsEmpty
-                && run.Open.Find(run.History[_input].Step)
-                    is { Item.Cleanup: > 0 }
+                && !run.History[Input].Data.IsEmpty
+                && run.Open.Find(run.History[Input].Step)
+                    is { IsCleanup: true }
                         or { IsNeeded: true }
             )
         )
@@ -102,6 +111,14 @@ internal sealed class CleanupSteps(WorkflowRun run)
             _trials = null;
         }
     }
+
+    /// <summary>Returns whether a write follows the rule of steps, as it does after the exception.</summary>
+    public bool JudgesWrite() =>
+        (CapturesFrames && run.Trial is not null)
+        || (
+            (run.StopsWork || run.Branches.Current?.Lost is { HasThrown: true })
+            && (!_isLateResult || run.Scheduler.IsIndirect)
+        );
 
     public StepOrigin Trace(
         HistoryKind kind,
@@ -116,17 +133,21 @@ internal sealed class CleanupSteps(WorkflowRun run)
         }
 
         var pauseMs = kind == HistoryKind.Sleep ? create!(new(kind, 0, 0)).DueMs : 0;
+        var needsFrames = run.IsTrial
+            ? CapturesFrames
+            : isCancelled || run.Cancellation.IsRequested || run.Branches.Number > 0;
         return new()
         {
             Key = new(run.Branches.Number, kind, name, pauseMs),
             Position = run.Cursor.Position,
-            Input = _input,
+            Input = Input,
             Cause = Cause,
             IsIndirect = run.Scheduler.IsIndirect,
             Caught = run.Scheduler.Caught?.Current,
-            Frames = CapturesFrames ? CodeFrame.Capture() : null,
+            Branch = run.Branches.Current,
+            Frames = needsFrames ? CodeFrame.Capture() : null,
             Request = isCancelled ? ++Requests : 0,
-            Thrown = run.Branches.Current.IsCancellationRequested ? Thrown : 0,
+            Thrown = run.Branches.Current?.Lost is null ? 0 : Thrown,
         };
     }
 
@@ -134,9 +155,6 @@ internal sealed class CleanupSteps(WorkflowRun run)
     {
         if (origin is not null)
         {
-            origin.Frames ??= run is { IsTrial: false, Cancellation.IsRequested: true }
-                ? CodeFrame.Capture()
-                : null;
             Begun.Add(step.Origin = origin);
         }
     }
@@ -145,9 +163,10 @@ internal sealed class CleanupSteps(WorkflowRun run)
     public bool Allows(StepOrigin step) =>
         run.Cursor.Next is { } recorded
             ? recorded.Cleanup == step.Request
-            : !run.IsTrial
-                && CreateTrial is not null
-                && (HasPlaceOfCleanup(step) || Contains(step) || PrecedesCleanup(step));
+            : !run.IsTrial && CreateTrial is not null && IsCleanup(step);
+
+    /// <summary>Returns whether a requested or open step is clean-up.</summary>
+    public bool IsCleanup(StepOrigin step) => Places.IsCleanup(step) ?? Contains(step);
 
     /// <summary>Adds the waits of running clean-up to the steps that a cancellation awaits.</summary>
     public HistoryItem SpareWaits(HistoryItem cancellation)
@@ -169,7 +188,7 @@ internal sealed class CleanupSteps(WorkflowRun run)
         Try(step.Position, Requests)?.GetValueOrDefault(step.Key) is var (all, cleanup)
         && (cleanup == 0 || cleanup < all);
 
-    /// <summary>Returns whether a requested or open step is clean-up.</summary>
+    /// <summary>Returns whether trials find clean-up with the name of a step.</summary>
     public bool Contains(StepOrigin step)
     {
         foreach (var (position, refused) in PlacesBefore(step))
@@ -195,32 +214,7 @@ internal sealed class CleanupSteps(WorkflowRun run)
         return false;
     }
 
-    private bool HasPlaceOfCleanup(StepOrigin step)
-    {
-        // The loser of a race inside a finally block must still stop.
-        if (!Places.IsAvailable || run.Branches.Current.IsCancellationRequested)
-        {
-            return false;
-        }
-
-        // Unoptimized code reports the offset 0 in a finally block without await.
-        step.Frames = CodeFrame.Capture();
-        return (step.Key.Kind == HistoryKind.Write && step.Frames.Any(frame => frame.Offset == 0))
-            || Places.IsCleanup(step);
-    }
-
-    /// <summary>Returns whether a step leads to clean-up steps that its exception would skip.</summary>
-    private bool PrecedesCleanup(StepOrigin step) =>
-        step is { Request: 1, Input: > 0, Key.Kind: HistoryKind.Step or HistoryKind.Call }
-        && Try(step.Input, TrialRun.AllRequests)
-            ?.Any(one =>
-                one is { Key.Kind: HistoryKind.Step, Value.Cleanup: > 0 }
-                && one.Key.Branch == step.Key.Branch
-                && Try(step.Position, refused: 1)?.ContainsKey(one.Key) == false
-                && Try(step.Position, refused: 0)?.ContainsKey(one.Key) == true
-            ) == true;
-
-    private IEnumerable<(int Position, int Refused)> PlacesBefore(StepOrigin step)
+    private static IEnumerable<(int Position, int Refused)> PlacesBefore(StepOrigin step)
     {
         var left = CausesMax;
         for (var one = step; one is { Input: > 0 } && left > 0; one = one.Cause)
@@ -235,16 +229,6 @@ internal sealed class CleanupSteps(WorkflowRun run)
             {
                 yield return (one.Position, one.Thrown);
             }
-        }
-
-        // Task.WhenAny hides the exception of a task, but not that of the method that begins a pause.
-        if (
-            run.Cancellation.IsDelivered
-            && Begun.FindLast(one => one is { Key.Kind: HistoryKind.Sleep, Request: 0 })
-                is { } pause
-        )
-        {
-            yield return (pause.Position, TrialRun.AtOnce);
         }
     }
 

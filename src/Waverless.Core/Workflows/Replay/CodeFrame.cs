@@ -19,6 +19,7 @@ internal readonly record struct CodeFrame(MethodBase Method, int Offset)
     private const byte StoreLocalShort = 0x13;
     private const byte LoadThis = 0x02;
     private const byte Pop = 0x26;
+    private const byte IsInstance = 0x75;
     private const byte LoadField = 0x7B;
     private const byte StoreField = 0x7D;
     private const byte Leave = 0xDD;
@@ -30,60 +31,119 @@ internal readonly record struct CodeFrame(MethodBase Method, int Offset)
     /// <summary>Returns the calling methods, from the innermost to the method that was resumed.</summary>
     public static CodeFrame[] Capture() =>
         [
-            .. (IsAvailable ? new StackTrace().GetFrames() : [])
-                .Select(frame => new CodeFrame(frame.GetMethod()!, frame.GetILOffset()))
+            .. ReadStack()
                 .TakeWhile(frame =>
                     frame.Type != typeof(ExecutionContext)
                     && frame.Type != typeof(TurnScheduler)
                     && !typeof(Task).IsAssignableFrom(frame.Type?.BaseType)
                 )
-                .Where(frame =>
-                    typeof(IAsyncStateMachine).IsAssignableFrom(frame.Type)
-                    && frame.Type.Assembly != typeof(CodeFrame).Assembly
-                ),
+                .Where(frame => frame.IsRoot || frame.IsCode),
         ];
+
+    /// <summary>Returns the innermost calling method.</summary>
+    public static CodeFrame CaptureFirst() => ReadStack().FirstOrDefault(frame => frame.IsCode);
 
     public Type? Type => Method?.DeclaringType;
 
+    /// <summary>Whether the frame is no code of the workflow, but the start of a branch.</summary>
+    public bool IsRoot => Type == typeof(Branches) && Method.Name == nameof(Branches.InBranch);
+
+    /// <summary>Whether the C# compiler has generated the method.</summary>
+    public bool IsCSharp => Type?.Name is ['<', ..];
+
+    private bool IsCode =>
+        typeof(IAsyncStateMachine).IsAssignableFrom(Type)
+        && Type.Assembly != typeof(CodeFrame).Assembly;
+
     /// <summary>Returns whether the position is in a <c>finally</c> block.</summary>
+    public bool IsInFinally() =>
+        Count(
+            (clause, il, at) =>
+                clause.Flags == ExceptionHandlingClauseOptions.Finally
+                    ? clause.HandlerOffset <= at && at < EndOf(clause)
+                    : EndOf(clause) <= at && at < EndOf(clause) + LengthOfFinally(clause, il)
+        ) > 0;
+
+    /// <summary>Returns whether the position is in a <c>try</c> block whose <c>finally</c> awaits.</summary>
+    public bool HasFinally() =>
+        Count(
+            (clause, il, at) =>
+                clause.TryOffset <= at
+                && at < clause.HandlerOffset
+                && LengthOfFinally(clause, il) > 0
+        ) > 0;
+
+    /// <summary>Like <see cref="HasFinally"/>, for a block without <c>await</c>.</summary>
+    public bool HasPlainFinally() =>
+        Count(
+            (clause, _, at) =>
+                clause.Flags == ExceptionHandlingClauseOptions.Finally
+                && clause.TryOffset <= at
+                && at < clause.HandlerOffset
+        ) > 0;
+
+    /// <summary>Returns whether the position can be in <c>catch</c> or a plain <c>finally</c>.</summary>
+    /// <remarks>The compiler adds one clause around the whole method.</remarks>
+    public bool FollowsTry() =>
+        Count((clause, il, at) => clause.TryOffset <= at && LengthOfFinally(clause, il) < 0) > 1;
+
+    /// <summary>Returns whether the position is between a single <c>catch</c> and <c>throw;</c>.</summary>
+    /// <remarks>A block that awaits stores its exception, and rethrows <c>field as Exception</c>.</remarks>
+    public bool PrecedesRethrow() =>
+        Count(
+            (clause, il, at) =>
+            {
+                var start =
+                    clause.Flags == ExceptionHandlingClauseOptions.Filter
+                        ? clause.FilterOffset
+                        : clause.HandlerOffset;
+                return EndOf(clause) <= at
+                    && Enumerable
+                        .Range(start, EndOf(clause) - start)
+                        .Any(index =>
+                            il.AsSpan(index) is [StoreField, var a, var b, var c, var d, ..]
+                            && il.AsSpan(at).IndexOf([LoadField, a, b, c, d, IsInstance])
+                                is >= 0
+                                    and var rethrow
+                            && il.AsSpan(at, rethrow).IndexOf([StoreField, a, b, c, d]) < 0
+                        );
+            }
+        ) == 1;
+
+    public override string ToString() => $"{Type?.Name}:{Method.MetadataToken}:{Offset} ";
+
+    private static IEnumerable<CodeFrame> ReadStack() =>
+        (IsAvailable ? new StackTrace().GetFrames() : []).Select(frame => new CodeFrame(
+            frame.GetMethod()!,
+            frame.GetILOffset()
+        ));
+
+    private static int EndOf(ExceptionHandlingClause clause) =>
+        clause.HandlerOffset + clause.HandlerLength;
+
+    /// <summary>Returns the length of the <c>finally</c> block after a clause. -1 if there is none.</summary>
     /// <remarks>
     /// A block that awaits becomes <c>catch (object e) { field = e; } block; if (field != null) throw</c>.
     /// </remarks>
-    public bool IsInFinally()
+    private static int LengthOfFinally(ExceptionHandlingClause clause, byte[] il)
     {
-        var body = Method.GetMethodBody();
-        var il = body?.GetILAsByteArray();
-        foreach (var clause in body?.ExceptionHandlingClauses ?? [])
-        {
-            var handler = il.AsSpan(clause.HandlerOffset, clause.HandlerLength);
-            var end = clause.HandlerOffset + clause.HandlerLength;
-            if (
-                clause.Flags == ExceptionHandlingClauseOptions.Finally
-                && clause.HandlerOffset <= Offset
-                && Offset < end
-            )
-            {
-                return true;
-            }
-
-            var store = handler[0] == StoreLocalShort ? 5 : 3;
-            if (
-                end <= Offset
-                && handler.Length > store
-                && handler[store..]
-                    is [StoreField, var a, var b, var c, var d, Leave or LeaveShort, ..]
-                && handler[0] != Pop
-                && clause.Flags == ExceptionHandlingClauseOptions.Clause
-                && clause.CatchType == typeof(object)
-                && Offset - end < il.AsSpan(end).IndexOf([LoadThis, LoadField, a, b, c, d])
-            )
-            {
-                return true;
-            }
-        }
-
-        return false;
+        var handler = il.AsSpan(clause.HandlerOffset, clause.HandlerLength);
+        var store = handler[0] == StoreLocalShort ? 5 : 3;
+        return
+            handler.Length > store
+            && handler[store..] is [StoreField, var a, var b, var c, var d, Leave or LeaveShort, ..]
+            && handler[0] != Pop
+            && clause.Flags == ExceptionHandlingClauseOptions.Clause
+            && clause.CatchType == typeof(object)
+            ? il.AsSpan(EndOf(clause)).IndexOf([LoadThis, LoadField, a, b, c, d])
+            : -1;
     }
 
-    public override string ToString() => $"{Type?.Name}:{Method.MetadataToken}:{Offset} ";
+    private int Count(Func<ExceptionHandlingClause, byte[], int, bool> matches)
+    {
+        var (body, offset) = (Method.GetMethodBody(), Offset);
+        return body?.GetILAsByteArray() is { } il
+            ? body.ExceptionHandlingClauses.Count(clause => matches(clause, il, offset))
+            : 0;
+    }
 }

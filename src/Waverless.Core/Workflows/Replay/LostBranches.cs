@@ -29,9 +29,10 @@ internal sealed class LostBranches(WorkflowRun run)
         run.Cancellation.IsStrict ? run.Branches.Start(code, _all.Token) : code();
 
     /// <summary>Stops a new step when its branch loses.</summary>
-    public void Watch(OpenStep step, CancellationToken token)
+    public void Watch(OpenStep step, Branch? branch)
     {
-        if (token is { CanBeCanceled: true, IsCancellationRequested: false })
+        // A race inside of a loser's clean-up still stops its own losers.
+        if (branch?.FindNextLoss() is { CanBeCanceled: true } token)
         {
             step.Registration = token.UnsafeRegister(_ => Drop(step), null);
         }
@@ -40,6 +41,7 @@ internal sealed class LostBranches(WorkflowRun run)
     public void Throw(OpenStep step)
     {
         var token = step.Registration.Token;
+        step.Origin?.Branch?.Lost?.HasThrown = true;
         run.Open.Close(step);
         TurnScheduler.Continue(() => step.Cancel(token));
     }
@@ -47,9 +49,9 @@ internal sealed class LostBranches(WorkflowRun run)
     /// <summary>Returns whether an input is a late result, which could overwrite the winner's.</summary>
     public bool Withholds(HistoryItem input) =>
         input.Kind == HistoryKind.Completed
-        && run.Open.Find(input.Step) is { IsDropped: true, Item.Cleanup: <= 0 } step
+        && run.Open.Find(input.Step) is { IsDropped: true, IsCleanup: false } step
         && !HaveAllLost
-        && !(step.IsNeeded ?? run.Cleanup.Contains(step.Origin!))
+        && !(step.IsNeeded ?? run.Cleanup.IsCleanup(step.Origin!))
         && !HaveCleanup(input);
 
     public void Withhold(OpenStep step, HistoryItem result)
@@ -61,7 +63,9 @@ internal sealed class LostBranches(WorkflowRun run)
     /// <summary>Returns whether the exception would make a lost branch begin a step.</summary>
     /// <param name="result">The result of one of their steps. Null if there is none.</param>
     public bool HaveCleanup(HistoryItem? result) =>
-        Try(succeeds: false, result).Requests > 0 || Try(succeeds: true, result).Thrown > 0;
+        run.Open.All.Any(step => step.IsDropped && run.Cleanup.Places.HasFinally(step.Origin!))
+        || Try(succeeds: false, result).Requests > 0
+        || Try(succeeds: true, result).Thrown > 0;
 
     /// <summary>Called when the code has ended. Completes when the lost branches have cleaned up.</summary>
     public Task CloseAsync(bool hasFailed)
@@ -120,12 +124,34 @@ internal sealed class LostBranches(WorkflowRun run)
         if (
             _closed is { } closed
             && run.Trial is null
-            && !run.Open.All.Any(step => step.IsStopping || step.Item.Cleanup > 0)
+            && !run.Open.All.Any(step => step.IsStopping || (step.IsCleanup && !IsLeftOver(step)))
         )
         {
             _closed = null;
             run.Scheduler.Run(closed.SetResult);
         }
+    }
+
+    /// <summary>Returns whether a step is a wait that has outlasted its lost branch.</summary>
+    private bool IsLeftOver(OpenStep step) =>
+        step is { IsWait: true, Origin.Branch.Lost: { IsInRace: true } lost }
+        && run.Branches.Tasks[lost.Number] is { IsCompleted: true };
+
+    /// <summary>Returns whether a step is clean-up that was under way when its race was decided.</summary>
+    private bool IsSpared(OpenStep step)
+    {
+        if (
+            run.Notes.NewInput is not null
+            && (
+                run.Cleanup.Places.IsCleanup(step.Origin!)
+                ?? step is { IsCleanup: true, IsWait: false }
+            )
+        )
+        {
+            run.Notes.AddSpared(step.Number);
+        }
+
+        return run.History[run.Cleanup.Input].Spared.Contains(step.Number);
     }
 
     private void Release()
@@ -152,6 +178,16 @@ internal sealed class LostBranches(WorkflowRun run)
             && !(isEnd && !isCancelled && step.Item.Child is not null)
         )
         {
+            if (step.Origin?.Branch is { Lost.IsInRace: true } branch)
+            {
+                step.IsCleanup = IsSpared(step);
+                if (step.IsCleanup)
+                {
+                    Watch(step, branch);
+                    return;
+                }
+            }
+
             step.IsDropped = true;
             if (step.IsWait || !run.Cancellation.IsStrict)
             {

@@ -71,6 +71,9 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Whether the step belongs to cancelled code, but stays open until it has an outcome.</summary>
     public bool IsStopping { get; set; }
 
+    /// <summary>Whether the step runs although its workflow is cancelled or its branch has lost.</summary>
+    public bool IsCleanup { get; set; } = item.Cleanup > 0;
+
     /// <summary>Whether a stopping step must still run. Null until a turn has decided.</summary>
     public bool? IsNeeded { get; set; }
 

@@ -38,7 +38,7 @@ internal sealed class OpenSteps
     /// <summary>Leaves it to the turn whether a step or call of cancelled code still runs.</summary>
     public void Stop(OpenStep step)
     {
-        if (!step.IsStopping && step.Item.Cleanup <= 0)
+        if (!step.IsStopping && !step.IsCleanup)
         {
             step.IsStopping = true;
             Stopping.Add(step);
@@ -130,8 +130,7 @@ internal sealed class OpenSteps
         Task.WhenAll(
             _ready
                 .Values.Where(step =>
-                    step.InputsAtStart == inputs
-                    && step is { IsStopping: false, Item.Cleanup: <= 0 }
+                    step.InputsAtStart == inputs && step is { IsStopping: false, IsCleanup: false }
                 )
                 .Select(step => step.Ended)
         );

@@ -60,13 +60,10 @@ internal sealed class PoolDiversion : IDisposable
     public static PoolDiversion? Current { get; private set; }
 
     /// <summary>Diverts work until <see cref="Dispose"/>. Null if the runtime lacks a member.</summary>
-    public static PoolDiversion? Begin()
-    {
-        if (!IsSupported.Value)
-        {
-            return null;
-        }
+    public static PoolDiversion? Begin() => IsSupported.Value ? Enter() : null;
 
+    private static PoolDiversion Enter()
+    {
         var diversion = t_idle ?? new();
         (t_idle, diversion._outer) = (null, ThreadLocals!.GetValue(null));
         ThreadLocals.SetValue(null, diversion._locals);
@@ -132,7 +129,7 @@ internal sealed class PoolDiversion : IDisposable
 
     private static object? Unwrap(object? item, FieldInfo? action) =>
         action?.DeclaringType!.IsInstanceOfType(item) == true
-            ? ((Action)action.GetValue(item)!).Target
+            ? (action.GetValue(item) as Delegate)?.Target
             : item;
 
     private static bool Probe()
@@ -144,7 +141,8 @@ internal sealed class PoolDiversion : IDisposable
             var diversion = t_idle = new();
             diversion.Return(task);
             _ = (diversion.Take(), ContextOf(task));
-            return ThreadLocals is not null;
+            Enter().Dispose();
+            return true;
         }
         catch (Exception missing) when (missing is not OutOfMemoryException)
         {

@@ -1,12 +1,11 @@
 namespace Waverless.Workflows;
 
-/// <summary>Judges the steps of a cancelled workflow by their places in its code.</summary>
-/// <remarks>Stack traces are slow, so a trial supplies those of the steps before the cancellation.</remarks>
+/// <summary>Judges the steps of cancelled workflows and lost branches by their places in the code.</summary>
+/// <remarks>Stack traces are slow, so a trial supplies those of earlier steps outside of races.</remarks>
 internal sealed class StepPlaces(WorkflowRun run)
 {
     private (int Position, int Count) _refused;
     private HashSet<string>? _normal;
-    private HashSet<string>? _unwinding;
 
     /// <summary>Number of steps that were refused since the last history item.</summary>
     public int Refused => _refused.Position == run.Cursor.Position ? _refused.Count : 0;
@@ -30,41 +29,74 @@ internal sealed class StepPlaces(WorkflowRun run)
 
     private Dictionary<string, bool> Swallowed => field ??= [];
 
+    private Dictionary<(string Place, Branch? Lost), bool> Rethrown => field ??= [];
+
     /// <summary>Returns whether a step that was open at the cancellation is clean-up.</summary>
     public bool IsUnderWay(long step) =>
         IsAvailable
-        && run.Open.Find(step) is { IsDropped: false }
-        && Earlier.TryGetValue(step, out var origin)
-        && IsCleanup(origin);
+        && run.Open.Find(step) is { IsDropped: false } open
+        && (open.Origin ?? Earlier.GetValueOrDefault(step)) is { } origin
+        && IsCleanup(origin) == true;
 
     /// <summary>Returns whether a step is in <c>finally</c>, or in a <c>catch</c> that rethrows.</summary>
-    public bool IsCleanup(StepOrigin step)
+    /// <returns>Null if not all callers of the step are known.</returns>
+    /// <remarks>Blocks around a lost branch do not count, so a race in a block still stops.</remarks>
+    public bool? IsCleanup(StepOrigin step)
     {
-        if (FramesOf(step, isCertain: true).Any(frame => frame.IsInFinally()))
+        if (!IsAvailable)
         {
-            return true;
+            return null;
         }
 
-        _unwinding ??= Earlier.Values.Any(one => one.Caught is [_, ..])
-            ? [.. Uncancelled.Succeed().Where(one => one.PrecedesRethrow).Select(PlaceOf)]
-            : [];
-        return _unwinding.Count > 0 && _unwinding.Contains(PlaceOf(step));
+        var lost = step.Branch?.Lost;
+        var (frames, isComplete) = FindCallers(step, lost, isCertain: true);
+        return IsInFinally(step, frames) || PrecedesRethrow(step, lost) ? true
+            : isComplete && frames.TrueForAll(frame => frame is { IsCSharp: true, Offset: > 0 })
+                ? false
+            : null;
     }
+
+    /// <summary>Returns whether a <c>finally</c> block of a lost branch awaits after a step.</summary>
+    public bool HasFinally(StepOrigin step) =>
+        IsAvailable
+        && FindCallers(step, step.Branch?.Lost).Frames.Exists(frame => frame.HasFinally());
 
     /// <summary>Returns whether code has swallowed the cancellation, and returns to its work.</summary>
     public bool Refuses(StepOrigin step)
     {
         var refuses = run.Cursor.Next is { } next
-            ? !next.IsStep || next.Cleanup != -Refused
+            ? !next.IsStep || next.Cleanup > 0 || next.RefusedBefore != Refused
             : IsAvailable && IsWork(step);
         _refused = refuses ? (run.Cursor.Position, Refused + 1) : _refused;
         return refuses;
     }
 
+    // Unoptimized code reports the offset 0 in a finally block without await.
+    private static bool IsInFinally(StepOrigin step, List<CodeFrame> frames) =>
+        frames.Exists(frame =>
+            frame.IsInFinally() || (step.Key.Kind == HistoryKind.Write && frame.Offset == 0)
+        );
+
+    private bool PrecedesRethrow(StepOrigin step, Branch? lost)
+    {
+        var frames = FindCallers(step, lost).Frames;
+        var key = (string.Concat(frames), lost);
+        if (
+            !Rethrown.TryGetValue(key, out var isRethrown)
+            && frames.Exists(frame => frame.FollowsTry())
+        )
+        {
+            Rethrown[key] = isRethrown =
+                TrialRun.Rethrows(run, step, lost)
+                ?? frames.Exists(frame => frame.PrecedesRethrow());
+        }
+
+        return isRethrown;
+    }
+
     private bool IsWork(StepOrigin step)
     {
-        step.Frames = CodeFrame.Capture();
-        if (step.Frames is [] || FramesOf(step).Any(frame => frame.IsInFinally()))
+        if (step.Frames is [] || IsInFinally(step, FindCallers(step).Frames))
         {
             return false;
         }
@@ -94,31 +126,51 @@ internal sealed class StepPlaces(WorkflowRun run)
             .. Uncancelled
                 .Succeed()
                 .Take(Uncancelled.StepsBeforeException)
-                .Select(step => FramesOf(step).ToList())
+                .Select(step => FindCallers(step).Frames)
                 .SelectMany(frames =>
                     frames.Select((_, last) => string.Concat(frames.Take(last + 1)))
                 ),
         ];
 
-    private string PlaceOf(StepOrigin step) => string.Concat(FramesOf(step));
+    private string PlaceOf(StepOrigin step) => string.Concat(FindCallers(step).Frames);
 
     /// <summary>Returns a step's callers. Those of a resumed method come from its earlier steps.</summary>
     /// <param name="step">The step.</param>
+    /// <param name="root">The branch at whose start the callers end. Null for the whole code.</param>
     /// <param name="isCertain">Whether to stop at a method that another branch has resumed.</param>
-    private IEnumerable<CodeFrame> FramesOf(StepOrigin step, bool isCertain = false)
+    private (List<CodeFrame> Frames, bool IsComplete) FindCallers(
+        StepOrigin step,
+        Branch? root = null,
+        bool isCertain = false
+    )
     {
-        Type? resumed = null;
+        var (callers, branch) = (new List<CodeFrame>(), step.Branch);
         foreach (var one in step.WithCauses())
         {
             var frames =
-                one.Frames
-                ?? Earlier.GetValueOrDefault(run.History[one.Position].Step)?.Frames
-                ?? [];
-            var known = Array.FindIndex(frames, frame => frame.Type == resumed);
+                branch is not null && one.Branch?.WithParents().Contains(branch) != true
+                    ? []
+                    : one.Frames
+                        ?? Earlier.GetValueOrDefault(run.History[one.Position].Step)?.Frames
+                        ?? [];
+            var known = Array.FindIndex(
+                frames,
+                frame => frame.Type == callers.LastOrDefault().Type
+            );
             foreach (var frame in one == step || known >= 0 ? frames[(known + 1)..] : [])
             {
-                resumed = frame.Type;
-                yield return frame;
+                if (!frame.IsRoot)
+                {
+                    callers.Add(frame);
+                }
+                else if (branch == root || (branch?.Parent is null && run.Cancellation.IsStrict))
+                {
+                    return (callers, true);
+                }
+                else
+                {
+                    branch = branch?.Parent;
+                }
             }
 
             if (isCertain && one.IsIndirect)
@@ -126,5 +178,13 @@ internal sealed class StepPlaces(WorkflowRun run)
                 break;
             }
         }
+
+        // The type of a branch's task names the outermost method of the branch.
+        var task = root is { IsInRace: true } ? run.Branches.Tasks[root.Number] : null;
+        return (
+            callers,
+            task?.GetType().GenericTypeArguments is [.., var method]
+                && method == callers.LastOrDefault().Type
+        );
     }
 }

@@ -6,11 +6,8 @@ internal sealed class TrialRun
     /// <summary>Refuses all requests of cancelled code, as the real run did.</summary>
     public const int AllRequests = int.MaxValue;
 
-    /// <summary>Throws from the method that begins the next step.</summary>
-    public const int AtOnce = -1;
-
     /// <summary>Throws nothing, and captures the callers of all steps.</summary>
-    public const int Uncancelled = -2;
+    public const int Uncancelled = -1;
 
     /// <summary>Number of new steps that <see cref="Succeed"/> ends.</summary>
     private const int FutureStepsMax = 256;
@@ -21,18 +18,20 @@ internal sealed class TrialRun
     private readonly List<OpenStep> _steps = [];
     private readonly WorkflowRun _real;
     private readonly int _refused;
+    private readonly bool _allowsRest;
     private List<StepOrigin>? _future;
     private bool _hasThrown;
 
     /// <param name="real">The run whose code and history the trial uses.</param>
     /// <param name="position">Number of history items to replay.</param>
     /// <param name="refused">Number of requests of cancelled code that throw after the last input.</param>
-    public TrialRun(WorkflowRun real, int position, int refused)
+    /// <param name="allowsRest">Whether all other steps may begin.</param>
+    public TrialRun(WorkflowRun real, int position, int refused, bool allowsRest = false)
     {
-        (_real, _refused) = (real, refused);
+        (_real, _refused, _allowsRest) = (real, refused, allowsRest);
         Run = real.Cleanup.CreateTrial!(real.History.GetRange(0, position));
         Run.Trial = this;
-        Run.Scheduler.Caught = new();
+        Run.Scheduler.Caught = new(capturesFrames: allowsRest);
         Run.Cleanup.CapturesFrames = refused == Uncancelled;
         Run.Advance();
     }
@@ -41,6 +40,37 @@ internal sealed class TrialRun
 
     /// <summary>Number of steps of <see cref="Succeed"/> that began before a new exception.</summary>
     public int StepsBeforeException { get; private set; }
+
+    /// <summary>Returns whether the code rethrows an exception if a step and all others succeed.</summary>
+    /// <returns>Null if the code cannot continue with default results.</returns>
+    public static bool? Rethrows(WorkflowRun real, StepOrigin step, Branch? lost)
+    {
+        var trial = new TrialRun(
+            real,
+            step.Position,
+            Math.Max(0, step.Request - 1),
+            allowsRest: true
+        );
+        var tried = trial._steps.Find(one => one.Origin!.Key == step.Key)?.Origin;
+        var outer = tried?.Branch?.WithParents().LastOrDefault(one => one.Number == lost?.Number);
+        if (tried?.Caught!.Except(outer?.Caught ?? []).ToList() is not [_, ..] caught)
+        {
+            return tried is null ? null : false;
+        }
+
+        // While a handler without await runs, a stack trace shows the position that threw.
+        if (tried.Frames!.Any(frame => frame == caught[0].Frame && frame.HasPlainFinally()))
+        {
+            return true;
+        }
+
+        var thrown = trial.Run.Scheduler.Caught!.Count;
+        var isConclusive =
+            trial.Succeed().Count < FutureStepsMax && trial.Run.Scheduler.Caught.Count == thrown;
+        return caught.Exists(one => one.IsRethrown) ? true
+            : isConclusive ? false
+            : null;
+    }
 
     /// <summary>Returns a step that has no effect. Null if the run must refuse the step.</summary>
     public OpenStep? Begin(HistoryKind kind, StepOrigin? origin)
@@ -51,26 +81,25 @@ internal sealed class TrialRun
             return step;
         }
 
-        if (!_hasThrown && _refused == AtOnce)
-        {
-            _hasThrown = true;
-            throw new OperationCanceledException(OpenStep.CancelledText);
-        }
-
         if (
             !_hasThrown
             && origin.Request <= _refused
-            && (origin.Request > 0 || !Run.Cancellation.IsDelivered)
+            && (origin.Request > 0 || !(Run.Cancellation.IsDelivered || _allowsRest))
         )
         {
             return origin.Request > 0 ? null : step;
         }
 
-        if (_refused == Uncancelled ? origin.Request > 0 : Run.Scheduler.HasMissedCancellation)
+        if (
+            _refused == Uncancelled
+                ? origin.Request > 0
+                : Run.Scheduler.HasMissedCancellation && !_allowsRest
+        )
         {
-            return Run.Branches.Skip(kind, 0, default);
+            return Run.Branches.Skip(kind, 0);
         }
 
+        origin.Frames ??= _allowsRest && origin.Caught is [_, ..] ? CodeFrame.Capture() : null;
         step.Origin = origin;
         _steps.Add(step);
         return step;
@@ -118,7 +147,7 @@ internal sealed class TrialRun
     {
         var (branches, wasCancelled) = (
             Run.Branches.Tasks.Count,
-            Run.Cancellation.IsRequested || (_refused != AtOnce && Run.Losers.HaveAllLost)
+            Run.Cancellation.IsRequested || Run.Losers.HaveAllLost
         );
         _hasThrown = true;
         Run.Scheduler.RunCancellation(() =>
@@ -162,12 +191,7 @@ internal sealed class TrialRun
         {
             var branch = key.Branch < branches ? key.Branch : 0;
             return Run.Branches.Tasks[branch] is { IsCompleted: true } code
-                && !(
-                    branch == 0
-                    && key.Kind != HistoryKind.Write
-                    && _real.Cancellation.IsRequested
-                    && CodeFrame.IsAvailable
-                )
+                && !(branch == 0 && _real.Cancellation.IsRequested && CodeFrame.IsAvailable)
                 && _steps.Count <= WorkflowLimits.StepsMax
                 && (
                     code.IsCanceled

@@ -58,7 +58,7 @@ internal sealed class WorkflowCancellation(OpenSteps open)
             .ToHashSet();
         foreach (var step in open.All.ToList())
         {
-            if (IsStrict && !abandonsCalls && step is not { IsWait: true, Item.Cleanup: 0 })
+            if (IsStrict && !abandonsCalls && step is not { IsWait: true, IsCleanup: false })
             {
                 open.Stop(step);
             }

@@ -34,7 +34,7 @@ internal sealed class WorkflowRun
         Compensations = new(Cursor);
         Cancellation = new(Open);
         Branches = new(_scheduler, Cancellation.Token);
-        (Losers, Cleanup) = (new(this), new(this));
+        (Losers, Cleanup, Notes) = (new(this), new(this), new(history));
     }
 
     public List<HistoryItem> History { get; }
@@ -54,6 +54,8 @@ internal sealed class WorkflowRun
     public LostBranches Losers { get; }
 
     public CleanupSteps Cleanup { get; }
+
+    public InputNotes Notes { get; }
 
     public TurnScheduler Scheduler => _scheduler;
 
@@ -135,12 +137,10 @@ internal sealed class WorkflowRun
         !Cancellation.IsRequested && Compensations.Cause is null && !HasEnded;
 
     /// <summary>
-    /// Whether the calling code continues as if the workflow had not been cancelled. Histories of earlier
-    /// releases contain the steps that followed, as do lenient runs whose code reads the token.
+    /// Whether code that continues after the cancellation is stopped. Histories of earlier releases
+    /// contain the steps that followed, as do lenient runs whose code reads the token.
     /// </summary>
-    private bool HasMissedCancellation => _scheduler.HasMissedCancellation && StopsWork;
-
-    private bool StopsWork =>
+    public bool StopsWork =>
         Cancellation.IsDelivered
         && !_resumesBranches
         && !Serializer.IsPlain
@@ -183,7 +183,7 @@ internal sealed class WorkflowRun
             {
                 _scheduler.RunCancellation(
                     () => Receive(item),
-                    Open.Find(item.Step) is not { Item.Cleanup: > 0 }
+                    Open.Find(item.Step) is not { IsCleanup: true }
                 );
             }
             else
@@ -226,8 +226,11 @@ internal sealed class WorkflowRun
     {
         var cancels = input.Kind == HistoryKind.Cancelled && Cancellation.IsStrict;
         input = cancels && CanBeCancelled ? Cleanup.SpareWaits(input) : input;
-        History.Add(Losers.Withholds(input) ? input with { Name = HistoryItem.Withheld } : input);
+        var name = Losers.Withholds(input) ? HistoryItem.Withheld : input.Name;
+        Notes.NewInput = History.Count;
+        History.Add(input with { Name = name, Refused = [], Spared = [] });
         Advance();
+        Notes.NewInput = null;
     }
 
     /// <summary>
@@ -261,13 +264,14 @@ internal sealed class WorkflowRun
             RequestCancellation(abandonsCalls: true);
         }
 
-        var token = Branches.Current;
         var isWork =
-            kind is HistoryKind.Step or HistoryKind.Call or HistoryKind.Sleep or HistoryKind.Wait
-            || (start is not null && Cancellation.IsStrict);
-        var isSkipped = isWork && (token.IsCancellationRequested || HasMissedCancellation);
+            kind == HistoryKind.Write
+                ? Cancellation.IsStrict && (start is not null || Cleanup.JudgesWrite())
+                : kind is not (HistoryKind.Change or HistoryKind.Version);
+        var hasMissed = _scheduler.HasMissedCancellation && StopsWork;
+        var isSkipped = isWork && (Branches.Current?.Lost is not null || hasMissed);
         var origin =
-            isWork && (Cancellation.IsStrict || Cleanup.CapturesFrames)
+            isWork && (Cancellation.IsStrict || IsTrial)
                 ? Cleanup.Trace(kind, start ?? name, create, isSkipped || Cancellation.IsPending)
                 : null;
         if (Trial?.Begin(kind, origin) is { } tried)
@@ -276,18 +280,15 @@ internal sealed class WorkflowRun
         }
 
         var isCleanup = origin is { Request: > 0 } && Cleanup.Allows(origin);
-        if (
-            origin is { Request: 0 }
-                ? StopsWork && Cleanup.Places.Refuses(origin)
-                : isSkipped && !isCleanup
-        )
+        isSkipped |= origin is { Request: 0 } && StopsWork && Cleanup.Places.Refuses(origin);
+        var refused =
+            isCleanup ? null
+            : isSkipped ? Branches.Skip(kind, Cursor.Position)
+            : Cancellation.Intercept(kind, isWork);
+        if (refused is not null)
         {
-            return Branches.Skip(kind, Cursor.Position, token);
-        }
-
-        if (!isCleanup && Cancellation.Intercept(kind, isWork) is { } stopped)
-        {
-            return stopped;
+            (Cancellation.IsStrict ? Notes : null)?.AddRefused(kind, name);
+            return refused;
         }
 
         // Check the history limits even for recorded steps. If the first run exceeded a limit here, a
@@ -299,7 +300,8 @@ internal sealed class WorkflowRun
             item = new HistoryItem(kind, Cursor.LastStep + 1, Math.Max(NowMs, EarliestMs))
             {
                 Name = name,
-                Cleanup = isCleanup ? origin!.Request : -Cleanup.Places.Refused,
+                Cleanup = isCleanup ? origin!.Request : 0,
+                RefusedBefore = Cleanup.Places.Refused,
             };
             item = create?.Invoke(item) ?? item;
             Cursor.Append(item);
@@ -325,7 +327,7 @@ internal sealed class WorkflowRun
         {
             step.InputsAtStart = Cursor.Inputs;
             Open.Add(step);
-            Losers.Watch(step, token);
+            Losers.Watch(step, Branches.Current);
         }
 
         return step;
@@ -397,7 +399,7 @@ internal sealed class WorkflowRun
             case HistoryKind.Completed when item.Name == HistoryItem.Withheld && step.IsDropped:
                 Losers.Withhold(step, item);
                 break;
-            case HistoryKind.Failed when Cancellation.IsPending && step.Item.Cleanup <= 0:
+            case HistoryKind.Failed when Cancellation.IsPending && !step.IsCleanup:
                 // The workflow is being cancelled, so treat the failed step as cancelled. Such a step
                 // usually failed because its child workflow was cancelled too.
                 Cancellation.Stop(step);

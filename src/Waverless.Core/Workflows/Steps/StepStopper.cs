@@ -77,11 +77,16 @@ internal sealed class StepStopper(
             var same in steps.Where(step => step.IsNeeded is null).GroupBy(step => step.Origin!.Key)
         )
         {
-            var first = same.First();
-            var isCleanup =
-                (first.Code is not null || !journal.Status.HasRevoked(first.Number))
-                && run.Cleanup.Contains(first.Origin!);
-            same.ToList().ForEach(step => step.IsNeeded = isCleanup || IsUnderWay(step));
+            bool? isCleanup = null;
+            foreach (var step in same)
+            {
+                step.IsNeeded =
+                    (step.Code is not null || !journal.Status.HasRevoked(step.Number))
+                    && (
+                        run.Cleanup.Places.IsCleanup(step.Origin!)
+                        ?? (isCleanup ??= run.Cleanup.Contains(step.Origin!))
+                    );
+            }
         }
 
         foreach (var step in steps.Where(step => step.IsNeeded == false))
@@ -115,34 +120,10 @@ internal sealed class StepStopper(
                 WorkflowInputKind.Cancel,
                 default
             );
-            journal.Revoke(revoked, RevokedRanges());
+            journal.Revoke(revoked, journal.FindOpenCalls());
             turn.Outbox.SendSelf(WorkflowMessage.Sweep, TimeSpan.FromSeconds(1));
         }
 
         return ended;
-    }
-
-    private bool IsUnderWay(OpenStep step) =>
-        (step.Code is not null || !journal.Status.HasRevoked(step.Number))
-        && run.Cleanup.Places.IsUnderWay(step.Number);
-
-    private List<StepRange> RevokedRanges()
-    {
-        var (ranges, continues) = (new List<StepRange>(), false);
-        foreach (var call in run.Open.All.Where(step => step.Item.Kind == HistoryKind.Call))
-        {
-            if (call.IsNeeded == false && continues)
-            {
-                ranges[^1] = ranges[^1] with { Last = call.Number };
-            }
-            else if (call.IsNeeded == false)
-            {
-                ranges.Add(new(call.Number, call.Number));
-            }
-
-            continues = call.IsNeeded == false;
-        }
-
-        return ranges;
     }
 }

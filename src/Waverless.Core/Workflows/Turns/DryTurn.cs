@@ -34,12 +34,7 @@ internal static class DryTurn
             ContextRule.ApplyCulture(turn.Call.Context.Baggage);
             var journal = new WorkflowJournal(turn, status, records, history);
             var flow = new WorkflowContext(turn.Address, turn.Id);
-            var run = new WorkflowRun(history, status.LastStep, input => code(flow, input))
-            {
-                DefaultLosses = turn.Function.Behaviors.DefaultLosses,
-                IsChild = status.Parent is not null,
-                DivertsPool = turn.Host.Behaviors.StrictReplay,
-            };
+            var run = journal.CreateRun(input => code(flow, input));
             flow.Turn = new(turn, journal, run) { IsReplaying = true };
             run.Advance();
             return InvocationResult.Completed(

@@ -37,15 +37,7 @@ internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
         history =>
         {
             var flow = new WorkflowContext(real.Function, real.Id);
-            var run = new WorkflowRun(history, 0, input => code(flow, input))
-            {
-                DefaultLosses = real.Turn.Run.DefaultLosses,
-                DivertsPool = real.Turn.Run.DivertsPool,
-                IsTrial = true,
-                IsChild = real.Turn.Run.IsChild,
-            };
-            flow.Turn = real.Turn.ForTrial(run);
-            return run;
+            return (flow.Turn = real.Turn.ForTrial(history, input => code(flow, input))).Run;
         };
 
     /// <summary>Returns the limits that attributes declare for the code of a step.</summary>

@@ -65,6 +65,21 @@ internal sealed class WorkflowJournal(
             ? ended + turn.Host.Records.Retention - turn.Now
             : null;
 
+    /// <summary>Creates a run that has not received its history yet.</summary>
+    /// <param name="code">Starts the code with its input.</param>
+    /// <param name="trial">History of a trial. Null for the history of the workflow.</param>
+    public WorkflowRun CreateRun(
+        Func<ReadOnlyMemory<byte>, Task<InvocationResult>> code,
+        List<HistoryItem>? trial = null
+    ) =>
+        new(trial ?? History, Status.LastStep, code)
+        {
+            DefaultLosses = turn.Function.Behaviors.DefaultLosses,
+            DivertsPool = turn.Host.Behaviors.StrictReplay,
+            IsChild = Status.Parent is not null,
+            IsTrial = trial is not null,
+        };
+
     public void PutUnfinished(WorkflowRun run) =>
         Put(
             Status with
@@ -133,32 +148,37 @@ internal sealed class WorkflowJournal(
             return;
         }
 
-        var ranges = Status.Revoked?.Where(range => range.Last > Status.LastStep).ToList() ?? [];
-        var (calls, continues) = (new List<HistoryItem>(), false);
-        foreach (var call in FindOpenCalls().Where(call => call.Child is null))
+        var open = FindOpenCalls().Where(call => call.Child is null).ToList();
+        if (open.FindAll(call => isRevoked(call.Step)) is [_, ..] calls)
         {
-            var revokes = isRevoked(call.Step);
+            Revoke(calls, open);
+        }
+    }
+
+    /// <summary>Adds open calls to the revoked steps, and removes the calls from their queues.</summary>
+    /// <param name="calls">The calls.</param>
+    /// <param name="open">Calls that a range must not include, unless they are revoked.</param>
+    public void Revoke(List<HistoryItem> calls, IEnumerable<HistoryItem> open)
+    {
+        var added = calls.Select(call => call.Step).ToHashSet();
+        var (ranges, continues) = (new List<StepRange>(), false);
+        var bounds = (Status.Revoked ?? [])
+            .Where(range => range.Last > Status.LastStep)
+            .SelectMany(range => new[] { range.First, range.Last });
+        foreach (var step in open.Select(call => call.Step).Union(bounds).Order())
+        {
+            var revokes = added.Contains(step) || Status.HasRevoked(step);
             if (revokes)
             {
-                ranges.AddRange(continues ? [] : [new StepRange(call.Step, call.Step)]);
-                ranges[^1] = ranges[^1] with { Last = call.Step };
-                calls.Add(call);
+                ranges.AddRange(continues ? [] : [new StepRange(step, step)]);
+                ranges[^1] = ranges[^1] with { Last = step };
             }
 
             continues = revokes;
         }
 
-        if (calls is not [])
-        {
-            Revoke(calls, ranges);
-        }
-    }
-
-    /// <summary>Replaces the revoked steps of this history, and removes calls from their queues.</summary>
-    public void Revoke(IEnumerable<HistoryItem> calls, IEnumerable<StepRange> ranges)
-    {
         var earlier = Status.Revoked?.Where(range => range.Last <= Status.LastStep) ?? [];
-        Status = Status with { Revoked = [.. earlier.TakeLast(EarlierRangesMax), .. ranges] };
+        Status = Status with { Revoked = [.. earlier.TakeLast(EarlierRangesMax).Union(ranges)] };
         MustSave = IsStatusOutdated = true;
         Sweep(calls);
     }

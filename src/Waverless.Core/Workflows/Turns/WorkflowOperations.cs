@@ -25,8 +25,10 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         run.IsCurrent ? null : StepScope.Of(turn.Function)?.Services;
 
     /// <summary>Returns the operations for a trial of the same workflow.</summary>
-    public WorkflowOperations ForTrial(WorkflowRun trial) =>
-        new(turn, journal, trial) { IsReplaying = true };
+    public WorkflowOperations ForTrial(
+        List<HistoryItem> history,
+        Func<ReadOnlyMemory<byte>, Task<InvocationResult>> code
+    ) => new(turn, journal, journal.CreateRun(code, history)) { IsReplaying = true };
 
     /// <inheritdoc cref="TurnContext.ScopeOf"/>
     public IServiceProvider ScopeOf(Type? type) =>

@@ -423,16 +423,7 @@ internal sealed class WorkflowTurn(
         {
             var flow = new WorkflowContext(turn.Address, turn.Id);
             var code = definition.Code;
-            var run = new WorkflowRun(
-                journal.History,
-                journal.Status.LastStep,
-                payload => code(flow, payload)
-            )
-            {
-                DefaultLosses = turn.Function.Behaviors.DefaultLosses,
-                IsChild = journal.Status.Parent is not null,
-                DivertsPool = turn.Host.Behaviors.StrictReplay,
-            };
+            var run = journal.CreateRun(payload => code(flow, payload));
             run.Cleanup.CreateTrial = definition.TrialsOf(flow);
             loaded = new LoadedWorkflow(journal.Records, run, flow);
         }
