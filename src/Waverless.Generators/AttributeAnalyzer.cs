@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Operations;
 using Waverless.Generators.Reading;
+using Waverless.Generators.Workflows;
 
 namespace Waverless.Generators;
 
@@ -114,19 +114,10 @@ internal sealed class AttributeAnalyzer : DiagnosticAnalyzer
     }
 
     /// <summary>Returns the code of a delegate's method. Null if another project contains it.</summary>
-    [SuppressMessage(
-        "MicrosoftCodeAnalysisCorrectness",
-        "RS1030",
-        Justification = "A method group can name a method in another file."
-    )]
     private static IOperation? BodyOf(IMethodSymbol method, OperationAnalysisContext context) =>
-        method.MethodKind == MethodKind.AnonymousFunction ? context.Operation
-        : method.DeclaringSyntaxReferences is [var code, ..]
-        && context.Compilation.ContainsSyntaxTree(code.SyntaxTree)
-            ? context
-                .Compilation.GetSemanticModel(code.SyntaxTree)
-                .GetOperation(code.GetSyntax(context.CancellationToken), context.CancellationToken)
-        : null;
+        method.MethodKind == MethodKind.AnonymousFunction
+            ? context.Operation
+            : method.CodeIn(context.Compilation);
 
     /// <summary>Returns the call that takes a delegate as a function or step. Null for other code.</summary>
     private static IInvocationOperation? RegistrationOf(IOperation? operation) =>

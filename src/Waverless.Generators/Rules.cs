@@ -222,7 +222,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor HiddenCancellation = Warning(
         "WVL032",
         "Workflow code hides a cancellation",
-        "If the workflow is cancelled here, the code after it still runs; {0}"
+        "If the workflow is cancelled here, the code after it can still run; {0}"
     );
 
     public static readonly DiagnosticDescriptor LoopVariableInStep = Warning(

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -69,7 +68,7 @@ public sealed class AttributeAnalyzerTests
         var driver = CSharpGeneratorDriver
             .Create(
                 [new TrimmingGenerator().AsSourceGenerator()],
-                optionsProvider: new Project(isTrimmed)
+                optionsProvider: new BuildProperty("EnableTrimAnalyzer", isTrimmed)
             )
             .RunGenerators(program, ct);
 
@@ -78,21 +77,5 @@ public sealed class AttributeAnalyzerTests
             .GeneratedTrees.SelectMany(tree => tree.ToString().Split("DynamicDependency(").Skip(1))
             .Select(text => text.Split(')')[0].Replace("\"", ""));
         Assert.Equal(isTrimmed ? ["Send, IMail, Library", "F, N.C.B`1, Sample"] : [], kept);
-    }
-
-    private sealed class Project(bool isTrimmed) : AnalyzerConfigOptionsProvider
-    {
-        public override AnalyzerConfigOptions GlobalOptions { get; } = new Properties(isTrimmed);
-
-        public override AnalyzerConfigOptions GetOptions(SyntaxTree tree) => GlobalOptions;
-
-        public override AnalyzerConfigOptions GetOptions(AdditionalText textFile) => GlobalOptions;
-    }
-
-    private sealed class Properties(bool isTrimmed) : AnalyzerConfigOptions
-    {
-        public override bool TryGetValue(string key, [NotNullWhen(true)] out string? value) =>
-            (value = key == "build_property.EnableTrimAnalyzer" ? $"{isTrimmed}" : null)
-                is not null;
     }
 }

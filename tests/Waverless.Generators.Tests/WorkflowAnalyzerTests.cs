@@ -295,7 +295,20 @@ public sealed class WorkflowAnalyzerTests
     )]
     [InlineData("try { } finally { foreach (var one in ids) await flow.Call(one); }", "WhenAll")]
     [InlineData("try { } catch { await flow.Call(id); throw; } await flow.Call(id);", "rename")]
-    public async Task With_the_defaults_only_unrecognized_cleanup_is_reported(
+    [InlineData("try { } finally { await new Many(flow).DisposeAsync(); }", "WhenAll")]
+    [InlineData(
+        "try { } finally { await B(); } async Task B() { await A(); await B(); }",
+        "WhenAll"
+    )]
+    [InlineData(
+        "try { ok = await A(); } finally { await B(); } async Task B() { if (ok) await A(); }",
+        "inside"
+    )]
+    [InlineData("await using (new Many(flow)) { await A(); }", "WhenAll")]
+    [InlineData("await using var deal = new Deal(flow); await A();", null)]
+    [InlineData("await using var deal = new Deal(flow); deal.IsDone = await A();", "inside")]
+    [InlineData("await using (new Deal(flow)) await Task.WhenAny(A(), A());", "flow.Race")]
+    public async Task Only_native_code_refuses_cleanup_that_a_replay_can_misjudge(
         string code,
         string? fix
     )
@@ -305,15 +318,51 @@ public sealed class WorkflowAnalyzerTests
             Task<bool> A() => flow.Call<bool>("a", 1);
             """;
 
-        var findings = (await AnalyzeAsync(Workflow(Start + code))).Where(one =>
+        const string Resources = """
+            class Many(WorkflowContext flow)
+            {
+                public async ValueTask DisposeAsync() { while (await flow.Call<bool>("a", 1)) { } }
+            }
+
+            class Deal(WorkflowContext flow)
+            {
+                public bool IsDone;
+                public async ValueTask DisposeAsync() { if (IsDone) await flow.Call("commit"); }
+            }
+            """;
+        var source = Workflow(Start + code) + Resources;
+
+        var findings = (await AnalyzeAsync(source, isNative: true)).Where(one =>
             one.Id is not "WVL032"
         );
 
+        Assert.DoesNotContain(await AnalyzeAsync(source), one => one.Id is "WVL034");
+        Assert.All(findings, one => Assert.Equal(DiagnosticSeverity.Error, one.Severity));
         Assert.Equal(fix is null ? [] : ["WVL034"], findings.Select(one => one.Id));
         Assert.All(
             findings,
             one => Assert.Contains(fix!, one.GetMessage(), StringComparison.Ordinal)
         );
+    }
+
+    [Theory]
+    [InlineData("Waverless:Defaults", true, "Exception", "WVL032 Error")]
+    [InlineData("Waverless:Defaults", true, "OperationCanceledException", "WVL032 Error")]
+    [InlineData("Waverless:Defaults", false, "Exception", "WVL032 Warning")]
+    [InlineData("other", true, "Exception", "WVL032 Warning")]
+    public async Task Only_native_code_with_the_defaults_refuses_a_swallowed_cancellation(
+        string setting,
+        bool isNative,
+        string type,
+        string expected
+    )
+    {
+        var code =
+            $$"""try { await flow.Call("{{setting}}"); } catch ({{type}}) { } await flow.Call(id);""";
+
+        var finding = Assert.Single(await AnalyzeAsync(Workflow(code), isNative: isNative));
+
+        Assert.Equal(expected, $"{finding.Id} {finding.Severity}");
     }
 
     private static string Workflow(string statements) =>
@@ -345,7 +394,8 @@ public sealed class WorkflowAnalyzerTests
 
     private static async Task<Diagnostic[]> AnalyzeAsync(
         string source,
-        OutputKind kind = OutputKind.DynamicallyLinkedLibrary
+        OutputKind kind = OutputKind.DynamicallyLinkedLibrary,
+        bool isNative = false
     )
     {
         var compilation = Compiled.Compile($"{Usings}\n{source}\n{Types}");
@@ -354,13 +404,21 @@ public sealed class WorkflowAnalyzerTests
             compilation.GetDiagnostics(),
             one => one.Severity == DiagnosticSeverity.Error
         );
-        return await FindAsync(compilation);
+        return await FindAsync(compilation, isNative);
     }
 
-    private static async Task<Diagnostic[]> FindAsync(Compilation compilation)
+    private static async Task<Diagnostic[]> FindAsync(
+        Compilation compilation,
+        bool isNative = false
+    )
     {
         var analyzers = ImmutableArray.Create<DiagnosticAnalyzer>(new WorkflowAnalyzer());
-        var findings = await compilation.WithAnalyzers(analyzers).GetAnalyzerDiagnosticsAsync();
+        var findings = await compilation
+            .WithAnalyzers(
+                analyzers,
+                new AnalyzerOptions([], new BuildProperty("PublishAot", isNative))
+            )
+            .GetAnalyzerDiagnosticsAsync();
         return [.. findings.OrderBy(one => one.Location.SourceSpan.Start)];
     }
 }

@@ -8,34 +8,51 @@ namespace Waverless.Generators.Workflows;
 internal static class HiddenCancellations
 {
     /// <summary>Reports a mistake in workflow code. Returns null if there is none.</summary>
-    public static Diagnostic? Check(IOperation operation, string flow, WorkflowCode code) =>
+    public static Diagnostic? Check(
+        IOperation operation,
+        string flow,
+        WorkflowCode code,
+        bool isStrict,
+        bool isNative
+    ) =>
         operation switch
         {
             ICatchClauseOperation { Filter: null, Parent: ITryOperation block } clause
-                when CatchesAll(clause, block) && IsFollowedByEffects(block, orSteps: true) =>
-                Diagnostic.Create(
-                    Rules.HiddenCancellation,
-                    clause.Syntax.GetFirstToken().GetLocation(),
-                    "catch only 'StepFailedException'"
-                ),
+                when (
+                    CatchesAll(clause, block)
+                    || (
+                        isStrict
+                        && isNative
+                        && clause.ExceptionType.Name == nameof(OperationCanceledException)
+                        && Swallows(clause, block)
+                    )
+                ) && IsFollowedByEffects(block, orSteps: true) => Diagnostic.Create(
+                Rules.HiddenCancellation,
+                clause.Syntax.GetFirstToken().GetLocation(),
+                "catch only 'StepFailedException'"
+            ),
             IAwaitOperation
             {
                 Operation: IInvocationOperation { TargetMethod.Name: "WhenAny" } call
             } winner
                 when IsOnlyCompared(winner)
-                    && IsFollowedByEffects(winner, orSteps: HasOwnBranch(call, code)) =>
-                Diagnostic.Create(
-                    Rules.HiddenCancellation,
-                    call.Syntax.GetLocation(),
-                    $"use '{flow}.Race', or await the task that 'WhenAny' returns"
-                ),
+                    && HasOwnBranch(call, code) is var orSteps
+                    && (orSteps || !isStrict)
+                    && IsFollowedByEffects(winner, orSteps) => Diagnostic.Create(
+                Rules.HiddenCancellation,
+                call.Syntax.GetLocation(),
+                $"use '{flow}.Race', or await the task that 'WhenAny' returns"
+            ),
             _ => null,
         };
 
     private static bool CatchesAll(ICatchClauseOperation clause, ITryOperation block) =>
         clause.ExceptionType.FullName() is "System.Exception" or "System.Object"
-        && block.Body.OwnOperations().Any(one => one is IAwaitOperation)
         && !block.Catches.Any(one => one.ExceptionType.Name == nameof(OperationCanceledException))
+        && Swallows(clause, block);
+
+    private static bool Swallows(ICatchClauseOperation clause, ITryOperation block) =>
+        block.Body.OwnOperations().Any(one => one is IAwaitOperation)
         && !clause.Handler.OwnOperations().Any(one => one is IThrowOperation or IReturnOperation);
 
     private static bool IsOnlyCompared(IAwaitOperation winner) =>

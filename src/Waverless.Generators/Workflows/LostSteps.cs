@@ -21,17 +21,15 @@ internal static class LostSteps
             return Diagnostic.Create(Rules.LoopVariableInStep, variable.GetLocation(), variable);
         }
 
-        var problem =
-            !runsSteps && !operation.CallsContext("Call") ? null
-            : isStrict ? UnrecognizedCleanup.FindProblem((IInvocationOperation)operation, flow)
-            : CanBeSkipped(operation)
-                ? "skip this step without the defaults of 1.2; set them (in a library, the build property "
+        return !isStrict && (runsSteps || operation.CallsContext("Call")) && CanBeSkipped(operation)
+            ? Diagnostic.Create(
+                Rules.SkippedCleanup,
+                operation.Syntax.GetLocation(),
+                "skip this step without the defaults of 1.2; set them (in a library, the build property "
                     + "WaverlessHostHasDefaults), or run the step after the 'try' block or the race, and in "
                     + $"'{flow}.OnFailure'"
+            )
             : null;
-        return problem is null
-            ? null
-            : Diagnostic.Create(Rules.SkippedCleanup, operation.Syntax.GetLocation(), problem);
     }
 
     private static bool IsDiscarded(IOperation task) =>

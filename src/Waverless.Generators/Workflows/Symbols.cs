@@ -70,6 +70,13 @@ internal static class Symbols
             _ => null,
         };
 
+    /// <summary>Returns the code of a method. Null if another project contains the method.</summary>
+    public static IOperation? CodeIn(this IMethodSymbol method, Compilation compilation) =>
+        method.DeclaringSyntaxReferences is [var code, ..]
+        && compilation.ContainsSyntaxTree(code.SyntaxTree)
+            ? compilation.GetSemanticModel(code.SyntaxTree).GetOperation(code.GetSyntax())
+            : null;
+
     public static IOperation WithoutConversions(this IOperation operation) =>
         operation is IConversionOperation conversion
             ? conversion.Operand.WithoutConversions()
@@ -146,7 +153,7 @@ internal static class Symbols
         }
     }
 
-    private static IEnumerable<ITypeSymbol> WithBaseTypes(this ITypeSymbol? type)
+    public static IEnumerable<ITypeSymbol> WithBaseTypes(this ITypeSymbol? type)
     {
         for (; type is not null; type = type.BaseType)
         {

@@ -3,14 +3,62 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Waverless.Generators.Workflows;
 
-/// <summary>Finds steps for which the trial replays of a cancelled workflow can decide wrongly.</summary>
+/// <summary>Finds steps that trial replays can misjudge. Native AOT has only these replays.</summary>
 internal static class UnrecognizedCleanup
 {
     /// <summary>Number of earlier steps at which a trial throws.</summary>
     private const int CausesMax = 8;
 
+    private const string DecideInside =
+        "always run one step with a fixed name, and decide inside it";
+
+    /// <summary>Reports a mistake in workflow code. Returns null if there is none.</summary>
+    public static Diagnostic? Check(IOperation operation, string flow) =>
+        operation switch
+        {
+            IInvocationOperation call
+                when NameOf(call) is not null
+                    || call.PassesContext()
+                    || (CalleeOf(call) is { } callee && CountSteps(callee, []) > 0) => FindProblem(
+                call,
+                flow
+            ),
+            _ => DisposalOf(operation) is { } code ? FindProblem(operation, code, flow) : null,
+        }
+            is { } problem
+            ? Diagnostic.Create(Rules.SkippedCleanup, operation.Syntax.GetLocation(), problem)
+            : null;
+
+    /// <summary>Returns what a cancellation can do to the disposal of a resource, and the fix.</summary>
+    private static string? FindProblem(IOperation resource, IOperation disposal, string flow)
+    {
+        var statement = resource
+            .Ancestors()
+            .First(one => one is IUsingOperation or IUsingDeclarationOperation);
+        var body = (statement as IUsingOperation)?.Body ?? statement.Parent!;
+        var tail = (body is IBlockOperation block ? TailOf(block) : [body])
+            .Where(one => one.Syntax.SpanStart >= resource.Syntax.Span.End)
+            .SelectMany(Symbols.OwnOperations)
+            .ToList();
+        return
+            resource is IVariableDeclaratorOperation { Symbol: var variable }
+            && SelectorsIn(disposal, [])
+                .Any(use => VariableOf(use) is not null && !use.Type.IsContext())
+            && body.UsesOf(variable).Any(tail.Contains)
+            ? $"skip a step in 'DisposeAsync', because the last result can change '{variable.Name}'; "
+                + DecideInside
+            : FindProblem(tail, CountSteps(disposal, []), flow);
+    }
+
+    private static string? FindProblem(List<IOperation> tail, int steps, string flow) =>
+        steps > 0 && tail.Exists(HidesException)
+            ? $"skip this step after 'WhenAny'; use '{flow}.Race', or await the task that it returns"
+        : steps > CausesMax
+            ? $"skip the rest of this clean-up after {CausesMax} steps; use 'Task.WhenAll', or one step"
+        : null;
+
     /// <summary>Returns what a cancellation can do to a step, and the fix. Null for a safe step.</summary>
-    public static string? FindProblem(IInvocationOperation step, string flow)
+    private static string? FindProblem(IInvocationOperation step, string flow)
     {
         var cleanup = step.Ancestors()
             .FirstOrDefault(one => (one.Parent as ITryOperation)?.Finally == one);
@@ -27,37 +75,115 @@ internal static class UnrecognizedCleanup
             .SelectMany(Symbols.OwnOperations)
             .ToList();
         var around = step.Ancestors().TakeWhile(one => one != cleanup).ToList();
-        var earlier = cleanup
-            .OwnOperations()
-            .Where(one => one.Syntax.Span.End <= step.Syntax.SpanStart);
-        if (tail.Exists(HidesException))
-        {
-            return $"skip this step after 'WhenAny'; use '{flow}.Race', or await the task that it returns";
-        }
-
         if (
             around
                 .Select(SelectorOf)
-                .Concat(
-                    step.PassesContext()
-                        ? step.Arguments.AsEnumerable<IOperation?>()
-                        : [NameOf(step)]
-                )
+                .Concat(NameOf(step) is { } name ? [name] : step.ChildOperations.AsEnumerable())
                 .SelectMany(selector => selector?.OwnOperations() ?? [])
+                .Concat(SelectorsIn(step, []))
                 .FirstOrDefault(use => tail.Exists(write => Selects(write, use, step, block))) is
             { } variable
         )
         {
             return $"skip this step, because the outcome of the 'try' block changes '{variable.Syntax}'; "
-                + "always run one step with a fixed name, and decide inside it";
+                + DecideInside;
         }
 
+        return FindProblem(tail, CountSteps(cleanup, [], step.Syntax.SpanStart), flow);
+    }
+
+    /// <summary>Counts the steps in code and its callees. A loop or recursion exceeds the limit.</summary>
+    private static int CountSteps(
+        IOperation code,
+        Dictionary<SyntaxNode, int?> known,
+        int end = int.MaxValue
+    )
+    {
+        var (count, recurses) = (0, false);
+        foreach (var one in code.OwnOperations().Where(one => one.Syntax.SpanStart <= end))
+        {
+            var steps =
+                one.CallsContext(
+                    "Step",
+                    "Call",
+                    "Sleep",
+                    "SleepUntil",
+                    "WaitForEvent",
+                    "TryWaitForEvent"
+                ) || one.PassesContext()
+                    ? 1
+                    : 0;
+            if (CalleeOf(one) is { } callee)
+            {
+                if (!known.TryGetValue(callee.Syntax, out var inner))
+                {
+                    known[callee.Syntax] = null;
+                    known[callee.Syntax] = inner = CountSteps(callee, known);
+                }
+
+                (steps, recurses) = (Math.Max(steps, inner ?? 0), recurses || inner is null);
+            }
+
+            var repeats =
+                one != code
+                && one.Ancestors()
+                    .TakeWhile(outer => outer != code)
+                    .SkipWhile(outer => outer is not IAwaitOperation)
+                    .Any(outer => outer is ILoopOperation);
+            count += repeats ? steps * (CausesMax + 1) : steps;
+        }
+
+        return Math.Min(recurses ? count * (CausesMax + 1) : count, CausesMax + 1);
+    }
+
+    /// <summary>Returns the parts of the conditions and step names in code and its callees.</summary>
+    private static IEnumerable<IOperation> SelectorsIn(IOperation code, HashSet<SyntaxNode> seen) =>
+        code.OwnOperations()
+            .SelectMany(one =>
+                CalleeOf(one) is { } callee && seen.Add(callee.Syntax) ? SelectorsIn(callee, seen)
+                : (SelectorOf(one) ?? NameOf(one)) is { } selector
+                && CountSteps(one.Body(), []) > 0
+                && !one.Ancestors().Any(outer => outer is IArgumentOperation)
+                    ? selector.OwnOperations()
+                : []
+            );
+
+    private static IOperation? CalleeOf(IOperation operation) =>
+        operation is IInvocationOperation call && call.Type.IsAwaitable()
+            ? CodeOf(call.TargetMethod, call)
+            : DisposalOf(operation);
+
+    /// <summary>Returns the code that disposes a resource of <c>await using</c>. Otherwise null.</summary>
+    private static IOperation? DisposalOf(IOperation resource)
+    {
+        var type = resource switch
+        {
+            IVariableDeclaratorOperation
+            {
+                Parent.Parent.Parent: IUsingOperation { IsAsynchronous: true }
+                    or IUsingDeclarationOperation { IsAsynchronous: true }
+            } variable => variable.Initializer?.Value.WithoutConversions().Type,
+            { Parent: IUsingOperation { IsAsynchronous: true } } => resource.Type,
+            _ => null,
+        };
         return
-            earlier.Count(one => one is IAwaitOperation) >= CausesMax
-            || around.SkipWhile(one => one is not IAwaitOperation).Any(one => one is ILoopOperation)
-            ? $"skip the rest of a 'finally' block after {CausesMax} steps; use 'Task.WhenAll', or one step"
+            type.WithBaseTypes()
+                .SelectMany(one => one.GetMembers())
+                .OfType<IMethodSymbol>()
+                .FirstOrDefault(one =>
+                    one.Name is "DisposeAsync" or "System.IAsyncDisposable.DisposeAsync"
+                )
+                is { } method
+            ? CodeOf(method, resource)
             : null;
     }
+
+    private static IOperation? CodeOf(IMethodSymbol method, IOperation caller) =>
+        method.CodeIn(caller.SemanticModel!.Compilation) switch
+        {
+            ILocalFunctionOperation local => local.Body,
+            var body => body,
+        };
 
     /// <summary>Returns the statements after which a block can end without a further wait.</summary>
     private static IEnumerable<IOperation> TailOf(IBlockOperation body)

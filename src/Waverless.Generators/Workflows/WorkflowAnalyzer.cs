@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Globalization;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Operations;
@@ -70,7 +71,12 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         {
             if (bodies.Any(member => MentionsContext(member.Owner, member.Body)))
             {
-                foreach (var finding in Check(new WorkflowCode(bodies), isStrict.Value))
+                end.Options.AnalyzerConfigOptionsProvider.GlobalOptions.TryGetValue(
+                    "build_property.PublishAot",
+                    out var text
+                );
+                var isNative = bool.TryParse(text, out var isSet) && isSet;
+                foreach (var finding in Check(new WorkflowCode(bodies), isStrict.Value, isNative))
                 {
                     end.ReportDiagnostic(finding);
                 }
@@ -86,20 +92,25 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
                 || operation.DeclaredFunction()?.ContextParameter() is not null
             );
 
-    private static IEnumerable<Diagnostic> Check(WorkflowCode code, bool isStrict)
+    private static IEnumerable<Diagnostic> Check(WorkflowCode code, bool isStrict, bool isNative)
     {
         var findings = code
             .InSteps.Select(one => CheckInStep(one) ?? LostState.CheckInStep(one, code))
             .ToList();
         foreach (var (operation, flow) in code.InWorkflows)
         {
+            var hidden = HiddenCancellations.Check(operation, flow, code, isStrict, isNative);
             findings.Add(
                 UnrepeatableValues.Check(operation, flow, code)
                     ?? UnrecordedWaits.Check(operation, flow, code)
                     ?? UnrecordedEffects.Check(operation, flow, code)
                     ?? LostState.Check(operation, flow)
                     ?? LostSteps.Check(operation, flow, isStrict)
-                    ?? HiddenCancellations.Check(operation, flow, code)
+                    ?? (
+                        isStrict && isNative
+                            ? AsError(UnrecognizedCleanup.Check(operation, flow) ?? hidden)
+                            : hidden
+                    )
             );
         }
 
@@ -109,6 +120,21 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             .GroupBy(one => (one.Location.SourceTree, one.Location.SourceSpan.Start))
             .Select(chain => chain.OrderBy(one => one.Location.SourceSpan.Length).First());
     }
+
+    // Native code has no IL, in which the node could find the blocks around a step.
+    private static Diagnostic? AsError(Diagnostic? warning) =>
+        warning is null
+            ? null
+            : Diagnostic.Create(
+                warning.Id,
+                warning.Descriptor.Category,
+                $"Not supported with PublishAot. {warning.GetMessage(CultureInfo.InvariantCulture)}",
+                DiagnosticSeverity.Error,
+                DiagnosticSeverity.Error,
+                isEnabledByDefault: true,
+                warningLevel: 0,
+                location: warning.Location
+            );
 
     private static Diagnostic? CheckInStep(IOperation operation)
     {
