@@ -267,7 +267,7 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
             record
             is not {
                 Kind: EventKind.Message,
-                Context: { PrefersTags: true, Baggage.Tenant: { } tenant }
+                Context: { PrefersTags: true, Baggage.Scoped: { } tenant }
             }
         )
         {
@@ -277,7 +277,7 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
         var slot = SlotOf(record with { Context = record.Context with { PrefersTags = false } });
         if (
             await FindAsync(await ReadPointerAsync(slot)) is not { Position.DueMs: > 0 } quiet
-            || quiet.Record.Context.Baggage.Tenant != tenant
+            || quiet.Record.Context.Baggage.Scoped != tenant
         )
         {
             return null;

@@ -82,7 +82,7 @@ internal readonly record struct HeldEvent(EventPosition Position, EventRecord Re
 
     // The stored slots of earlier records do not contain the tenant.
     private static byte[] TenantOf(in WorkContext context) =>
-        context is { PrefersTags: true, Baggage.Tenant: { } tenant }
+        context is { PrefersTags: true, Baggage.Scoped: { } tenant }
             ? [0xFF, .. Encoding.UTF8.GetBytes(tenant)]
             : [];
 

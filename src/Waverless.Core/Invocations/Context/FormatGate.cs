@@ -98,7 +98,7 @@ internal sealed partial class FormatGate
                 is {
                     Timing: DebounceTiming,
                     Kind: EventKind.Message,
-                    Context.Baggage.Tenant: not null
+                    Context.Baggage.Scoped: not null
                 }
                 ? "CarryScoped() with debounce"
             : isStart && record.Context.Baggage.Scoped is not null ? "CarryScoped() with a workflow"
