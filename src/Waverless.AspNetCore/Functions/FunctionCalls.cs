@@ -227,6 +227,12 @@ internal sealed class FunctionCalls(
             return;
         }
 
+        if (PartitionValue.RejectForm(context, call.Function, call.Route!, form) is { } refusal)
+        {
+            await refusal;
+            return;
+        }
+
         // The payload is a stream, so that the node reads the files only after it has admitted the call.
         var pipe = new Pipe();
         var writing = FormBody.WriteAsync(form, pipe.Writer);

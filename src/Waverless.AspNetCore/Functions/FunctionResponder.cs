@@ -170,6 +170,7 @@ internal static class FunctionResponder
                 ? StatusTable.AccessDenied
             : result is { Status: InvocationStatus.Conflict, HttpStatus: 409 }
                 ? StatusTable.WriteRefused
+            : result.IsDenied ? StatusTable.AccessDenied
             : StatusTable.Of(result.Status);
         if (kind.Status >= StatusCodes.Status500InternalServerError)
         {

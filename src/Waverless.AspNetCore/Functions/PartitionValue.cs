@@ -2,7 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Waverless.Apps;
+using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Problems;
+using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Functions;
 
@@ -47,6 +49,47 @@ internal static class PartitionValue
                 StatusTable.BadRequest,
                 $"'{function.Address}' requires {Describe(home)}."
             );
+    }
+
+    /// <summary>Rejects a form that names another partition key. Returns null for other forms.</summary>
+    public static Task? RejectForm(
+        HttpContext context,
+        DeployedFunction function,
+        OwnRoute route,
+        IFormCollection form
+    )
+    {
+        if (
+            function.Manifest.PartitionBy
+            is not { Places: [{ IsExclusive: true } place, ..] } source
+        )
+        {
+            return null;
+        }
+
+        var name =
+            route
+                .Declared.Parameters.FirstOrDefault(one =>
+                    one is { IsKeyCopy: true, Part: RequestPart.Form }
+                )
+                ?.Name
+            ?? source.Name;
+        var values = RequestParts.Read(context, function, route.Trigger, needsUser: false);
+        var query = context.Request.QueryString.Value?.TrimStart('?');
+        if (
+            place.Read(new(values, query, true), default).Key is not { } key
+            || !place.ParseOnly([.. form[name].OfType<string>()]).Contradicts(key)
+        )
+        {
+            return null;
+        }
+
+        var mismatch = source.Mismatch($"the field '{name}'");
+        return FunctionResponder.RejectAsync(
+            context,
+            mismatch.IsDenied ? StatusTable.AccessDenied : StatusTable.BadPayload,
+            source.Describe(function.Address, mismatch.Error)
+        );
     }
 
     public static string Describe(PartitionHome home) =>

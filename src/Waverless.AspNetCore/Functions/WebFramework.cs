@@ -123,7 +123,13 @@ internal sealed class WebFramework : IWebFramework
             : typeof(T) == typeof(IFormFile) ? (T?)form.Files.GetFile(name)
             : typeof(T) == typeof(IReadOnlyList<IFormFile>) ? (T)form.Files.GetFiles(name)
             : typeof(T) == typeof(List<string>) ? (T)(object)form[name].ToList()
-            : RuntimeFeature.IsDynamicCodeSupported ? FormModel<T>.Read(context, form)
+            : RuntimeFeature.IsDynamicCodeSupported
+                ? FormModel<T>.Read(
+                    context,
+                    typeof(System.Collections.IEnumerable).IsAssignableFrom(typeof(T))
+                        ? form
+                        : FormBody.ToCollection(KeyCopies.FillForm(context))
+                )
             : throw new NotSupportedException(Reflection);
     }
 

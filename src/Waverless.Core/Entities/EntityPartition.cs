@@ -25,6 +25,9 @@ public sealed class EntityPartition<T>(
 {
     internal string Property => property;
 
+    /// <summary>The type of the property, or of the value in a strongly typed id.</summary>
+    internal Type ValueType => TypedId.Of(type)?.ValueType ?? type;
+
     internal PartitionRule Rule => new(T.Entity.Pattern, placeholder);
 
     /// <summary>Whether the entities of one partition key have adjacent keys.</summary>
@@ -70,7 +73,7 @@ public sealed class EntityPartition<T>(
     /// <exception cref="InvalidOperationException">No value of the property has this key.</exception>
     internal object? Parse(string key)
     {
-        var kind = TypedId.Of(type)?.ValueType ?? type;
+        var kind = ValueType;
         if (kind == typeof(string) && KeyPart.Read(Encoding.ASCII.GetBytes(key)) is null)
         {
             return null;

@@ -20,11 +20,16 @@ internal static class KeyConflicts
         string? startKey
     )
     {
+        string Respell(string stored) =>
+            PartitionKeySource.Respell(stored, function.App.Manifest.KeyType);
         var key = request.IsStart ? startKey : request.SenderKey;
         if (
             key == run.Key
             || !function.App.Manifest.IsKeyed
-            || (!request.Restarts && (key is null || run.Key is null))
+            || (
+                !request.Restarts
+                && (key is null || run.Key is null || Respell(key) == Respell(run.Key))
+            )
         )
         {
             return null;

@@ -33,6 +33,15 @@ internal static class DeskFunctions
     [Function, PartitionBy("tenant", Header = "X-Tenant")]
     public static string Header(Issue? _, FunctionContext context) => context.PartitionKey!;
 
+    [Function, PartitionBy("tenant", Header = "X-Tenant")]
+    public static string Filled(int tenant, int page) => $"{tenant} {page}";
+
+    [Function, PartitionBy("tenant", Header = "X-Tenant")]
+    public static string Lone(string tenant) => tenant;
+
+    [Function, PartitionBy("tenant", Header = "X-Tenant")]
+    public static string Copied(Issue issue) => issue.Tenant!;
+
     [Function]
     public static string Bound(
         [FromHeader(Name = "X-Tenant")] int tenant,

@@ -46,7 +46,18 @@ public sealed record AppManifest
     internal ImmutableArray<PartitionRule> Rules { get; init; } = [];
 
     /// <summary>The partitioned entity types that the functions use, with the names of their keys.</summary>
-    internal ImmutableArray<(KeyPattern Pattern, string Name)> EntityKeys { get; init; } = [];
+    internal ImmutableArray<(
+        KeyPattern Pattern,
+        string Name,
+        Type Type
+    )> EntityKeys { get; init; } = [];
+
+    /// <summary>The type of all partition keys of the app. Null if a key can be plain text.</summary>
+    internal Type? KeyType { get; init; }
+
+    /// <summary>Returns the normal form of any spelling of a partition key.</summary>
+    internal string EncodeKey(string text) =>
+        Kv.PartitionKeyText.Encode(PartitionKeyPlace.Respell(text, KeyType));
 
     /// <summary>Whether the app consists of .NET functions that the host has added.</summary>
     internal bool IsManaged { get; init; }

@@ -28,6 +28,12 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
     /// <summary>Path of a payload that is the key itself.</summary>
     public const string WholePayload = "$";
 
+    public static readonly FoundKey Empty = new(Error: "is empty; expected a value");
+
+    public static readonly FoundKey NotJson = new(
+        Error: "cannot be read, because the payload is not valid JSON"
+    );
+
     private static readonly FoundKey Twice = new(
         Error: "is given more than once; expected one value"
     );
@@ -40,6 +46,9 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
 
     /// <summary>Whether the payload's type ignores the member when it is deserialized.</summary>
     public bool IsComputed { get; init; }
+
+    /// <inheritdoc cref="AppManifest.KeyType"/>
+    public Type? AppKeyType { get; init; }
 
     /// <summary>The JSON names of the value in an id. Null if the type wraps no value.</summary>
     private string[]? Wrapped =>
@@ -57,18 +66,24 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
     public static bool Supports(Type type) =>
         TypedId.IsKeyType(type) || type.IsEnum || TypedId.Of(type) is not null;
 
+    /// <summary>Returns the standard spelling of a value of a type. Other text stays unchanged.</summary>
+    public static string Respell(string text, Type? type) =>
+        type is null ? text : Format(text, type, isOfRequest: false) ?? text;
+
     /// <summary>Converts any spelling of a value to the value's key.</summary>
     /// <remarks>The text of an id in a request can differ from the text of its value.</remarks>
-    public static FoundKey Parse(string text, Type type, bool isOfRequest = false)
+    public FoundKey Parse(string text, bool isOfRequest)
     {
         if (text.Length == 0)
         {
-            return new(Error: "is empty; expected a value");
+            return Empty;
         }
 
-        return Format(text, type, isOfRequest) is { Length: > 0 } value
+        var value =
+            Type == typeof(string) ? Respell(text, AppKeyType) : Format(text, Type, isOfRequest);
+        return value is { Length: > 0 }
             ? new(PartitionKeyText.Encode(value), value)
-            : new(Error: $"is not valid; expected a value of type {type.Name}");
+            : new(Error: $"is not valid; expected a value of type {Type.Name}");
     }
 
     public FoundKey Read(in KeyInput input, ReadOnlySpan<byte> payload) =>
@@ -147,10 +162,9 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
             : null;
     }
 
-    private FoundKey Parse(string? text) =>
-        text is null ? default : Parse(text, Type, isOfRequest: true);
+    private FoundKey Parse(string? text) => text is null ? default : Parse(text, isOfRequest: true);
 
-    private FoundKey ParseOnly(IReadOnlyList<string> values) =>
+    public FoundKey ParseOnly(IReadOnlyList<string> values) =>
         values switch
         {
             [] => default,
@@ -188,7 +202,7 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            return new(Error: "cannot be read, because the payload is not valid JSON");
+            return NotJson;
         }
     }
 
@@ -204,12 +218,11 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
             return json.TokenType switch
             {
                 JsonTokenType.Null => default,
-                JsonTokenType.String => Parse(
-                    json.GetString()!,
-                    Type,
-                    isOfRequest: depth == Path.Length
+                JsonTokenType.String => Parse(json.GetString()!, isOfRequest: depth == Path.Length),
+                JsonTokenType.Number => Parse(
+                    Encoding.UTF8.GetString(json.ValueSpan),
+                    isOfRequest: false
                 ),
-                JsonTokenType.Number => Parse(Encoding.UTF8.GetString(json.ValueSpan), Type),
                 _ => new(Error: "is not valid; expected a JSON string or number"),
             };
         }

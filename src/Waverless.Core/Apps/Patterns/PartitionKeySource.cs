@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Text;
 using Waverless.Events;
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.Apps;
 
@@ -27,6 +28,15 @@ internal sealed class PartitionKeySource(string name)
     /// </summary>
     public ImmutableArray<PartitionKeyPlace> Places { get; set; } =
     [PartitionKeyPlace.OfMember(name)];
+
+    /// <inheritdoc cref="AppManifest.KeyType"/>
+    public Type? AppKeyType { get; set; }
+
+    /// <summary>The values that receive the key of an exclusive place, and must not differ from it.</summary>
+    public ImmutableArray<PartitionKeyPlace> Copies { get; set; } = [];
+
+    /// <summary>Returns whether the copy in the payload is bound. A simple parameter can ignore it.</summary>
+    public Func<bool> BindsPayload { get; set; } = static () => true;
 
     /// <summary>Returns the key in a payload, in normal form. Null if the payload has none.</summary>
     public string? InPayload(ReadOnlySpan<byte> payload) => Find(default, payload).Key;
@@ -98,7 +108,68 @@ internal sealed class PartitionKeySource(string name)
 
     /// <summary>Converts a key that a caller has given, using the type of the declared key.</summary>
     public FoundKey Parse(string key) =>
-        PartitionKeyPlace.Parse(key, Places is [var first, ..] ? first.Type : typeof(string));
+        Places is [var first, ..]
+            ? first.Parse(key, isOfRequest: false)
+            : PartitionKeyPlace
+                .OfMember(Name)
+                .Parse(PartitionKeyPlace.Respell(key, AppKeyType), isOfRequest: false);
+
+    /// <summary>Returns the standard spelling of a key that was stored while it had no type.</summary>
+    public string Respell(string key) => Respell(key, AppKeyType);
+
+    /// <inheritdoc cref="Respell(string)"/>
+    public static string Respell(string key, Type? type) =>
+        type is not null && !PartitionKeyText.IsTruncated(key)
+            ? PartitionKeyText.Encode(
+                PartitionKeyPlace.Respell(PartitionKeyText.Display(key), type)
+            )
+            : key;
+
+    /// <summary>Searches the input of a new call, and compares the key with its copies.</summary>
+    public FoundKey FindChecked(in KeyInput input, ReadOnlySpan<byte> payload)
+    {
+        if (Copies.IsEmpty || Places[0].Read(input, payload) is not { Key: not null } key)
+        {
+            return Find(input, payload);
+        }
+
+        var isGiven = false;
+        foreach (var place in Copies)
+        {
+            if (place is { Part: KeyInputPart.Payload, Path: [] } && (isGiven || !BindsPayload()))
+            {
+                continue;
+            }
+
+            var copy = place.Read(input, payload);
+            if (copy.NeedsPayload || copy == PartitionKeyPlace.NotJson)
+            {
+                return copy;
+            }
+
+            if (copy.Contradicts(key.Key))
+            {
+                return Mismatch(place.ToString());
+            }
+
+            isGiven |= copy.Key is not null;
+        }
+
+        return key;
+    }
+
+    /// <summary>Returns the error for a value that contradicts the key of the exclusive place.</summary>
+    public FoundKey Mismatch(string place) =>
+        new(
+            Error: $"comes from {Places[0]}, but {place} differs; expected the same value once, or none"
+        )
+        {
+            IsDenied = Places[0].Part == KeyInputPart.Claim,
+        };
+
+    /// <summary>Returns the message for a <see cref="FoundKey.Error"/>.</summary>
+    public string Describe(FunctionAddress function, string? error) =>
+        $"The partition key '{Name}' of '{function}' {error}.";
 
     /// <summary>Returns the key in a trigger's data key. Null if no placeholder names the key.</summary>
     public string? InKey(ReadOnlySpan<byte> key)
@@ -143,4 +214,12 @@ internal readonly record struct FoundKey(
     string? Text = null,
     string? Error = null,
     bool NeedsPayload = false
-);
+)
+{
+    /// <inheritdoc cref="InvocationResult.IsDenied"/>
+    public bool IsDenied { get; init; }
+
+    /// <summary>Returns whether there is a value that is neither empty nor the given key.</summary>
+    public bool Contradicts(string? key) =>
+        this != default && this != PartitionKeyPlace.Empty && Key != key;
+}

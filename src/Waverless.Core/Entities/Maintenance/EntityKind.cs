@@ -24,6 +24,9 @@ internal abstract class EntityKind
     /// <summary>Name of the property that is the partition key. Null if there is none.</summary>
     public abstract string? KeyName { get; }
 
+    /// <summary>Type of the partition key's value. Null if there is none.</summary>
+    public abstract Type? KeyType { get; }
+
     public abstract bool HasIndexes { get; }
 
     /// <summary>Encodings of the declared indexes, in their order.</summary>
@@ -80,6 +83,8 @@ internal sealed class EntityKind<T> : EntityKind
     public override PartitionRule? Rule => T.Entity.Partition?.Rule;
 
     public override string? KeyName => T.Entity.Partition?.Property;
+
+    public override Type? KeyType => T.Entity.Partition?.ValueType;
 
     public override bool HasIndexes => !T.Entity.Indexes.IsEmpty;
 

@@ -38,6 +38,7 @@ internal readonly record struct QueryDefinition<T>(
             if (key is null && !IsAcross)
             {
                 key = source.PartitionKey ?? throw MissingKey(partition.Property);
+                source.CheckKeyKind(T.Entity.Pattern, typeof(T).Name, partition.Property);
                 var value = partition.Parse(key) ?? await FindValueAsync(source, partition, key);
                 filters = filters.Add(partition.FilterOf(value ?? key));
                 if (value is null)

@@ -12,6 +12,13 @@ internal interface IEntitySource : IHasLossPolicy
 
     Behaviors Behaviors { get; }
 
+    /// <summary>Checks that <see cref="PartitionKey"/> is of the kind that partitions a type.</summary>
+    /// <exception cref="InvalidOperationException">The key is of another kind.</exception>
+    void CheckKeyKind(KeyPattern entities, string type, string property)
+    {
+        // Only functions have a key.
+    }
+
     ValueTask<KvEntry?> GetAsync(KvKey key);
 
     ValueTask<AppLayouts> GetLayoutsAsync();

@@ -38,7 +38,7 @@ internal readonly record struct CallKey(
         if (function.Manifest.PartitionBy is not { } source)
         {
             return new(
-                text is not null ? PartitionKeyText.Encode(text)
+                text is not null ? function.App.Manifest.EncodeKey(text)
                 : function.NeedsFirstPartition ? null
                 : inherited
             );
@@ -67,8 +67,11 @@ internal readonly record struct CallKey(
                 null,
                 InvocationResult.Fail(
                     InvocationStatus.BadPayload,
-                    $"The partition key '{source.Name}' of '{function.Address}' {error}."
-                )
+                    source.Describe(function.Address, error)
+                ) with
+                {
+                    IsDenied = found.IsDenied,
+                }
             );
     }
 
@@ -99,6 +102,10 @@ internal readonly record struct CallKey(
         var found =
             call.Function.PartitionBy is not { } source ? default
             : call.Event is { } record ? source.Find(record)
+            : source.Places is [{ IsExclusive: true } own, ..]
+            && own.Read(new(call.Request?.Values, call.Request?.HttpHead?.Query, true), default)
+                is { Key: not null } key
+                ? key
             : Find(source, call.Request ?? new(call.Address, call.Payload));
         return found.Key == call.PartitionKey ? found.Text : null;
     }
@@ -109,7 +116,7 @@ internal readonly record struct CallKey(
         try
         {
             var (input, bytes) = RequestInput.Split(request);
-            var found = source.Find(input with { IsUnread = true }, default);
+            var found = source.FindChecked(input with { IsUnread = true }, default);
             if (!found.NeedsPayload || request.Payload.Reader is not null)
             {
                 return found;
@@ -119,8 +126,8 @@ internal readonly record struct CallKey(
             return
                 input.IsRequest
                 && Charset.Of(request.Payload.ContentType, out _) is { } other and not UTF8Encoding
-                ? source.Find(input, Encoding.UTF8.GetBytes(other.GetString(body)))
-                : source.Find(input, body);
+                ? source.FindChecked(input, Encoding.UTF8.GetBytes(other.GetString(body)))
+                : source.FindChecked(input, body);
         }
         catch (Exception e)
             when (e

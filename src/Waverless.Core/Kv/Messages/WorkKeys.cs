@@ -35,7 +35,9 @@ internal static class WorkKeys
         if (function.Manifest.PartitionBy is not { } source)
         {
             return new(
-                given is null ? Of(function, payload, inherited) : PartitionKeyText.Encode(given),
+                given is null
+                    ? Of(function, payload, inherited)
+                    : function.App.Manifest.EncodeKey(given),
                 given
             );
         }

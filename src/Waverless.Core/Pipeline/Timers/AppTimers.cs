@@ -19,8 +19,31 @@ internal sealed class AppTimers(
 
     private KeyPartitioner? Layout => commits.Catalog.Apps.GetValueOrDefault(app)?.Partitions;
 
-    public string? NormalKey { get; init; } =
-        ownKey is null ? null : PartitionKeyText.Encode(ownKey);
+    public string? NormalKey
+    {
+        get =>
+            field
+            ?? (
+                ownKey is null
+                    ? null
+                    : commits.Catalog.Apps.GetValueOrDefault(app)?.Manifest.EncodeKey(ownKey)
+                        ?? PartitionKeyText.Encode(ownKey)
+            );
+        init;
+    }
+
+    /// <summary>
+    /// The timers that were stored under the caller's spelling while the key had no type. Null if that
+    /// spelling is the standard one.
+    /// </summary>
+    private AppTimers? Verbatim =>
+        ownKey is not null
+        && Layout is { IsKeyed: true }
+        && ownKey != NormalKey
+        && PartitionKeyText.Encode(ownKey) is var key
+        && key != NormalKey
+            ? (AppTimers)new AppTimers(app, commits, ready, ownKey) { NormalKey = key }.In(Scope)
+            : null;
 
     public string? Tenant => commits.Contexts.TenantOfHost(Scope);
 
@@ -38,7 +61,7 @@ internal sealed class AppTimers(
     {
         using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(timer);
-        return ChangeAsync(new KvBatch().SetTimer(timer), partition, ct);
+        return ChangeAsync(new KvBatch().SetTimer(timer), timer.Name, partition, ct);
     }
 
     public ValueTask<CommitResult> DeleteAsync(
@@ -48,7 +71,7 @@ internal sealed class AppTimers(
     )
     {
         using var outside = CallerContext.Suspend();
-        return ChangeAsync(new KvBatch().DeleteTimer(name), partition, ct);
+        return ChangeAsync(new KvBatch().DeleteTimer(name), name, partition, ct);
     }
 
     public async ValueTask<TimerState?> GetAsync(
@@ -66,7 +89,9 @@ internal sealed class AppTimers(
 
         // A concurrent set moves the shared timer to the tenant, so the shared timer is read first.
         var shared = await ReadAsync(TimerNames.SharedKeyOf(own, tenant));
-        return await ReadAsync(own) ?? shared;
+        return await ReadAsync(own)
+            ?? shared
+            ?? (Verbatim is { } verbatim ? await verbatim.GetAsync(name, partition, ct) : null);
 
         async ValueTask<TimerState?> ReadAsync(byte[]? key) =>
             key is not null
@@ -92,7 +117,15 @@ internal sealed class AppTimers(
             ownKey is null && Layout is { IsKeyed: true } layout
                 ? [.. layout.AllPartitions().Select(number => layout.IdOf(number))]
                 : [home];
-        return await ListAsync(homes, scope, tenant, after, limit, ct);
+        if (Verbatim is not { } verbatim || (after is not null && after.Scope == scope))
+        {
+            return await ListAsync(homes, scope, tenant, after, limit, ct);
+        }
+
+        var first = await verbatim.ListAsync(after, limit, partition, ct);
+        return first.Count == limit
+            ? first
+            : [.. first, .. await ListAsync(homes, scope, tenant, null, limit - first.Count, ct)];
     }
 
     /// <summary>Returns a page of the timers that one partition stores.</summary>
@@ -242,6 +275,7 @@ internal sealed class AppTimers(
 
     private async ValueTask<CommitResult> ChangeAsync(
         KvBatch batch,
+        string name,
         int partition,
         CancellationToken ct
     )
@@ -257,7 +291,13 @@ internal sealed class AppTimers(
             Timers = batch.Timers,
             InheritedKey = NormalKey,
         };
-        return await commits.CommitAsync(app, home, batch.Commit, origin, ct);
+        var result = await commits.CommitAsync(app, home, batch.Commit, origin, ct);
+        return
+            result.IsCommitted
+            && Verbatim is { } verbatim
+            && await verbatim.GetAsync(name, partition, ct) is not null
+            ? await verbatim.DeleteAsync(name, partition, ct)
+            : result;
     }
 
     private void ThrowIfNumbered(int partition)

@@ -17,6 +17,34 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
 
     public string? PartitionKey => context.Call.PartitionKey;
 
+    public void CheckKeyKind(KeyPattern entities, string type, string property)
+    {
+        // An atomic function writes only data of its own key, so a write declares that the kinds are equal.
+        var function = context.Call.Function;
+        if (
+            (function.PartitionBy?.Placeholder ?? FindTriggerKeyName()) is not { } name
+            || name.Equals(property, StringComparison.OrdinalIgnoreCase)
+            || (
+                function.Commit != CommitMode.Immediate
+                && function.WrittenPatterns.Contains(entities)
+            )
+        )
+        {
+            return;
+        }
+
+        var message =
+            $"'{context.Address}' has the partition key '{name}', but queries {type}, which is partitioned "
+            + $"by {property}. Add Where({type}.By.{property} == ...) or AcrossPartitions(), or give both "
+            + "keys one name.";
+        if (Behaviors.StrictEntities)
+        {
+            throw new InvalidOperationException(message);
+        }
+
+        Behaviors.Traps.Report(nameof(Behaviors.StrictEntities), message);
+    }
+
     public ValueTask<KvEntry?> GetAsync(KvKey key) => context.GetAsync(key);
 
     public ValueTask<AppLayouts> GetLayoutsAsync()
@@ -34,6 +62,13 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
 
     public IEntityStore Open(KeyPartitioner layout, int number, bool isDetached = false) =>
         new Partition(context, layout, number, isDetached || number != context.Call.Home.Number);
+
+    private string? FindTriggerKeyName() =>
+        context.Key is { } key
+            ? context
+                .Call.App?.Manifest.EntityKeys.FirstOrDefault(one => one.Pattern.Matches(key.Span))
+                .Name
+            : null;
 
     private sealed class Partition(
         FunctionContext context,

@@ -66,12 +66,14 @@ internal sealed record FunctionDeclaration(
     public IEnumerable<string> KeyNames => Manifest.PartitionBy is { } key ? [key.Placeholder] : [];
 
     /// <summary>The partitioned entity types that the function uses, with the names of their keys.</summary>
-    public IEnumerable<(KeyPattern Pattern, string Name)> EntityKeys =>
+    public IEnumerable<(KeyPattern Pattern, string Name, Type Type)> EntityKeys =>
         Entities
             .Where(kind => kind.KeyName is not null)
-            .Select(kind => (kind.Pattern, kind.KeyName!))
+            .Select(kind => (kind.Pattern, kind.KeyName!, kind.KeyType!))
             .Concat(
-                TriggerEntity is { Rule: { } rule, KeyName: { } name } ? [(rule.Pattern, name)] : []
+                TriggerEntity is { Rule: { } rule, KeyName: { } name }
+                    ? [(rule.Pattern, name, TriggerEntity.KeyType!)]
+                    : []
             );
 
     /// <summary>Key patterns of the entities that the function uses.</summary>
@@ -161,14 +163,14 @@ internal sealed record FunctionDeclaration(
             Reads.With(needs ?? RequestNeeds.None)
         )
         {
-            Endpoint = Endpoint,
+            Endpoint = Partition?.MarkCopies(Endpoint) ?? Endpoint,
             Json = Json,
             CanDeferCall = CanDeferCall,
             FindMethod = FindMethod,
             IgnoresPayload = IgnoresPayload,
             BindKey = Partition is null
                 ? null
-                : (key, naming) => key.Places = new PartitionKeyBinding(this, naming).Bind(),
+                : (key, json, type) => new PartitionKeyBinding(this, json).Bind(key, type),
         };
 
     /// <summary>Returns the builder of a function, before any attribute applies.</summary>

@@ -53,7 +53,7 @@ internal sealed record ManagedFunction(
     public bool ReadsStream => Endpoint.Parameters.Any(parameter => parameter.IsStream);
 
     /// <summary>Finds the places of the partition key in the input. Null if there is no key.</summary>
-    public Action<PartitionKeySource, JsonNamingPolicy?>? BindKey { get; init; }
+    public Action<PartitionKeySource, HostJson, Type?>? BindKey { get; init; }
 
     /// <summary>Returns the loss if a parameter would read an input as its base class, or null.</summary>
     public Loss? FindLoss(Type input) =>

@@ -95,7 +95,8 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
                 bound[i] = _filters?.AddFilters(bound[i], functions[i]) ?? bound[i];
                 if (functions[i].PartitionBy is { } key)
                 {
-                    bound[i].BindKey?.Invoke(key, _environment.Json.Options?.PropertyNamingPolicy);
+                    bound[i]
+                        .BindKey?.Invoke(key, _environment.Json, version.Package.Manifest.KeyType);
                 }
             }
             catch (SignatureException e)

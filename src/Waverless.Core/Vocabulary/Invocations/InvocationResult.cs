@@ -99,6 +99,9 @@ public readonly record struct InvocationResult(
     /// </summary>
     internal bool HasMoved { get; init; }
 
+    /// <summary>Whether the input names another partition key than the user's claim.</summary>
+    internal bool IsDenied { get; init; }
+
     /// <summary>Body of the response as UTF-8 text.</summary>
     public string Text => Encoding.UTF8.GetString(Body.Span);
 

@@ -130,7 +130,7 @@ internal static class WorkflowFunction
         if (typeof(T) == typeof(string))
         {
             // Without quotation marks, this text would be read as null.
-            var text = WebPayload.Utf8Of(context).ToArray();
+            var text = KeyCopies.FillJson(context, type).ToArray();
             return
                 text.AsSpan().Trim(" \t\r\n"u8).SequenceEqual("null"u8)
                 && !WebPayload.IsJson(context)
@@ -147,12 +147,13 @@ internal static class WorkflowFunction
             return context.Payload.Bytes.ToArray();
         }
 
-        if (context.Payload.Bytes.IsEmpty && AcceptsMissing())
+        var ofRequest = WebPayload.Resolve(context, type);
+        var json = KeyCopies.FillJson(context, ofRequest).ToArray();
+        if (json.Length == 0 && AcceptsMissing())
         {
             return [];
         }
 
-        var ofRequest = WebPayload.Resolve(context, type);
         var value = PayloadJson.Read(context, ofRequest);
         if (value is null && !AcceptsMissing())
         {
@@ -166,7 +167,6 @@ internal static class WorkflowFunction
             return JsonCodec.Write(value!, type, context.Behaviors.Losses);
         }
 
-        var json = WebPayload.Utf8Of(context).ToArray();
         return json.AsSpan().StartsWith("\uFEFF"u8) ? json[3..] : json;
 
         bool AcceptsMissing() =>

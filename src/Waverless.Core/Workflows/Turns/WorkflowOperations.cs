@@ -134,8 +134,9 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     {
         if (
             journal.Status.Key is { } key
-            && turn.Call.Function.PartitionBy?.Find(default, input.Span) is { } found
-            && (found.Error is not null || (found.Key ?? key) != key)
+            && turn.Call.Function.PartitionBy is { } source
+            && source.Find(default, input.Span) is var found
+            && (found.Error is not null || source.Respell(found.Key ?? key) != source.Respell(key))
         )
         {
             throw new ArgumentException(

@@ -15,9 +15,9 @@ internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, Nod
     public string App => app();
 
     private AppTimers Timers =>
-        _key is null
-        && Reader is { Call: { PartitionKey: { } key, App.Manifest.IsKeyed: true } } run
+        Reader is { Call: { PartitionKey: { } key, App.Manifest.IsKeyed: true } } run
         && run.Address.App == App
+        && (_key is null || PartitionKeyText.Encode(_key) == key)
             ? new(App, Commits, Ready, key) { NormalKey = key }
             : InScope(new AppTimers(App, Commits, Ready, _key));
 

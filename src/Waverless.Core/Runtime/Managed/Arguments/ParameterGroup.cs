@@ -8,7 +8,7 @@ namespace Waverless.Runtime.Managed;
 [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
 internal sealed class ParameterGroup
 {
-    private const string Marker = "Microsoft.AspNetCore.Http.AsParametersAttribute";
+    public const string Marker = "Microsoft.AspNetCore.Http.AsParametersAttribute";
 
     private readonly Type _type;
     private readonly ConstructorInfo? _constructor;

@@ -50,7 +50,7 @@ internal static class PayloadJson
     )
         where TType : JsonTypeInfo
     {
-        var bytes = WebPayload.Utf8Of(context);
+        var bytes = KeyCopies.FillJson(context, type);
         if (bytes.IsEmpty)
         {
             throw InvalidPayload(context, type.Type, "it is empty.");

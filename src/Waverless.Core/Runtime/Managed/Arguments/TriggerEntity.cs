@@ -27,6 +27,9 @@ internal sealed record TriggerEntity(
     /// <summary>Name of the property that is the partition key. Null if there is none.</summary>
     public string? KeyName { get; init; }
 
+    /// <summary>Type of the partition key's value. Null if there is none.</summary>
+    public Type? KeyType { get; init; }
+
     public static TriggerEntity Of<T>(bool isOptional)
         where T : class, IEntity<T> =>
         new(
@@ -38,6 +41,7 @@ internal sealed record TriggerEntity(
         {
             Rule = T.Entity.Partition?.Rule,
             KeyName = T.Entity.Partition?.Property,
+            KeyType = T.Entity.Partition?.ValueType,
         };
 
     /// <summary>Describes a parameter whose type is an entity.</summary>

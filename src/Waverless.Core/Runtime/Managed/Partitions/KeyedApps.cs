@@ -67,6 +67,7 @@ internal static class KeyedApps
         app = app with
         {
             IsKeyed = true,
+            KeyType = InferKeyType(app, functions, rules),
             Partitions = PartitionsDefault,
             Rules =
             [
@@ -84,6 +85,27 @@ internal static class KeyedApps
         return errors.Count == 0
             ? app
             : throw new AppRejectedException(app.Name, AppRejectionCode.ManifestInvalid, errors);
+    }
+
+    /// <summary>Returns the type that entities give to all keys. Null if a key can be plain text.</summary>
+    private static Type? InferKeyType(
+        AppManifest app,
+        IReadOnlyList<FunctionDeclaration> functions,
+        ImmutableArray<PartitionRule> rules
+    )
+    {
+        var keys = app.EntityKeys;
+        var hasText =
+            rules.Any(rule => !keys.Any(key => key.Pattern.Equals(rule.Pattern)))
+            || functions.Any(function => function.Partition?.Key.KeyType == typeof(string))
+            || functions
+                .SelectMany(function => function.KeyNames)
+                .Except(keys.Select(key => key.Name), StringComparer.OrdinalIgnoreCase)
+                .Any();
+
+        // All integer types have the same spellings.
+        var types = keys.Select(key => key.Type.IsPrimitive ? typeof(long) : key.Type).Distinct();
+        return !hasText && types.ToList() is [var only] && only != typeof(string) ? only : null;
     }
 
     private static IEnumerable<PartitionRule> NamedRules(

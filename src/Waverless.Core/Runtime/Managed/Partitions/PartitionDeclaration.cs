@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Waverless.Apps;
 using Waverless.Functions;
@@ -9,6 +10,35 @@ namespace Waverless.Runtime.Managed;
 /// <param name="IsOfClass">Whether the function's class declares the key.</param>
 internal sealed record PartitionDeclaration(PartitionByAttribute Key, bool IsOfClass)
 {
+    private const string Kept = "A group and the arguments of its attributes are kept for binding.";
+
+    /// <summary>Marks the parameters that receive the key, which a request can therefore omit.</summary>
+    public EndpointDeclaration MarkCopies(EndpointDeclaration endpoint)
+    {
+        if ((Key.Claim ?? Key.Header ?? Key.Query) is null)
+        {
+            return endpoint;
+        }
+
+        var names = StringComparer.OrdinalIgnoreCase;
+        var aliases = FindAliases(endpoint.Method).ToList();
+        bool IsCopy(EndpointParameter one) =>
+            one.Part is not null
+            && (names.Equals(one.Name, Key.Name) || aliases.Contains(one.Name))
+            && PartitionKeyPlace.Supports(Nullable.GetUnderlyingType(one.Type) ?? one.Type)
+            && !(one.Part == RequestPart.Header && names.Equals(one.Name, Key.Header))
+            && !(one.Part == RequestPart.Query && names.Equals(one.Name, Key.Query));
+        return endpoint with
+        {
+            Parameters =
+            [
+                .. endpoint.Parameters.Select(one =>
+                    IsCopy(one) ? one with { IsKeyCopy = true, IsOptional = true } : one
+                ),
+            ],
+        };
+    }
+
     /// <summary>Adds the key to a function.</summary>
     /// <exception cref="ArgumentException">The declaration is not valid.</exception>
     public FunctionDeclaration Apply(FunctionDeclaration function, MethodInfo? method)
@@ -48,5 +78,42 @@ internal sealed record PartitionDeclaration(PartitionByAttribute Key, bool IsOfC
             ),
             ReadsQuery = function.ReadsQuery || Key.Query is not null,
         };
+    }
+
+    /// <summary>Returns the request names that attributes give to parameters with the key's name.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Kept)]
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Kept)]
+    private IEnumerable<string?> FindAliases(MethodInfo? method)
+    {
+        var all = new List<(string? Name, ICustomAttributeProvider Declaration)>();
+        foreach (var parameter in method?.GetParameters() ?? [])
+        {
+            all.Add((parameter.Name, parameter));
+            if (
+                parameter
+                    .GetCustomAttributes()
+                    .Any(one => one.GetType().FullName == ParameterGroup.Marker)
+            )
+            {
+                foreach (var one in parameter.ParameterType.GetProperties())
+                {
+                    all.Add((one.Name, one));
+                }
+
+                foreach (
+                    var one in parameter
+                        .ParameterType.GetConstructors()
+                        .SelectMany(one => one.GetParameters())
+                )
+                {
+                    all.Add((one.Name, one));
+                }
+            }
+        }
+
+        return all.Where(one => Key.Name.Equals(one.Name, StringComparison.OrdinalIgnoreCase))
+            .Select(one =>
+                ParameterSource.Of(one.Declaration.GetCustomAttributes(inherit: true))?.Name
+            );
     }
 }

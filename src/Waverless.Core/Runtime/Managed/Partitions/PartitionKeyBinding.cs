@@ -1,6 +1,4 @@
-using System.Collections.Immutable;
 using System.Reflection;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Binary;
@@ -10,19 +8,16 @@ namespace Waverless.Runtime.Managed;
 
 /// <summary>Finds the values of a function's input that its partition key names.</summary>
 /// <param name="function">The function, with its bound parameters.</param>
-/// <param name="hostPolicy">Naming policy of the host's HTTP requests. Null if it has none.</param>
-internal sealed class PartitionKeyBinding(
-    FunctionDeclaration function,
-    JsonNamingPolicy? hostPolicy
-)
+/// <param name="host">Settings of the host's HTTP requests.</param>
+internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson host)
 {
     private readonly PartitionByAttribute _key = function.Partition!.Key;
 
     private Type? Body => TypeOf(null, "");
 
-    /// <summary>Returns the places of the key, in order of precedence.</summary>
+    /// <summary>Sets the places of the key and of its copies.</summary>
     /// <exception cref="SignatureException">A trigger of the function cannot supply the key.</exception>
-    public ImmutableArray<PartitionKeyPlace> Bind()
+    public void Bind(PartitionKeySource source, Type? appKeyType)
     {
         var places = _key.Member is { } path ? [OfMember(path)] : FindByName().ToList();
         var type = places is [var first, ..] ? first.Type : typeof(string);
@@ -46,10 +41,47 @@ internal sealed class PartitionKeyBinding(
             places.Insert(0, exclusive with { IsExclusive = true });
         }
 
-        places = places.ConvertAll(one => one with { Type = _key.KeyType ?? one.Type });
-        return Validate(places) is { } reason
+        places = places.ConvertAll(one =>
+            one with
+            {
+                Type = _key.KeyType ?? one.Type,
+                AppKeyType = appKeyType,
+            }
+        );
+        source.AppKeyType = appKeyType;
+        source.Places = Validate(places) is { } reason
             ? throw new SignatureException($"Its partition key '{_key.Name}' {reason}.")
             : [.. places];
+        if (exclusive is not null)
+        {
+            source.Copies = [.. FindCopies(places)];
+            source.BindsPayload = Body is null ? () => !host.IsStrict : source.BindsPayload;
+        }
+    }
+
+    private IEnumerable<PartitionKeyPlace> FindCopies(List<PartitionKeyPlace> places)
+    {
+        var key = places[0];
+        var parameters =
+            from one in function.Partition!.MarkCopies(function.Endpoint).Parameters
+            where one.IsKeyCopy && one.Part != RequestPart.Form
+            select key with
+            {
+                Part = one.Part switch
+                {
+                    RequestPart.Route => KeyInputPart.Route,
+                    RequestPart.Header => KeyInputPart.Header,
+                    _ => KeyInputPart.Query,
+                },
+                Name = one.Name,
+                IsExclusive = false,
+            };
+
+        // Text is compared as a value of the key's type.
+        return parameters
+            .Concat(places.Skip(1).Where(one => !one.IsComputed))
+            .DistinctBy(one => (one.Part, one.Name))
+            .Select(one => one.Type == typeof(string) ? one with { Type = key.Type } : one);
     }
 
     private string? Validate(List<PartitionKeyPlace> places)
@@ -185,7 +217,7 @@ internal sealed class PartitionKeyBinding(
         NameOf(member) is { } name
         && member.Name == (member.Options.PropertyNamingPolicy?.ConvertName(name) ?? name)
             ? JsonDialect
-                .Policies.Append(hostPolicy)
+                .Policies.Append(host.Options?.PropertyNamingPolicy)
                 .Select(policy => policy?.ConvertName(name) ?? name)
                 .Prepend(member.Name)
             : [member.Name];

@@ -53,6 +53,9 @@ internal sealed record EndpointDeclaration
 /// <param name="IsOptional">Whether the value may be missing.</param>
 internal sealed record EndpointParameter(RequestPart? Part, string Name, Type Type, bool IsOptional)
 {
+    /// <summary>Whether the parameter receives the partition key of a claim or of another value.</summary>
+    public bool IsKeyCopy { get; init; }
+
     /// <summary>Whether the parameter reads the body while the body arrives.</summary>
     public bool IsStream => Part is null && PayloadTypes.IsStream(Type);
 

@@ -65,7 +65,7 @@ internal sealed record FunctionInputs(
     private static bool IsOtherKey(Invocation call, string name, string text) =>
         call.Function.PartitionBy?.Places.Any(place =>
             IsSame(place.Name, name)
-            && PartitionKeyPlace.Parse(text, place.Type).Key != call.PartitionKey
+            && place.Parse(text, isOfRequest: false).Key != call.PartitionKey
         ) == true;
 
     private static bool IsSame(string member, string name) =>

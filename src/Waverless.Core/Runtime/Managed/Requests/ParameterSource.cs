@@ -21,9 +21,14 @@ internal sealed record ParameterSource(string Kind, string? Name)
 
     /// <summary>Returns the source of a parameter. Null if no attribute sets it.</summary>
     [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
-    public static ParameterSource? Of(ParameterInfo parameter)
+    public static ParameterSource? Of(ParameterInfo parameter) =>
+        Of(parameter.GetCustomAttributes());
+
+    /// <inheritdoc cref="Of(ParameterInfo)"/>
+    [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
+    public static ParameterSource? Of(IEnumerable<object> attributes)
     {
-        foreach (var attribute in parameter.GetCustomAttributes())
+        foreach (var attribute in attributes)
         {
             var type = attribute.GetType();
             if (

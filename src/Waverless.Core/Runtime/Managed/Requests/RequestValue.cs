@@ -19,7 +19,7 @@ internal static class RequestValue
         ArgumentNullException.ThrowIfNull(name);
         // Browsers send empty values for the fields that a user has left blank.
         if (
-            Find(context, part, name) is not { } text
+            KeyCopies.Fill(context, part, name, Find(context, part, name)) is not { } text
             || (text.Length == 0 && typeof(T) != typeof(string))
         )
         {

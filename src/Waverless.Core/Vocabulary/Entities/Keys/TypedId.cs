@@ -89,6 +89,12 @@ internal sealed class TypedId
         || type == typeof(DateOnly)
         || (!type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.UInt64);
 
+    /// <summary>Parses a value of a key type. Throws if the text is invalid.</summary>
+    public static object ParseValue(string text, Type type) =>
+        type == typeof(Guid) ? Guid.Parse(text)
+        : type == typeof(DateOnly) ? DateOnly.Parse(text, CultureInfo.InvariantCulture)
+        : Convert.ChangeType(text, type, CultureInfo.InvariantCulture);
+
     /// <exception cref="NotSupportedException">The type is not an id.</exception>
     public static TypedId Require(Type type) =>
         Of(type)
@@ -158,14 +164,9 @@ internal sealed class TypedId
 
     private object? TryWrap(string text)
     {
-        var culture = CultureInfo.InvariantCulture;
         try
         {
-            return _wrap?.Invoke([
-                ValueType == typeof(Guid) ? Guid.Parse(text)
-                : ValueType == typeof(DateOnly) ? DateOnly.Parse(text, culture)
-                : Convert.ChangeType(text, ValueType, culture),
-            ]);
+            return _wrap?.Invoke([ParseValue(text, ValueType)]);
         }
         catch (Exception invalid)
             when (invalid is FormatException or OverflowException or TargetInvocationException)
