@@ -432,10 +432,11 @@ internal sealed class JobRecords(
     }
 
     /// <summary>Replaces a partition that the app has lost. The reply is forwarded from there.</summary>
+    /// <remarks>Without keys, the id selects the partition. A pause would hold the reply elsewhere.</remarks>
     public ReplyAddress Reachable(ReplyAddress caller) =>
         catalog.Current.Apps.GetValueOrDefault(caller.Workflow.App)
             is { LayoutGate.Epoch: > 0, Partitions: var layout }
-        && caller.Partition >= layout.Count
+        && (caller.Partition >= layout.Count || !layout.IsKeyed)
             ? caller with
             {
                 Partition = layout.PartitionOfValue(caller.Id),

@@ -204,7 +204,12 @@ internal sealed partial class NodeWorkflows
             {
                 // Lists show a workflow when its first message has stored the status in its partition.
                 messages.Add(
-                    WorkflowMessage.Control($"{run.Function}", run.Id, WorkflowInputKind.Wake) with
+                    WorkflowMessage.Control(
+                        $"{run.Function}",
+                        run.Id,
+                        WorkflowInputKind.Wake,
+                        run.CreatedAt.ToUnixTimeMilliseconds()
+                    ) with
                     {
                         Home = home,
                     }

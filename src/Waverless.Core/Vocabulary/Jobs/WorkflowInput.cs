@@ -55,7 +55,7 @@ internal enum WorkflowInputKind
 /// <param name="Kind">Purpose of the message.</param>
 /// <param name="Step">
 /// Number of the step that the message belongs to. 0 if there is none. A delayed start and its announcement
-/// store the creation time of their workflow here, in Unix milliseconds. A termination can do the same.
+/// store the creation time of their workflow here, in Unix milliseconds. So can a termination or a wake.
 /// </param>
 /// <param name="Name">Name of the event. Empty if there is none.</param>
 /// <param name="Type">

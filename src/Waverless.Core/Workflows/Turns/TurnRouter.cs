@@ -153,6 +153,25 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         }
     }
 
+    /// <summary>Updates the partition of a parent, because a pause would hold the reply elsewhere.</summary>
+    public static async ValueTask<Workflow> FollowParentAsync(TurnContext turn, Workflow status) =>
+        status.Parent is { } parent
+        && turn.Host.Rules.IsPaused(parent.Workflow)
+        && turn.Host.Catalog.Apps.GetValueOrDefault(parent.Workflow.App)?.Partitions
+            is { IsKeyed: true, HasChanged: true } layout
+        && await new WorkflowLocation(
+            turn.Host.Engine,
+            layout,
+            parent.Workflow,
+            parent.Id
+        ).ReadAsync(turn.StoppingToken)
+            is var found
+            ? status with
+            {
+                Parent = parent with { Partition = found.Home.Number },
+            }
+            : status;
+
     /// <summary>Arranges the expiry of the pointer to a workflow that ends in this turn.</summary>
     public static async ValueTask ReleasePointerAsync(TurnContext turn, Workflow status)
     {

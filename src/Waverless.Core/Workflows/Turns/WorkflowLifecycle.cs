@@ -334,6 +334,7 @@ internal sealed class WorkflowLifecycle(
             return;
         }
 
+        parent = turn.Host.Records.Reachable(parent);
         if (result is { } response)
         {
             var type = ResponseHead.Join(response.ContentType, response.Head);

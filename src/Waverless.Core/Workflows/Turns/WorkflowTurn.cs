@@ -76,6 +76,11 @@ internal sealed class WorkflowTurn(
                     precedesStatus
                     && !turn.Input.IsStart
                     && status?.WaitsFor is [WorkflowRecords.Restarting]
+                    && turn.Input
+                        != new WorkflowInput(
+                            WorkflowInputKind.Wake,
+                            status.CreatedAt.ToUnixTimeMilliseconds()
+                        )
                 )
             )
             {
@@ -94,6 +99,7 @@ internal sealed class WorkflowTurn(
 
             ContextRule.ApplyCulture(turn.Call.Context.Baggage);
             (journal, var loaded) = await LoadAsync(turn, status, definition.Cache, store);
+            journal.Status = await TurnRouter.FollowParentAsync(turn, journal.Status);
             var timers = new WorkflowTimers(turn, journal);
             var lifecycle = new WorkflowLifecycle(turn, journal, timers);
             if (status is { HasEnded: false } && await lifecycle.TryPostponeRestartAsync())
