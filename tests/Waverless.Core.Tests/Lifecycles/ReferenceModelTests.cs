@@ -74,6 +74,15 @@ public sealed class ReferenceModelTests
         Run(seed: 2, script);
     }
 
+    [FullRunFact]
+    public void A_repartitioning_ends_although_it_moves_queued_starts()
+    {
+        foreach (var seed in (int[])[2, 4, 6, 8, 10, 12])
+        {
+            Run(seed, "Pause order 1; Start w0 + Start w1; Repartition 2; Repartition 4");
+        }
+    }
+
     /// <summary>Runs a script, or else random operations. With an even seed, the app has keys.</summary>
     private static void Run(int seed, string? script = null)
     {

@@ -377,8 +377,13 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             {
                 AddJobStatus(statuses, record, item.Target!.Value);
                 isDelayed = Accept(accept, item.Position, record, item.Target.Value);
-                var mayRepeat = isRetry || item.Position.Revision < _firstNew;
-                parts.Starts.Add(accept, item.Target.Value, record, mayRepeat);
+
+                // A frozen partition accepts events but no marker, and waits for this outbox.
+                if (!parts.Catalog.GateOf(target.App).HoldsWork)
+                {
+                    var mayRepeat = isRetry || item.Position.Revision < _firstNew;
+                    parts.Starts.Add(accept, item.Target.Value, record, mayRepeat);
+                }
             }
             else if (item.Record.Span is [>= EventRecordCodec.VersionWithTags, ..])
             {
