@@ -125,7 +125,12 @@ public sealed record Workflow
             Function = Function,
             CreatedAt = now > CreatedAt.AddMilliseconds(1) ? now : CreatedAt.AddMilliseconds(1),
             ChangedAt = now,
-            LastStep = LastStep,
+
+            // The history, which has the used step numbers, can expire before a delayed run begins.
+            LastStep = (Revoked ?? []).Aggregate(
+                LastStep,
+                (last, range) => Math.Max(last, range.Last)
+            ),
             Revoked = Revoked,
             WaitsFor = [WorkflowRecords.Restarting],
         };

@@ -68,6 +68,9 @@ public sealed class ReferenceModelTests
     )]
     [InlineData("Pause order 1; Start w0 1; Terminate w0; Wait 1; Restart w0 1; Cancel* w0")]
     [InlineData("Start w1 + Signal w1; Pause order 1; Repartition 4; Wait 1; Cancel w1")]
+    [InlineData(
+        "Limit 1; Start w0 + Signal w0; Cancel w0; Restart w0 1; Wait 960; Limit; Signal w0"
+    )]
     public void A_rare_sequence_follows_the_tables_with_and_without_keys(string script)
     {
         Run(seed: 1, script);

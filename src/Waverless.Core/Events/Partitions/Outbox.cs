@@ -379,7 +379,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
                 isDelayed = Accept(accept, item.Position, record, item.Target.Value);
 
                 // A frozen partition accepts events but no marker, and waits for this outbox.
-                if (!parts.Catalog.GateOf(target.App).HoldsWork)
+                if (parts.Catalog.GateOf(target.App).IsOpen)
                 {
                     var mayRepeat = isRetry || item.Position.Revision < _firstNew;
                     parts.Starts.Add(accept, item.Target.Value, record, mayRepeat);
