@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Invocations;
 
