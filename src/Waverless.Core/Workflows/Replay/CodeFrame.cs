@@ -19,6 +19,8 @@ internal readonly record struct CodeFrame(MethodBase Method, int Offset)
     private const byte StoreLocalShort = 0x13;
     private const byte LoadThis = 0x02;
     private const byte Pop = 0x26;
+    private const byte Call = 0x28;
+    private const byte CallVirtual = 0x6F;
     private const byte IsInstance = 0x75;
     private const byte LoadField = 0x7B;
     private const byte StoreField = 0x7D;
@@ -73,6 +75,35 @@ internal readonly record struct CodeFrame(MethodBase Method, int Offset)
                 && LengthOfFinally(clause, il) > 0
         ) > 0;
 
+    /// <summary>Returns whether the next call that can begin a step is in <c>finally</c>.</summary>
+    /// <remarks>Optimized code can report the position of the statement before a call.</remarks>
+    /// <param name="isWrite">Whether the step is a write, which any call can begin.</param>
+    /// <param name="earlier">Positions of the steps that led here, from the newest to the oldest.</param>
+    public bool EntersFinally(bool isWrite, IEnumerable<CodeFrame> earlier)
+    {
+        var frame = this;
+        return Count(
+                (clause, il, at) =>
+                    clause.TryOffset <= at
+                    && at < EndOf(clause)
+                    && LengthOfFinally(clause, il) > 0
+                    && !Enumerable
+                        .Range(at, EndOf(clause) - at)
+                        .Any(index =>
+                            frame.FindCallee(il.AsSpan(index)) is { Name: not "GetResult" } callee
+                            && (
+                                isWrite
+                                || callee.Name == "GetAwaiter"
+                                || typeof(Task).IsAssignableFrom(callee.ReturnType)
+                            )
+                        )
+                    && earlier.FirstOrDefault(one => one.Type == frame.Type && one.Offset != at)
+                        is var last
+                    && clause.TryOffset <= last.Offset
+                    && last.Offset < at
+            ) > 0;
+    }
+
     /// <summary>Like <see cref="HasFinally"/>, for a block without <c>await</c>.</summary>
     public bool HasPlainFinally() =>
         Count(
@@ -90,25 +121,28 @@ internal readonly record struct CodeFrame(MethodBase Method, int Offset)
     /// <summary>Returns whether the position is between a single <c>catch</c> and <c>throw;</c>.</summary>
     /// <remarks>A block that awaits stores its exception, and rethrows <c>field as Exception</c>.</remarks>
     public bool PrecedesRethrow() =>
-        Count(
-            (clause, il, at) =>
-            {
-                var start =
-                    clause.Flags == ExceptionHandlingClauseOptions.Filter
-                        ? clause.FilterOffset
-                        : clause.HandlerOffset;
-                return EndOf(clause) <= at
-                    && Enumerable
-                        .Range(start, EndOf(clause) - start)
-                        .Any(index =>
-                            il.AsSpan(index) is [StoreField, var a, var b, var c, var d, ..]
-                            && il.AsSpan(at).IndexOf([LoadField, a, b, c, d, IsInstance])
-                                is >= 0
-                                    and var rethrow
-                            && il.AsSpan(at, rethrow).IndexOf([StoreField, a, b, c, d]) < 0
-                        );
-            }
-        ) == 1;
+        FindAll(
+                (clause, il, at) =>
+                {
+                    var start =
+                        clause.Flags == ExceptionHandlingClauseOptions.Filter
+                            ? clause.FilterOffset
+                            : clause.HandlerOffset;
+                    return EndOf(clause) <= at
+                        && Enumerable
+                            .Range(start, EndOf(clause) - start)
+                            .Any(index =>
+                                il.AsSpan(index) is [StoreField, var a, var b, var c, var d, ..]
+                                && il.AsSpan(at).IndexOf([LoadField, a, b, c, d, IsInstance])
+                                    is >= 0
+                                        and var rethrow
+                                && il.AsSpan(at, rethrow).IndexOf([StoreField, a, b, c, d]) < 0
+                            );
+                }
+            )
+            .GroupBy(clause => (clause.TryOffset, clause.TryLength))
+            .LastOrDefault()
+            ?.Count() == 1;
 
     public override string ToString() => $"{Type?.Name}:{Method.MetadataToken}:{Offset} ";
 
@@ -139,11 +173,36 @@ internal readonly record struct CodeFrame(MethodBase Method, int Offset)
             : -1;
     }
 
-    private int Count(Func<ExceptionHandlingClause, byte[], int, bool> matches)
+    private MethodInfo? FindCallee(ReadOnlySpan<byte> il)
+    {
+        try
+        {
+            // The last byte of a token names its table: definitions, references or generic instances.
+            return il is [Call or CallVirtual, _, _, _, 0x06 or 0x0A or 0x2B, ..]
+                ? Method.Module.ResolveMethod(
+                    BitConverter.ToInt32(il[1..]),
+                    Type!.GetGenericArguments(),
+                    null
+                ) as MethodInfo
+                : null;
+        }
+        catch (Exception operand) when (operand is not OutOfMemoryException)
+        {
+            // The bytes belong to other instructions.
+            return null;
+        }
+    }
+
+    private int Count(Func<ExceptionHandlingClause, byte[], int, bool> matches) =>
+        FindAll(matches).Count;
+
+    private List<ExceptionHandlingClause> FindAll(
+        Func<ExceptionHandlingClause, byte[], int, bool> matches
+    )
     {
         var (body, offset) = (Method.GetMethodBody(), Offset);
         return body?.GetILAsByteArray() is { } il
-            ? body.ExceptionHandlingClauses.Count(clause => matches(clause, il, offset))
-            : 0;
+            ? [.. body.ExceptionHandlingClauses.Where(clause => matches(clause, il, offset))]
+            : [];
     }
 }

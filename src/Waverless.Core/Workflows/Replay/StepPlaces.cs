@@ -39,7 +39,7 @@ internal sealed class StepPlaces(WorkflowRun run)
         && IsCleanup(origin) == true;
 
     /// <summary>Returns whether a step is in <c>finally</c>, or in a <c>catch</c> that rethrows.</summary>
-    /// <returns>Null if not all callers of the step are known.</returns>
+    /// <returns>Null if a caller is unknown, or if an imprecise position could hide the block.</returns>
     /// <remarks>Blocks around a lost branch do not count, so a race in a block still stops.</remarks>
     public bool? IsCleanup(StepOrigin step)
     {
@@ -51,7 +51,11 @@ internal sealed class StepPlaces(WorkflowRun run)
         var lost = step.Branch?.Lost;
         var (frames, isComplete) = FindCallers(step, lost, isCertain: true);
         return IsInFinally(step, frames) || PrecedesRethrow(step, lost) ? true
-            : isComplete && frames.TrueForAll(frame => frame is { IsCSharp: true, Offset: > 0 })
+            : isComplete
+            && frames.TrueForAll(frame =>
+                frame is { IsCSharp: true, Offset: > 0 }
+                && (step.Key.Kind == HistoryKind.Write || !frame.HasFinally())
+            )
                 ? false
             : null;
     }
@@ -72,9 +76,14 @@ internal sealed class StepPlaces(WorkflowRun run)
     }
 
     // Unoptimized code reports the offset 0 in a finally block without await.
-    private static bool IsInFinally(StepOrigin step, List<CodeFrame> frames) =>
+    private bool IsInFinally(StepOrigin step, List<CodeFrame> frames) =>
         frames.Exists(frame =>
-            frame.IsInFinally() || (step.Key.Kind == HistoryKind.Write && frame.Offset == 0)
+            frame.IsInFinally()
+            || frame.EntersFinally(
+                step.Key.Kind == HistoryKind.Write,
+                step.WithCauses().SelectMany(one => FramesOf(one, step.Branch?.Lost))
+            )
+            || (step.Key.Kind == HistoryKind.Write && frame.Offset == 0)
         );
 
     private bool PrecedesRethrow(StepOrigin step, Branch? lost)
@@ -132,6 +141,23 @@ internal sealed class StepPlaces(WorkflowRun run)
                 ),
         ];
 
+    /// <summary>Returns whether the cause of a step has won a race of the step's own branch.</summary>
+    private bool FollowsRace(StepOrigin step) =>
+        step.Cause?.Branch?.WithParents()
+            .Any(one =>
+                one.IsInRace
+                && one.Parent == step.Branch
+                && one.Lost != one
+                && run.Branches.Tasks[one.Number] is { IsCompleted: true }
+            ) == true;
+
+    private CodeFrame[] FramesOf(StepOrigin step, Branch? branch) =>
+        branch is not null && step.Branch?.WithParents().Contains(branch) != true
+            ? []
+            : step.Frames
+                ?? Earlier.GetValueOrDefault(run.History[step.Position].Step)?.Frames
+                ?? [];
+
     private string PlaceOf(StepOrigin step) => string.Concat(FindCallers(step).Frames);
 
     /// <summary>Returns a step's callers. Those of a resumed method come from its earlier steps.</summary>
@@ -147,12 +173,7 @@ internal sealed class StepPlaces(WorkflowRun run)
         var (callers, branch) = (new List<CodeFrame>(), step.Branch);
         foreach (var one in step.WithCauses())
         {
-            var frames =
-                branch is not null && one.Branch?.WithParents().Contains(branch) != true
-                    ? []
-                    : one.Frames
-                        ?? Earlier.GetValueOrDefault(run.History[one.Position].Step)?.Frames
-                        ?? [];
+            var frames = FramesOf(one, branch);
             var known = Array.FindIndex(
                 frames,
                 frame => frame.Type == callers.LastOrDefault().Type
@@ -173,7 +194,7 @@ internal sealed class StepPlaces(WorkflowRun run)
                 }
             }
 
-            if (isCertain && one.IsIndirect)
+            if (isCertain && one.IsIndirect && !FollowsRace(one))
             {
                 break;
             }

@@ -19,8 +19,8 @@ public sealed class CleanupShapeTests
         $"loop | {Twelve} | x {Twelve} | x {Twelve}",
         $"long | x | x {Twelve} | {Twelve}",
         $"long | {Twelve} | x {Twelve} | x {Twelve}",
-        "conditional | x | x commit | ",
-        "conditional | commit | x commit | x commit",
+        "conditional | x | x a b | ",
+        "conditional | a b | x a b | x a b",
         "helper | x | x a b | a b",
         "helper | y | x y a b | x a b",
         "helper | a b | x y a b | x y a b",
@@ -213,6 +213,19 @@ public sealed class CleanupShapeTests
             await work(second);
         }
 
+        async Task RaceAsync()
+        {
+            await flow.Race(
+                () => work("a"),
+                async () =>
+                {
+                    await flow.Sleep(Second * 30);
+                    await work("late");
+                }
+            );
+            await work("b");
+        }
+
         switch (shape)
         {
             case "loop":
@@ -254,7 +267,7 @@ public sealed class CleanupShapeTests
                 {
                     if (isDone)
                     {
-                        await work("commit");
+                        await RaceAsync();
                     }
                 }
                 break;
@@ -309,15 +322,7 @@ public sealed class CleanupShapeTests
                 }
                 finally
                 {
-                    await flow.Race(
-                        () => work("a"),
-                        async () =>
-                        {
-                            await flow.Sleep(Second * 30);
-                            await work("late");
-                        }
-                    );
-                    await work("b");
+                    await RaceAsync();
                 }
                 break;
             case "rethrow":
