@@ -18,7 +18,7 @@ internal static class HostDefaults
         }
 
         var isProgram = compilation.Options.OutputKind != OutputKind.DynamicallyLinkedLibrary;
-        var isHost = false;
+        var (isHost, isUnknown) = (false, false);
         foreach (
             var token in compilation.SyntaxTrees.SelectMany(tree =>
                 tree.GetRoot().DescendantTokens()
@@ -28,10 +28,16 @@ internal static class HostDefaults
             switch (token.ValueText)
             {
                 case "UseDefaults" or "Waverless:Defaults":
-                case "Defaults" when token.GetNextToken().Text == "=":
+                case "Defaults"
+                    when token.GetNextToken() is { Text: "=" } sign
+                        && sign.GetNextToken().ValueText == "1.2":
                 case var name
                     when name == option && token.GetNextToken().GetNextToken().Text == "true":
                     return true;
+                case "Defaults" when token.GetNextToken().Text == "=":
+                    // The value is unknown, and the name can belong to another type.
+                    isUnknown = true;
+                    break;
                 case "AddWaverless":
                 case "AddFunction" or "AddGeneratedFunctions" when isProgram:
                     isHost |= !token.SyntaxTree!.FilePath.EndsWith(
@@ -42,6 +48,6 @@ internal static class HostDefaults
             }
         }
 
-        return isHost ? false : null;
+        return isHost && !isUnknown ? false : null;
     }
 }
