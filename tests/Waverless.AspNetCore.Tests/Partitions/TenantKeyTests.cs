@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Security.Claims;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Antiforgery;
@@ -23,6 +24,10 @@ namespace Waverless.AspNetCore.Partitions;
 public sealed partial record ShopRow(int Shop, int Id);
 
 public sealed record ShopOrder(int Shop);
+
+public sealed record ShopDraft<T>(T Shop);
+
+public readonly record struct ShopNumber(int Value);
 
 public sealed record ShopFilter([FromQuery(Name = "g")] int Shop);
 
@@ -86,6 +91,7 @@ public sealed class TenantKeyTests
             var (own, other) in new[]
             {
                 ("r/07", "r/8"),
+                ("r/7", "r/0"),
                 ("alias", "alias?s=8"),
                 ("group", "group?g=7&G=8"),
             }
@@ -107,6 +113,8 @@ public sealed class TenantKeyTests
         foreach (var path in new[] { "job", "flow" })
         {
             Assert.Equal("403", await PostAsync(path, """{"shop":8}"""));
+            Assert.Equal("202", await PostAsync(path, """{"shop":0}"""));
+            Assert.Equal(7, await seen.Reader.ReadAsync());
             Assert.Equal("202", await PostAsync(path, "{}"));
             Assert.Equal(7, await seen.Reader.ReadAsync());
         }
@@ -115,6 +123,33 @@ public sealed class TenantKeyTests
             .Services.GetRequiredService<EndpointDataSource>()
             .Endpoints.SelectMany(one => one.Metadata.OfType<IParameterBindingMetadata>());
         Assert.True(described.First(one => one.Name == "Query s").IsOptional);
+    }
+
+    [FullRunFact]
+    public async Task A_member_with_its_default_value_receives_the_key()
+    {
+        var id = Guid.NewGuid();
+        await CheckAsync("7", 7L);
+        await CheckAsync("0", 0);
+        await CheckAsync($"{id}", id);
+        await CheckAsync("7", new ShopNumber(7));
+
+        static async Task CheckAsync<T>(string key, T expected)
+        {
+            await using var node = await WebNode.StartAsync(w =>
+                w.AddFunction(
+                    "a/add",
+                    (ShopDraft<T> draft) => $"{draft.Shop}",
+                    f => f.Post().PartitionBy("shop", header: "X-Shop")
+                )
+            );
+            node.Client.DefaultRequestHeaders.Add("X-Shop", key);
+            using var response = await node.Client.PostAsJsonAsync(
+                "/a/add",
+                new ShopDraft<T?>(default)
+            );
+            Assert.Equal($"{expected}", await response.Content.ReadAsStringAsync());
+        }
     }
 
     [FullRunTheory]

@@ -56,6 +56,15 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
             ? [name, .. JsonDialect.Policies.Select(policy => policy?.ConvertName(name) ?? name)]
             : null;
 
+    /// <summary>The text of the default of an integer or a GUID. Null for other types.</summary>
+    private string? DefaultText =>
+        (TypedId.Of(Type)?.ValueType ?? Type) switch
+        {
+            { IsPrimitive: true } => "0",
+            var type when type == typeof(Guid) => "00000000-0000-0000-0000-000000000000",
+            _ => null,
+        };
+
     /// <summary>Returns the place of a member in a payload of an unknown type.</summary>
     public static PartitionKeyPlace OfMember(string path) =>
         new(KeyInputPart.Payload, path, typeof(string))
@@ -108,6 +117,14 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
                 default,
             _ => InPayload(payload.StartsWith("\uFEFF"u8) ? payload[3..] : payload),
         };
+
+    /// <summary>Reads a value that receives the key. A member with its type's default is empty.</summary>
+    /// <remarks>A client that leaves a member of a value type unset still serializes the member.</remarks>
+    public FoundKey ReadCopy(in KeyInput input, ReadOnlySpan<byte> payload)
+    {
+        var found = Read(input, payload);
+        return !Path.IsEmpty && found.Text is { } text && text == DefaultText ? Empty : found;
+    }
 
     public override string ToString() =>
         Part switch

@@ -141,7 +141,7 @@ internal sealed class PartitionKeySource(string name)
                 continue;
             }
 
-            var copy = place.Read(input, payload);
+            var copy = place.ReadCopy(input, payload);
             if (copy.NeedsPayload || copy == PartitionKeyPlace.NotJson)
             {
                 return copy;

@@ -87,7 +87,7 @@ internal static class KeyCopies
             return bytes;
         }
 
-        var given = place.Read(default, whole.Span);
+        var given = place.ReadCopy(default, whole.Span);
         if (given.Contradicts(source.Respell(context.Call.PartitionKey!)))
         {
             throw Refuse(context, source, place.ToString());
