@@ -73,6 +73,13 @@ internal sealed class ContextJoiner<TContext>
                 HostTransactions.Enclose(source);
             }
 
+            if (run is not null && ContextTransactions.Of(own) is { } transactions)
+            {
+                // SeparateWrites refuses this save, so the run cannot commit without the changes.
+                var ofRun = FunctionDatabase.Of(run.Services);
+                ofRun?.SaveBeforeCommit(new ContextChanges(own, transactions, ofRun));
+            }
+
             return own;
         }
 

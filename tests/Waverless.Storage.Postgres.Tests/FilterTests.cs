@@ -5,6 +5,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using Waverless.Runtime;
+using Waverless.Storage.Postgres.EntityFramework;
+using Waverless.Storage.Postgres.Guides;
 
 namespace Waverless.Storage.Postgres;
 
@@ -32,6 +34,66 @@ public sealed class FilterTests
 
         await second.StopAsync(Ct);
         await first.StopAsync(Ct);
+    }
+
+    [FullRunFact]
+    [ExpectsLog(LogId.FunctionThrew)]
+    public async Task Unsaved_changes_in_the_context_of_a_filter_fail_the_run()
+    {
+        using var shop = new Shop();
+        await SqlDatabase.RunAsync(shop.Database, SqlDatabase.Tables);
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Services.AddWaverless(waverless =>
+            shop.Configure(waverless.AddFunction("shop/add", (int id) => { }, f => f.Get()))
+        );
+        await using var app = builder.Build();
+        var saved = new TaskCompletionSource<Exception?>(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
+        app.Use(
+            async (http, next) =>
+            {
+                if (await Record.ExceptionAsync(() => next(http)) is { } failure)
+                {
+                    await http.Response.WriteAsync(failure.Message, Ct);
+                    return;
+                }
+
+                var db = http.RequestServices.GetRequiredService<ShopDb>();
+                saved.TrySetResult(
+                    await Record.ExceptionAsync(() =>
+                        db.Add(new Order(2, "tea")).Context.SaveChangesAsync(Ct)
+                    )
+                );
+            }
+        );
+        app.MapWaverless()
+            .AddEndpointFilter(
+                async (context, next) =>
+                {
+                    var result = await next(context);
+                    var db = context.HttpContext.RequestServices.GetRequiredService<ShopDb>();
+                    if (context.GetArgument<int>(0) == 1)
+                    {
+                        db.Add(new Order(1, "tea"));
+                    }
+
+                    return result;
+                }
+            );
+        await app.StartAsync(Ct);
+        using var client = new HttpClient { BaseAddress = new(app.Urls.First()) };
+
+        using var refused = await client.GetAsync("/shop/add?id=1", Ct);
+        Assert.Contains("not in its transaction", await refused.Content.ReadAsStringAsync(Ct));
+
+        // The request can still use the context after the run.
+        Assert.Empty(await client.GetStringAsync("/shop/add?id=2", Ct));
+        Assert.Null(await saved.Task);
+        Assert.Equal("2|", await shop.ReadAsync());
+        await app.StopAsync(Ct);
     }
 
     private static async Task<string> AddAsync(
