@@ -57,6 +57,8 @@ internal sealed class ContextChanges : IUnsavedChanges
         };
     }
 
+    public bool IsFinished => _transactions.IsDisposed && _changed.Count == 0 && _unfinished == 0;
+
     public static HashSet<object> FindPending(DbContext context) =>
         new(
             context

@@ -72,12 +72,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
             _whole = database.CompletesContexts
                 ? new(transaction, database) { IsWhole = true }
                 : null;
-            database.CheckBeforeCommit(() =>
-                _savepoints.Exists(static savepoint => !savepoint.HasEnded)
-                    ? $"The function has begun a transaction of '{context}', and has neither committed "
-                        + "nor disposed it."
-                    : null
-            );
+            database.CheckBeforeCommit(CreateCheck(_savepoints, context));
         });
         Database = database;
     }
@@ -184,6 +179,17 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
 
     public Task ResetStateAsync(CancellationToken cancellationToken = default) =>
         connection.ResetStateAsync(cancellationToken);
+
+    // The check lives until the commit, so it must not reference the context.
+    private static Func<string?> CreateCheck(
+        List<SavepointTransaction> savepoints,
+        string context
+    ) =>
+        () =>
+            savepoints.Exists(static savepoint => !savepoint.HasEnded)
+                ? $"The function has begun a transaction of '{context}', and has neither committed "
+                    + "nor disposed it."
+                : null;
 
     // The callers must not be async methods, which would undo the change of the execution context.
     private IRelationalConnection ForNewTransaction()

@@ -102,6 +102,12 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
     {
         lock (_lock)
         {
+            // A run can create a context for each row. Sweep only before the list would grow.
+            if (_unsaved?.Count == _unsaved?.Capacity)
+            {
+                _unsaved?.RemoveAll(static one => one.IsFinished);
+            }
+
             (_unsaved ??= []).Add(changes);
         }
     }

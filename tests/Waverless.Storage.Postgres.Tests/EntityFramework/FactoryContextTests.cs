@@ -51,6 +51,27 @@ public sealed class FactoryContextTests : IDisposable
         Assert.Equal(state, await _shop.ReadAsync());
     }
 
+    [FullRunFact]
+    public async Task A_run_releases_its_disposed_contexts()
+    {
+        await using var host = await _shop.StartAsync(w => w.AddFunction("shop/fill", FillAsync));
+        Assert.Equal("released", (await host.Invoke("shop/fill")).Text);
+
+        static async Task<string> FillAsync(IDbContextFactory<ShopDb> factory)
+        {
+            List<WeakReference> used = [];
+            for (var id = 1; id <= 40; id++)
+            {
+                await using var db = await factory.CreateDbContextAsync();
+                await db.Add(new Order(id, "tea")).Context.SaveChangesAsync();
+                used.Add(new(db));
+            }
+
+            GC.Collect();
+            return used.Count(one => one.IsAlive) < 20 ? "released" : "kept";
+        }
+    }
+
     private static async Task OrderAsync(IServiceProvider services, int id, string how)
     {
         var factory = services.GetRequiredService<IDbContextFactory<ShopDb>>();
