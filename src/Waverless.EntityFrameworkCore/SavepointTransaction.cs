@@ -15,8 +15,6 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionData
     : IDbContextTransaction,
         IInfrastructure<DbTransaction>
 {
-    private readonly NpgsqlConnection _connection = outer.Connection!;
-
     public Guid TransactionId { get; } = Guid.NewGuid();
 
     /// <summary>Name of the savepoint.</summary>
@@ -31,8 +29,21 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionData
 
     public DbTransaction Instance => outer;
 
-    private bool NeedsRollback =>
-        !IsWhole && !HasEnded && _connection.State == ConnectionState.Open;
+    private bool NeedsRollback
+    {
+        get
+        {
+            try
+            {
+                return !IsWhole && !HasEnded && outer.Connection?.State == ConnectionState.Open;
+            }
+            catch (ObjectDisposedException)
+            {
+                // The service scope can dispose the function's transaction before a unit of work.
+                return false;
+            }
+        }
+    }
 
     public void Commit()
     {

@@ -17,7 +17,6 @@ namespace Waverless.Storage.Postgres.Sql;
 /// </summary>
 internal sealed class FunctionDatabase(ApplicationDatabase database)
     : ITransactionScope,
-        IAsyncDisposable,
         IDisposable
 {
     /// <summary>Most rounds of saves, whose interceptors can make further changes.</summary>

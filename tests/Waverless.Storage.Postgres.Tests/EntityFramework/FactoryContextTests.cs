@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Jobs;
@@ -72,6 +73,55 @@ public sealed class FactoryContextTests : IDisposable
         }
     }
 
+    [Fact]
+    public Task A_scope_can_dispose_the_open_transaction_of_a_failed_run() =>
+        FailAsync(isFaulty: false);
+
+    [Fact]
+    [ExpectsLog(LogId.ServicesNotDisposed)]
+    public Task A_run_closes_its_connection_if_a_service_throws_in_Dispose() =>
+        FailAsync(isFaulty: true);
+
+    private async Task FailAsync(bool isFaulty)
+    {
+        var ends = Channel.CreateUnbounded<bool>();
+        await using var host = await _shop.StartAsync(w =>
+            w.AddFunction("shop/order", BeginAsync, f => f.OnMessage())
+                .AddWorkflow(
+                    "shop/flow",
+                    (WorkflowContext flow, int id) =>
+                        flow.Step("order", () => BeginAsync(flow.Services))
+                )
+                .Services.AddScoped<UnitOfWork>()
+        );
+
+        await host.Services.GetRequiredService<IJobs>().EnqueueAsync("shop/order");
+        await host.Services.GetRequiredService<IWorkflows>().StartAsync("shop/flow", 2);
+        await host.RunUntilIdleAsync();
+
+        // For each run, one entry for the transaction and one for the connection.
+        for (var count = 0; count < 4; count++)
+        {
+            Assert.True(await ends.Reader.ReadAsync());
+        }
+
+        async Task BeginAsync(IServiceProvider services)
+        {
+            var work = services.GetRequiredService<UnitOfWork>();
+            var db = await services
+                .GetRequiredService<IDbContextFactory<ShopDb>>()
+                .CreateDbContextAsync();
+            var own = await db.Database.BeginTransactionAsync();
+            db.Database.GetDbConnection().StateChange += (_, _) => ends.Writer.TryWrite(true);
+            work.End = () =>
+            {
+                ends.Writer.TryWrite(Record.Exception(own.Dispose) is null);
+                Assert.False(isFaulty);
+            };
+            throw new IOException("declined");
+        }
+    }
+
     private static async Task OrderAsync(IServiceProvider services, int id, string how)
     {
         var factory = services.GetRequiredService<IDbContextFactory<ShopDb>>();
@@ -109,5 +159,12 @@ public sealed class FactoryContextTests : IDisposable
         }
 
         Assert.False(how is "throw" or "outside", "declined");
+    }
+
+    private sealed class UnitOfWork : IDisposable
+    {
+        public Action? End { get; set; }
+
+        public void Dispose() => End?.Invoke();
     }
 }

@@ -80,7 +80,7 @@ internal static class FunctionAccess
     {
         try
         {
-            await scope.DisposeAsync();
+            await InvocationResources.DisposeScopeAsync(scope);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

@@ -211,18 +211,34 @@ internal struct InvocationResources(
             environment.Deadlines.Return(rented);
         }
 
-        if (_scope is null || _isBorrowed)
+        return _scope is null || _isBorrowed ? default
+            : environment.HasTransactions ? DisposeScopeAsync(new(_scope))
+            : new AsyncServiceScope(_scope).DisposeAsync();
+    }
+
+    /// <summary>Disposes a scope, and closes its database connection even if a service throws.</summary>
+    /// <remarks>After an exception, the container skips the remaining services.</remarks>
+    public static async ValueTask DisposeScopeAsync(AsyncServiceScope scope)
+    {
+        ITransactionScope? database = null;
+        try
         {
-            return ValueTask.CompletedTask;
+            database = scope.ServiceProvider.GetService<ITransactionScope>();
+        }
+        catch (ObjectDisposedException)
+        {
+            // The function has outlived its host.
         }
 
-        if (_scope is IAsyncDisposable asynchronous)
+        try
         {
-            return asynchronous.DisposeAsync();
+            await scope.DisposeAsync();
         }
-
-        _scope.Dispose();
-        return ValueTask.CompletedTask;
+        catch when (database is not null)
+        {
+            await database.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>

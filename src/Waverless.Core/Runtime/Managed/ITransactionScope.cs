@@ -6,7 +6,7 @@ namespace Waverless.Runtime.Managed;
 /// Provides the database transaction of an invocation. Registered as a scoped service in hosts whose
 /// functions can use database transactions.
 /// </summary>
-internal interface ITransactionScope
+internal interface ITransactionScope : IAsyncDisposable
 {
     /// <summary>The transaction. Null if the function has not requested it.</summary>
     ISharedTransaction? Transaction { get; }
