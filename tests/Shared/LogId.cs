@@ -26,6 +26,8 @@ internal static class LogId
     public const int FunctionSuspended = 1111;
     public const int FunctionAwaited = 1115;
     public const int OrderNotKept = 1118;
+    public const int StartHidden = 1120;
+    public const int DebounceKeyChanged = 1121;
     public const int FunctionOutput = 1200;
     public const int TrapMet = 1300;
     public const int FormatRefused = 1301;

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
@@ -15,6 +16,9 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
 {
     private const int PageMax = 256;
 
+    /// <summary>Functions whose debounced messages have lost their partition keys.</summary>
+    public ConcurrentDictionary<string, bool> Unmerged { get; } = new(StringComparer.Ordinal);
+
     /// <summary>Forwards all events in the given state that belong elsewhere, in their order.</summary>
     /// <param name="state">State of the events.</param>
     /// <param name="fence">Revision number of the partition's fence. Later events stay.</param>
@@ -31,6 +35,44 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
     {
         await ForwardAsync(EventState.Delayed, fence, HeldEvent.QuietOffsetMs, long.MaxValue);
         await ForwardAsync(EventState.Delayed, fence, HeldEvent.ArrivalMs, HeldEvent.QuietOffsetMs);
+    }
+
+    /// <summary>Stores the markers of the starts that outboxes have delivered during the pause.</summary>
+    public async Task MarkStartsAsync(StartMarkers starts, ulong fence, uint epoch)
+    {
+        var names = app
+            .Manifest.Functions.Where(one => one.IsWorkflow)
+            .SelectMany(one => one.FormerNames.Append(one.Name));
+        foreach (var function in names)
+        {
+            var query = new EventQuery(function, EventState.Ready) { BytesMax = 1024 * 1024 };
+            await foreach (var stored in PagesAsync(query).SelectMany(page => page))
+            {
+                if (
+                    stored.Position.Revision >= fence
+                    || EventRecord.Decode(stored.Record.Span) is not { Source: not null } record
+                    || WorkflowInput.Of(record) is not { IsStart: true } start
+                )
+                {
+                    continue;
+                }
+
+                var id = Encoding.UTF8.GetString(record.OrderingKey.Span);
+                var marker = await store.GetRecordAsync(
+                    at,
+                    StartMarkers.KeyOf(function, id, start.Restarts)
+                );
+
+                // A turn keeps a marker whose revision is above that of its start.
+                var commit = new Commit();
+                commit.Relocate(1);
+                starts.Add(commit, new(store.IdOf(at), function, EventState.Ready, 0, 0), record);
+                if (marker is null && commit.MutationCount > 0)
+                {
+                    await store.CommitAsync(to.PartitionOfValue(id), commit, epoch);
+                }
+            }
+        }
     }
 
     private async Task ForwardAsync(EventState state, ulong fence, long fromMs, long beforeMs)
@@ -119,6 +161,11 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
             && record.Kind == EventKind.Message
             && pending.State != EventState.Due;
         var losesKey = mergesAgain && app.Partitions.IsKeyed && !to.IsKeyed;
+        if (losesKey)
+        {
+            Unmerged[function] = true;
+        }
+
         var changesKey =
             losesKey || (mergesAgain && record.PartitionKey != pending.Record.PartitionKey);
         if (WorkPlacement.OfTimerEvent(app, to, function, pending.Record) is { } renamed)

@@ -65,9 +65,15 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
                 break;
             case LayoutStep.Events when at < plan.Layout.Count:
                 var events = ForwardingOf(plan);
+                await events.MarkStartsAsync(parts.Queues.Starts, revision, plan.Epoch);
                 await events.ForwardAllAsync(EventState.Due, revision);
                 await events.ForwardAllAsync(EventState.Ready, revision);
                 await events.ForwardHeldAsync(revision);
+                foreach (var function in events.Unmerged.Keys)
+                {
+                    Events.Log.DebounceKeyChanged(parts.Logger, new(store.App, function));
+                }
+
                 await SendAsync(events);
                 break;
             case LayoutStep.Switch when fence?.Epoch == plan.Epoch:

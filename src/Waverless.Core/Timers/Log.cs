@@ -119,4 +119,12 @@ internal static partial class Log
             + "add this name to its 'FormerNames'. Otherwise, redeploy it or delete its timers and events."
     )]
     public static partial void FunctionMissing(ILogger logger, FunctionAddress function);
+
+    [LoggerMessage(
+        1613,
+        LogLevel.Warning,
+        "An event of {Function} has waited for more than 7 days on another node than its timer, and can run "
+            + "although the timer was changed or deleted. Set the timer with 'ForKey' and its payload's key."
+    )]
+    public static partial void EventUnchecked(ILogger logger, FunctionAddress function);
 }

@@ -32,21 +32,53 @@ internal sealed class TimerOwner(EventParts parts, bool isEnabled) : IEventOwner
 
     public async ValueTask<Commit?> FindEndAsync(FunctionLane lane, PendingEvent pending)
     {
-        var (key, home, id) = (MarkerOf(NameOf(pending)!), lane.Partition.Id, pending.Id);
+        var (name, home, id) = (NameOf(pending)!, lane.Partition.Id, pending.Id);
+        if (await HasEndedAsync(home, pending.Position.Revision))
+        {
+            return new();
+        }
 
         // A replayed dead letter keeps its id, but has no cascade.
-        var hasEnded =
-            (await new RecordReader(parts.Engine, home).ReadEntryAsync(key))?.Number
-                > pending.Position.Revision
-            || (
+        if (
+            pending.Record.Cascade.Depth == 0
+            || parts.Catalog.Current.Apps.GetValueOrDefault(home.App)?.Partitions is not { } layout
+        )
+        {
+            return null;
+        }
+
+        // After a repartitioning, the timer's new partition continues above all earlier revisions.
+        var current =
+            layout is { IsKeyed: true, HasChanged: true }
+            && TimerKeys.ScopeOf(Encoding.UTF8.GetBytes(name)) is { } scope
+                ? new PartitionId(home.App, layout.PartitionOfValue(scope))
+                : id.Source;
+        if (
+            (
                 id.Source != home
-                && pending.Record.Cascade.Depth > 0
-                && id.Source.Number
-                    < parts.Catalog.Current.Apps.GetValueOrDefault(home.App)?.Partitions.Count
-                && (await new RecordReader(parts.Engine, id.Source).ReadEntryAsync(key))?.Number
-                    > id.Revision
-            );
-        return hasEnded ? new() : null;
+                && id.Source.Number < layout.Count
+                && await HasEndedAsync(id.Source, id.Revision)
+            ) || (current != id.Source && await HasEndedAsync(current, id.Revision))
+        )
+        {
+            return new();
+        }
+
+        if (
+            current != home
+            && pending.State == EventState.Ready
+            && parts.NowMs - pending.Record.CreatedMs > MarkerLifetimeMs
+            && !parts.IsLocal(current)
+        )
+        {
+            Log.EventUnchecked(parts.Logger, lane.Address);
+        }
+
+        return null;
+
+        async ValueTask<bool> HasEndedAsync(PartitionId partition, ulong revision) =>
+            (await new RecordReader(parts.Engine, partition).ReadEntryAsync(MarkerOf(name)))?.Number
+            > revision;
     }
 
     private static byte[] MarkerOf(string timer) => Encoding.UTF8.GetBytes($"ended/{timer}");

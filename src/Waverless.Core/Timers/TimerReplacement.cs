@@ -203,6 +203,17 @@ internal static class TimerReplacement
         else
         {
             TimerOwner.End(commit, partition.App, key);
+            if (old is null && hasSent && change.WasDeleted)
+            {
+                // A one-time timer that has fired leaves no record of its event's partition.
+                new SweepRequest(
+                    Encoding.UTF8.GetString(key),
+                    partition.App,
+                    "",
+                    SweepRequest.AllNodes
+                ).AddTo(commit);
+            }
+
             old ??= timer;
             if (
                 old is not null

@@ -9,6 +9,8 @@ namespace Waverless.Workflows;
 
 internal sealed partial class NodeWorkflows
 {
+    private const int TerminationWaitMsMax = 30_000;
+
     private static readonly byte[] Start = new WorkflowInput(WorkflowInputKind.Start).Encode();
     private static readonly byte[] Restart = WorkflowMessage.Restart.Encode();
 
@@ -141,7 +143,8 @@ internal sealed partial class NodeWorkflows
                 && await location.IsTerminatingAsync(existing, ct)
             )
             {
-                await WaitAsync(address, id, FindTerminatingAsync, ct);
+                var untilMs = commits.Jobs.NowMs + TerminationWaitMsMax;
+                await WaitAsync(address, id, () => FindTerminatingAsync(untilMs), ct);
                 return await BeginAsync(original, sender, within, mayQueue, ct);
             }
 
@@ -173,10 +176,15 @@ internal sealed partial class NodeWorkflows
         ValueTask<bool> QueueAsync(Message start) =>
             TryCommitAsync(location.Directory, new() { Transaction = within }, [start], ct, sender);
 
-        async ValueTask<Workflow?> FindTerminatingAsync() =>
+        async ValueTask<Workflow?> FindTerminatingAsync(long untilMs) =>
             await FindAsync($"{address}", id, ct) is { } found
             && await location.IsTerminatingAsync(found, ct)
-                ? found
+                ? found.HasEnded || commits.Jobs.NowMs < untilMs
+                    ? found
+                    : throw new TimeoutException(
+                        $"The workflow '{id}' of '{address}' was not restarted, because its termination "
+                            + "has not run. Check its dead letters, or terminate the workflow again."
+                    )
                 : null;
     }
 

@@ -2,6 +2,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Binary;
 using Waverless.Compatibility;
+using Waverless.Events;
+using Waverless.Jobs;
+using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Simulation;
@@ -20,6 +23,7 @@ public sealed class WorkflowIdTests
     private SimNode _node = null!;
     private Func<FunctionContext, Task> _request = null!;
     private Func<WorkflowContext, Task> _code = flow => flow.WaitForEvent("go");
+    private bool _isWorkflow = true;
     private Behaviors _behaviors = new() { StrictCancellation = true, StrictWorkflowIds = true };
 
     public static TheoryData<string> Requests => ["start", "restart", "event", "cancel"];
@@ -173,6 +177,77 @@ public sealed class WorkflowIdTests
             Assert.Equal("Running acme", await StateAsync());
         });
 
+    [Theory]
+    [InlineData("acme")]
+    [InlineData("1")]
+    public void A_duplicate_of_a_queued_start_does_not_run_after_a_long_outage(string key) =>
+        Run(async () =>
+        {
+            var runs = 0;
+            _code = _ => Task.FromResult(++runs);
+            await PauseAsync(true);
+            for (var i = 0; i < 3; i++)
+            {
+                await SendAsync("start", key);
+            }
+
+            _node.Engine.CrashAfter = (_, commit) => commit.Encoded.IndexOf("ucceeded"u8) >= 0;
+            await PauseAsync(false);
+            await _sim.DelayAsync(500);
+            _node.Crash();
+            _sim.Time.Advance(TimeSpan.FromDays(8));
+            await BootAsync();
+
+            Assert.Equal((null, 1), (await StateAsync(), runs));
+            await SendAsync("start", key);
+            Assert.Equal(($"Succeeded {key}", 2), (await StateAsync(), runs));
+        });
+
+    [Fact]
+    public void TryStart_throws_if_the_termination_does_not_run() =>
+        Run(async () =>
+        {
+            await StartAsync(Once);
+            await StateAsync();
+
+            // A termination that has become a dead letter leaves only its marker.
+            var createdMs = (await Flows.FindAsync(Flow, "1"))!.CreatedAt.ToUnixTimeMilliseconds();
+            var commit = new Commit();
+            commit.Put(
+                StartMarkers.TerminationOf("pay", "1"),
+                new WorkflowInput(WorkflowInputKind.Terminate, createdMs).Encode(),
+                KeyArea.System
+            );
+            await _node.Engine.CommitAsync(
+                _node.Node.Catalog.Current.Apps["shop"].Partitions.IdOfValue("1"),
+                commit,
+                default
+            );
+
+            await Assert.ThrowsAsync<TimeoutException>(() => StartAsync(Again));
+            await Flows.TerminateAsync(Flow, "1");
+            Assert.True(await StartAsync(Again));
+        });
+
+    [Fact]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
+    public void A_job_fails_if_its_function_has_become_a_workflow()
+    {
+        (_isWorkflow, _behaviors) = (false, new() { StrictJobs = true });
+        Run(async () =>
+        {
+            await PauseAsync(true);
+            var id = await _node.Node.Jobs.EnqueueJsonAsync(Flow, new Bill("acme"));
+            _node.Crash();
+            _isWorkflow = true;
+            await BootAsync();
+            await PauseAsync(false);
+
+            Assert.Contains("is a workflow", (await _node.Node.Jobs.WaitAsync(id))!.Error);
+            Assert.Empty((await Flows.ListAsync()).Workflows);
+        });
+    }
+
     [FullRunFact]
     [ExpectsLog(LogId.WorkflowFailed)]
     public void ContinueAsNew_keeps_all_open_calls_and_fails_above_their_limit() =>
@@ -248,12 +323,18 @@ public sealed class WorkflowIdTests
         _sim.Settings = new() { Behaviors = _behaviors };
         FunctionRegistration[] functions =
         [
-            WorkflowFunction.Create(
-                Flow,
-                (flow, _) => _code(flow),
-                WebJson.TypeOf<Bill>(),
-                f => f.PartitionBy("tenant")
-            ),
+            !_isWorkflow
+                ? FunctionRegistration.ForDelegate(
+                    Flow,
+                    (Bill _) => 1,
+                    f => f.OnMessage().PartitionBy("tenant")
+                )
+                : WorkflowFunction.Create(
+                    Flow,
+                    (flow, _) => _code(flow),
+                    WebJson.TypeOf<Bill>(),
+                    f => f.PartitionBy("tenant")
+                ),
             Sender("tenant"),
             Sender("user"),
         ];

@@ -4,7 +4,10 @@ using Waverless.Simulation.Databases;
 
 namespace Waverless.Repartitioning;
 
-[ExpectsLog(Faults.Functions | Faults.Database | Faults.Peers | Faults.Store)]
+[ExpectsLog(
+    Faults.Functions | Faults.Database | Faults.Peers | Faults.Store,
+    LogId.DebounceKeyChanged
+)]
 public sealed class RepartitionClusterTests
 {
     [Fact]

@@ -93,6 +93,23 @@ public sealed class RemoteTimerTests
             Assert.Equal(["slow", "once"], _ran.Select(one => one.Name));
         });
 
+    [Fact]
+    public void Deleting_a_fired_timer_removes_its_event_from_another_node() =>
+        _sim.Run(async () =>
+        {
+            _work = () => DelayAsync(5_000);
+            await _sim.ConvergedAsync();
+            var home = await SetAsync("slow", Target, 3_000);
+            await SetOnceAsync(home, 3_200);
+            await DelayAsync(3_500);
+            Assert.Equal(2, await CountAsync(home));
+
+            await Source.On(async () => await Source.Node.Timers("app").DeleteAsync("once"));
+            await DelayAsync(500);
+
+            Assert.Equal(1, await CountAsync(home));
+        });
+
     private async Task SetOnceAsync(int home, int ms)
     {
         var layout = Source.Node.Catalog.Current.Apps["app"].Partitions;

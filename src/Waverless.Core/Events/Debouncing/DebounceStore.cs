@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using Waverless.Apps;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -57,6 +58,29 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
         var commit = new Commit();
         commit.Put(key, Encoding.UTF8.GetBytes(name), KeyArea.System);
         return commit;
+    }
+
+    /// <summary>Returns whether a debounced message in the lane has an outdated partition key.</summary>
+    public async ValueTask<bool> HasOutdatedAsync(PartitionKeySource? source)
+    {
+        const int PageMax = 256;
+        var query = new EventQuery(function, EventState.Ready) { BytesMax = PageBytesMax };
+        var (after, isFound) = (default(EventPosition), false);
+        while (
+            !isFound
+            && await engine.ReadEventsAsync(partition, query, after, PageMax, default)
+                is [.., var last] page
+        )
+        {
+            after = last.Position;
+            isFound = page.Any(one =>
+                EventRecord.Decode(one.Record.Span) is { } record
+                && HeldEvent.IsDebounced(record)
+                && new HeldEvent(one.Position, record).HasOtherKeyThan(source)
+            );
+        }
+
+        return isFound;
     }
 
     public void Remove(Commit commit, EventPosition position) =>

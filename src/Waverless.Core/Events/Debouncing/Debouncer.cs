@@ -54,6 +54,8 @@ internal sealed class Debouncer(
     private bool _isRecovered;
     private bool _awaitsTurn;
     private string? _keyName;
+    private PartitionKeySource? _keySource;
+    private bool _hasWarned;
 
     private bool IsStopped => partition.IsStopped;
 
@@ -257,6 +259,7 @@ internal sealed class Debouncer(
             page.ForEach(one => _store.Remove(commit, one.Position));
             foreach (var events in Decode(page).GroupBy(one => DebounceStore.KeyOf(one.Record)))
             {
+                WarnIf(_keySource is not null && events.First().HasOtherKeyThan(_keySource));
                 var store = _store;
                 foreach (var other in others)
                 {
@@ -366,7 +369,7 @@ internal sealed class Debouncer(
             return;
         }
 
-        var source = found.Manifest.PartitionBy;
+        var source = _keySource = found.Manifest.PartitionBy;
         if (await _store.ChangeKeyNameAsync(source?.Name ?? "") is { } change)
         {
             var after = new EventPosition(HeldEvent.QuietOffsetMs, 0, 0, 0);
@@ -375,6 +378,7 @@ internal sealed class Debouncer(
                 var commit = new Commit();
                 foreach (var quiet in Decode(page).Where(one => one.HasOtherKeyThan(source)))
                 {
+                    WarnIf(isOutdated: true);
                     await _store.ReleaseAsync(commit, quiet);
                 }
 
@@ -382,10 +386,20 @@ internal sealed class Debouncer(
                 after = last.Position;
             }
 
+            WarnIf(await _store.HasOutdatedAsync(source));
             await CommitAsync(change);
         }
 
         _keyName = source?.Name ?? "";
+    }
+
+    private void WarnIf(bool isOutdated)
+    {
+        if (isOutdated && !_hasWarned)
+        {
+            _hasWarned = true;
+            Log.DebounceKeyChanged(parts.Logger, new(partition.Id.App, function));
+        }
     }
 
     private async Task RecoverAsync()

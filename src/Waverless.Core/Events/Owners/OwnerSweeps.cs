@@ -66,7 +66,10 @@ internal sealed class OwnerSweeps(EventParts parts, EventQueues queues, EventOwn
             )
             {
                 var partition = new PartitionId(where.App, number);
-                if (!parts.IsLocal(partition) && where.Function is not "")
+                if (
+                    !parts.IsLocal(partition)
+                    && where is { Function: not "" } or { Partition: SweepRequest.AllNodes }
+                )
                 {
                     var commit = new Commit();
                     group.ToList().ForEach(one => (one with { Partition = number }).AddTo(commit));

@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -75,4 +76,30 @@ internal sealed class StartMarkers(AppCatalog catalog, TimeSpan retention, Func<
             commit.AddEvent(EventCondition.Always, default, null, lane, state, 0, priority, check);
         }
     }
+
+    /// <summary>Returns the target of a start that a repartitioning can miss. Otherwise null.</summary>
+    public OutboxTarget? FindHidden(PartitionId source, OutboxTarget target, EventRecord record) =>
+        MayMiss(source, target.Partition, record) ? target : null;
+
+    public static void WarnOf(OutboxTarget? hidden, ILogger logger)
+    {
+        if (hidden is { } target)
+        {
+            Log.StartHidden(logger, new(target.Partition.App, target.Function));
+        }
+    }
+
+    private bool MayMiss(PartitionId source, PartitionId target, EventRecord record) =>
+        source.App != target.App
+        && WorkflowInput.IsStartIn(record.Key.Span)
+        && catalog.Current.Apps.GetValueOrDefault(target.App) is { } app
+        && (
+            app.LayoutGate is { IsOpen: false, Involved: > 0 }
+            || (
+                app.Partitions.Former is [var former, ..]
+                && record.CreatedMs <= former.EndedMs
+                && app.Partitions.PartitionOfValue(Encoding.UTF8.GetString(record.OrderingKey.Span))
+                    != target.Number
+            )
+        );
 }

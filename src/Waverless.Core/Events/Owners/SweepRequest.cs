@@ -23,6 +23,9 @@ internal sealed record SweepRequest(
     long DueMs = 0
 )
 {
+    /// <summary>The partition of a request without a function that must also reach other nodes.</summary>
+    public const int AllNodes = -2;
+
     public const long LifetimeMs = TimeSpan.MillisecondsPerMinute;
 
     public byte[] Key =>

@@ -370,6 +370,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
         var (offered, accepted) = (new List<EventPosition>(), new List<EventPosition>());
         var statuses = new List<Commit>();
         var isBounded = false;
+        OutboxTarget? hidden = null;
         foreach (var item in events)
         {
             var isDelayed = false;
@@ -377,6 +378,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             {
                 AddJobStatus(statuses, record, item.Target!.Value);
                 isDelayed = Accept(accept, item.Position, record, item.Target.Value);
+                hidden ??= parts.Starts.FindHidden(source, item.Target.Value, record);
 
                 // A frozen partition accepts events but no marker, and waits for this outbox.
                 if (parts.Catalog.GateOf(target.App).IsOpen)
@@ -440,6 +442,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
                 return false;
             }
 
+            StartMarkers.WarnOf(hidden, parts.Logger);
             Failpoints.Hit(Failpoint.OutboxAccepted);
             parts.Order.Delivered(source, target, offered);
             accepted.AddRange(offered);

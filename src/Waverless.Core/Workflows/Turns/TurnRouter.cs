@@ -121,7 +121,8 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         TurnContext turn,
         bool restarts,
         EventRecord message,
-        ulong revision
+        ulong revision,
+        bool takesEffect = true
     )
     {
         // A marker stays with the id when a repartitioning moves its start, or a turn forwards its restart.
@@ -146,10 +147,15 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         {
             var commit = at == here ? turn.Outbox.Batch.Commit : new();
             commit.DeleteIfRevision(key, marker.Number, KeyArea.System);
+            await (restarts ? default : DuplicateStarts.ClearAsync(turn, store, commit));
             if (at != here)
             {
                 await turn.Host.TryCommitAsync(at, commit);
             }
+        }
+        else if (takesEffect && !restarts && at == here)
+        {
+            DuplicateStarts.Record(turn, marker);
         }
     }
 
@@ -261,6 +267,11 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
                 );
             }
 
+            return null;
+        }
+
+        if (location.Home != Here && await DuplicateStarts.ContainsAsync(turn))
+        {
             return null;
         }
 

@@ -182,6 +182,18 @@ internal static class WorkflowFunction
         Func<FunctionContext, byte[]>? readRequest
     )
     {
+        if (
+            ((INodeHost)context.Host).Workflows.Behaviors.StrictJobs
+            && JobTag.Of(context.Call.Event) is not null
+        )
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.BadPayload,
+                $"'{context.Address}' is a workflow, but this job or call was queued for a function. "
+                    + "Start the workflow with the same payload."
+            );
+        }
+
         await context.BufferPayloadAsync();
 
         // Write the workflow's status to the current partition as part of this commit, so that the

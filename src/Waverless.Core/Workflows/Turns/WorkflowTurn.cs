@@ -43,6 +43,19 @@ internal sealed class WorkflowTurn(
                 ? WorkflowJson.Read(turn.Address, turn.Id, json.Value)
                 : null;
 
+            if (status is null && await DuplicateStarts.IsExpiredAsync(turn))
+            {
+                await TurnRouter.ClearMarkerAsync(
+                    turn,
+                    restarts: false,
+                    turn.Event,
+                    turn.Host.EventRevision,
+                    takesEffect: false
+                );
+                await turn.Function.CommitAsync(turn.Outbox.Batch);
+                return InvocationResult.Completed();
+            }
+
             // A host can restart the id while messages to the ended run are still waiting.
             var precedesStatus =
                 stored?.Number > turn.Host.EventRevision
@@ -67,6 +80,7 @@ internal sealed class WorkflowTurn(
             // A start that was committed with its status has no marker.
             var hasOwnStatus =
                 turn.Input is { IsStart: true, Restarts: false }
+                && turn.Event.Source is null
                 && stored?.Number == turn.Host.EventRevision;
             await (hasOwnStatus ? default : TurnRouter.ClearMarkersAsync(turn));
             await TurnRouter.RecordLateStopAsync(turn, status, stored);

@@ -86,6 +86,7 @@ public sealed class DebounceChangeTests
     [InlineData(0, 4, 60)]
     [InlineData(2, 4, 0)]
     [InlineData(4, 0, 60)]
+    [ExpectsLog(LogId.DebounceKeyChanged)]
     public void The_last_payload_runs_last_after_a_repartitioning(int from, int to, int quiet)
     {
         var (sim, partitions) = (new ClusterSim(1, 1), from);
@@ -186,6 +187,7 @@ public sealed class DebounceChangeTests
     [InlineData("tenant", null, "old new")]
     [InlineData("text", "tenant", "old new")]
     [InlineData("tenant", "tenant", "new")]
+    [ExpectsLog(LogId.DebounceKeyChanged)]
     public void The_last_payload_runs_last_after_a_change_of_PartitionBy(
         string? key,
         string? next,
