@@ -227,7 +227,17 @@ internal sealed class FunctionCalls(
             return;
         }
 
-        if (PartitionValue.RejectForm(context, call.Function, call.Route!, form) is { } refusal)
+        if (
+            PartitionValue.RejectForm(
+                context,
+                call.Function,
+                call.Route!.Declared,
+                () =>
+                    RequestParts.Read(context, call.Function, call.Route.Trigger, needsUser: false),
+                form
+            ) is
+            { } refusal
+        )
         {
             await refusal;
             return;

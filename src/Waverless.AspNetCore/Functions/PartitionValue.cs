@@ -2,9 +2,10 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Waverless.Apps;
-using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Problems;
+using Waverless.Invocations;
 using Waverless.Runtime;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.AspNetCore.Functions;
 
@@ -55,7 +56,8 @@ internal static class PartitionValue
     public static Task? RejectForm(
         HttpContext context,
         DeployedFunction function,
-        OwnRoute route,
+        EndpointDeclaration declared,
+        Func<RequestValues?> readValues,
         IFormCollection form
     )
     {
@@ -68,16 +70,15 @@ internal static class PartitionValue
         }
 
         var name =
-            route
-                .Declared.Parameters.FirstOrDefault(one =>
+            declared
+                .Parameters.FirstOrDefault(one =>
                     one is { IsKeyCopy: true, Part: RequestPart.Form }
                 )
                 ?.Name
             ?? source.Name;
-        var values = RequestParts.Read(context, function, route.Trigger, needsUser: false);
         var query = context.Request.QueryString.Value?.TrimStart('?');
         if (
-            place.Read(new(values, query, true), default).Key is not { } key
+            place.Read(new(readValues(), query, true), default).Key is not { } key
             || !place.ParseOnly([.. form[name].OfType<string>()]).Contradicts(key)
         )
         {

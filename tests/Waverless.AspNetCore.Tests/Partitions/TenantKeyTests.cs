@@ -10,7 +10,6 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
-using Waverless.Entities;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Runtime;

@@ -28,7 +28,7 @@ public sealed class WorkflowIdTests
 
     public static TheoryData<string> Requests => ["start", "restart", "event", "cancel"];
 
-    private IWorkflows Flows => _node.Node.Workflows;
+    private NodeWorkflows Flows => _node.Node.Workflows;
 
     [Theory]
     [MemberData(nameof(Requests))]
