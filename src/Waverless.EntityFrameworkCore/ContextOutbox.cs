@@ -42,6 +42,9 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     /// <summary>Number of saves whose <c>SavedChanges</c> interceptors are running.</summary>
     public int SavedDepth { get; set; }
 
+    /// <summary>The moment at which the code began its last transaction. 0 if it has begun none.</summary>
+    public long BeganAt { get; private set; }
+
     public bool HasTransaction => !_isSavingAlone && Transaction is not null;
 
     public bool IsIntercepting => _depth + SavedDepth > 0;
@@ -119,6 +122,7 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     {
         DiscardFailed();
         ExpectTransaction();
+        BeganAt = HostTransactions.NextMoment();
         var (number, context) = (++_begun, HostContexts.SourceOf(connection.Context));
         HostTransactions.OnBeginning(
             context with

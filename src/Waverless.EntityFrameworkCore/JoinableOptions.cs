@@ -13,7 +13,7 @@ namespace Waverless.EntityFrameworkCore;
 /// </summary>
 internal static class JoinableOptions
 {
-    public static void Apply(DbContextOptionsBuilder options)
+    public static void Apply(DbContextOptionsBuilder options, LoneSendCheck sends)
     {
         var relational = options
             .Options.Extensions.OfType<RelationalOptionsExtension>()
@@ -36,7 +36,8 @@ internal static class JoinableOptions
         options.AddInterceptors(
             FirstUseInterceptor.Instance,
             TransactionGuard.Instance,
-            SeparateWrites.Instance
+            SeparateWrites.Instance,
+            sends
         );
         if (
             relational?.ExecutionStrategyFactory is { } ordinary

@@ -36,7 +36,7 @@ internal static class SkippedInterceptors
             .GetService<IDbContextOptions>()
             .FindExtension<CoreOptionsExtension>()
             ?.Interceptors?.Where(interceptor =>
-                interceptor is not (TransactionGuard or FirstUseInterceptor or SeparateWrites)
+                interceptor.GetType().Assembly != typeof(SkippedInterceptors).Assembly
             )
         ?? [];
 

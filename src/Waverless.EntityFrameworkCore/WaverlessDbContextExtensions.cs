@@ -142,12 +142,13 @@ public static class WaverlessDbContextExtensions
             (provider, options) =>
             {
                 configure(provider, options);
-                JoinableOptions.Apply(options);
+                JoinableOptions.Apply(options, provider.GetRequiredService<LoneSendCheck>());
             },
             earlier?.Lifetime ?? optionsLifetime
         );
         HostContexts.WatchFactory<TContext>(services);
         services.TryAddSingleton<ContextJoiner<TContext>>();
+        services.TryAddSingleton<LoneSendCheck>();
         services.TryAddScoped<HostTransactions>();
         ContextServices.BindOutbox(services);
         services.RemoveAll<TContext>();

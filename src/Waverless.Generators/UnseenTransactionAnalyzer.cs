@@ -80,70 +80,74 @@ internal sealed class UnseenTransactionAnalyzer : DiagnosticAnalyzer
         type is not null
         && type.AllInterfaces.Prepend(type).Any(one => one.Name == "IDbConnection");
 
-    /// <summary>Collects the sends of a project, and the contexts and methods that they depend on.</summary>
+    /// <summary>Returns whether a call begins a transaction that outlives its method.</summary>
+    private static bool LeavesOpen(IInvocationOperation call) =>
+        Begins(call)
+        && !ParentsOf(call).Any(one => one is IUsingOperation or IUsingDeclarationOperation);
+
+    /// <summary>Returns a method and the interface members through which code can call it.</summary>
+    private static IEnumerable<ISymbol> NamesOf(ISymbol method) =>
+        (method.ContainingType?.AllInterfaces ?? ImmutableArray<INamedTypeSymbol>.Empty)
+            .SelectMany(one => one.GetMembers(method.Name))
+            .Where(one =>
+                !one.DeclaringSyntaxReferences.IsEmpty
+                && SymbolEqualityComparer.Default.Equals(
+                    method.ContainingType!.FindImplementationForInterfaceMember(one),
+                    method
+                )
+            )
+            .Select(one => one.OriginalDefinition)
+            .Append(method);
+
+    /// <summary>Collects the calls of a project, and follows them between its methods.</summary>
     private sealed class Project
     {
-        // Null stands for a connection.
-        private readonly ConcurrentBag<(IInvocationOperation Send, ISymbol? Source)> _sends = [];
+        private readonly ConcurrentBag<(
+            ISymbol Method,
+            List<IInvocationOperation> Calls
+        )> _methods = [];
 
-        // Whether the node finds the transactions of a context type, or of an async method.
-        private readonly ConcurrentDictionary<ISymbol, bool> _isSeen = new(
-            SymbolEqualityComparer.Default
-        );
+        private IEnumerable<IInvocationOperation> Calls => _methods.SelectMany(one => one.Calls);
 
         public void Read(OperationBlockAnalysisContext code)
         {
-            var calls = code
-                .OperationBlocks.SelectMany(one => one.Descendants())
-                .OfType<IInvocationOperation>()
-                .ToList();
-            foreach (var registration in calls.Where(one => one.TargetMethod.IsGenericMethod))
-            {
-                var type = registration.TargetMethod.TypeArguments.Last();
-                if (IsNamed(registration, "AddWaverlessDbContext"))
-                {
-                    _isSeen[type] = true;
-                }
-                else if (
-                    IsNamed(registration, "AddDbContext")
-                    || IsNamed(registration, "AddPooledDbContext")
-                )
-                {
-                    _isSeen.TryAdd(type, false);
-                }
-            }
-
-            if (
-                code.OwningSymbol is IMethodSymbol { IsAsync: true }
-                && calls.Any(one =>
-                    IsNamed(one, "CreateDbContext") || IsConnection(ReceiverOf(one)?.Type)
-                )
-                && calls.Any(one =>
-                    Begins(one)
-                    && !ParentsOf(one)
-                        .Any(parent => parent is IUsingOperation or IUsingDeclarationOperation)
-                )
-                && !calls.Any(one => IsNamed(one, "Commit"))
+            foreach (
+                var calls in code
+                    .OperationBlocks.SelectMany(one => one.Descendants())
+                    .OfType<IInvocationOperation>()
+                    .GroupBy(call =>
+                        ParentsOf(call).OfType<ILocalFunctionOperation>().FirstOrDefault()
+                    )
             )
             {
-                _isSeen[code.OwningSymbol] = false;
-            }
-
-            if (calls.Any(IsSend))
-            {
-                calls.ForEach(AddSends);
+                _methods.Add((calls.Key?.Symbol ?? code.OwningSymbol, [.. calls]));
             }
         }
 
         public void Report(CompilationAnalysisContext end)
         {
+            if (!Calls.Any(Begins))
+            {
+                return;
+            }
+
+            var (unseen, senders) = (FindUnseen(), FindSenders());
             foreach (
-                var send in _sends
-                    .Where(one =>
-                        one.Source is null
-                        || (_isSeen.TryGetValue(one.Source, out var isSeen) && !isSeen)
+                var send in Calls
+                    .Where(call =>
+                        BeginsIn(call, unseen)
+                        || unseen.Contains(call.TargetMethod.OriginalDefinition)
                     )
-                    .Select(one => one.Send)
+                    .SelectMany(begin =>
+                        During(begin).TakeWhile(one => !IsNamed(one, "UseTransaction"))
+                    )
+                    .Where(call =>
+                        IsSend(call)
+                        || (
+                            senders.Contains(call.TargetMethod.OriginalDefinition)
+                            && !Selects(call.Syntax)
+                        )
+                    )
                     .Distinct()
             )
             {
@@ -157,24 +161,73 @@ internal sealed class UnseenTransactionAnalyzer : DiagnosticAnalyzer
             }
         }
 
-        private void AddSends(IInvocationOperation call)
+        private static bool BeginsIn(IInvocationOperation call, HashSet<ISymbol> contexts) =>
+            Begins(call)
+            && (
+                IsConnection(ReceiverOf(call)?.Type)
+                || (
+                    ReceiverOf(call) is IPropertyReferenceOperation { Instance.Type: { } type }
+                    && contexts.Contains(type)
+                )
+            );
+
+        /// <summary>Returns the context types and methods whose transactions the node cannot find.</summary>
+        private HashSet<ISymbol> FindUnseen()
         {
-            ISymbol? source =
-                call.TargetMethod.IsAsync ? call.TargetMethod.OriginalDefinition
-                : Begins(call) ? (ReceiverOf(call) as IPropertyReferenceOperation)?.Instance?.Type
-                : null;
-            var isConnection = Begins(call) && IsConnection(ReceiverOf(call)?.Type);
-            if (source is not null || isConnection)
+            var unseen = new HashSet<ISymbol>(
+                TypesOf("AddDbContext").Concat(TypesOf("AddPooledDbContext")),
+                SymbolEqualityComparer.Default
+            );
+            unseen.ExceptWith(TypesOf("AddWaverlessDbContext"));
+            foreach (var (method, calls) in _methods)
             {
-                foreach (
-                    var send in During(call)
-                        .TakeWhile(one => !IsNamed(one, "UseTransaction"))
-                        .Where(IsSend)
+                var hidesContext =
+                    method is IMethodSymbol { IsAsync: true }
+                    && calls.Any(one => IsNamed(one, "CreateDbContext"));
+                if (
+                    calls.Any(one => LeavesOpen(one) && (hidesContext || BeginsIn(one, unseen)))
+                    && !calls.Any(one => IsNamed(one, "Commit"))
                 )
                 {
-                    _sends.Add((send, isConnection ? null : source));
+                    unseen.UnionWith(NamesOf(method));
                 }
             }
+
+            return unseen;
+        }
+
+        private IEnumerable<ISymbol> TypesOf(string registration) =>
+            Calls
+                .Where(one => one.TargetMethod.IsGenericMethod && IsNamed(one, registration))
+                .Select(one => one.TargetMethod.TypeArguments.Last());
+
+        /// <summary>Returns the methods that send, directly or through other methods.</summary>
+        private HashSet<ISymbol> FindSenders()
+        {
+            var callers = _methods
+                .SelectMany(
+                    one =>
+                        one.Calls.Where(call =>
+                            !call.TargetMethod.DeclaringSyntaxReferences.IsEmpty
+                            && !Selects(call.Syntax)
+                        ),
+                    (one, call) =>
+                        (one.Method, Callee: (ISymbol)call.TargetMethod.OriginalDefinition)
+                )
+                .ToLookup(one => one.Callee, one => one.Method, SymbolEqualityComparer.Default);
+            var senders = new HashSet<ISymbol>(SymbolEqualityComparer.Default);
+            var found = _methods
+                .Where(one => one.Calls.Any(IsSend))
+                .Select(one => one.Method)
+                .ToList();
+            for (var index = 0; index < found.Count; index++)
+            {
+                found.AddRange(
+                    NamesOf(found[index]).Where(senders.Add).SelectMany(name => callers[name])
+                );
+            }
+
+            return senders;
         }
     }
 }

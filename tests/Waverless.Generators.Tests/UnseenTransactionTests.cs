@@ -22,6 +22,9 @@ public sealed class UnseenTransactionTests
     [InlineData("AddDbContext<Db>();" + InContext, true)]
     [InlineData("AddDbContext<Db>(); AddWaverlessDbContext<Db>();" + InContext, false)]
     [InlineData("using var t = await OpenAsync();" + Send, true)]
+    [InlineData(Begin + "await ((IMail)this).MailAsync(jobs);", true)]
+    [InlineData(Begin + "await MailAsync(jobs.InTransaction(t));", false)]
+    [InlineData("async Task Local() => await MailAsync(jobs);" + Begin + "await Local();", true)]
     public async Task A_send_is_reported_if_it_would_miss_the_transaction(
         string code,
         bool isReported
@@ -34,8 +37,10 @@ public sealed class UnseenTransactionTests
                 using Waverless.Jobs;
                 interface Facade { IDisposable BeginTransaction(); }
                 interface Db { Facade Database { get; } }
-                abstract class C
+                interface IMail { Task MailAsync(IJobs jobs); }
+                abstract class C : IMail
                 {
+                    public async Task MailAsync(IJobs jobs) { {{Send}} }
                     public abstract void AddDbContext<T>();
                     public abstract void AddWaverlessDbContext<T>();
                     public abstract Task<Db> CreateDbContextAsync();

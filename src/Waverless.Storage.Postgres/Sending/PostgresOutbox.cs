@@ -20,6 +20,8 @@ internal sealed class PostgresOutbox(OutboxTable table, OutboxRelay relay) : IWo
 
     public bool HasSends => relay.HasSends;
 
+    public long LastLoneSend { get; set; }
+
     public bool IsSending(string subject) => relay.IsSending(subject);
 
     public IHostTransaction Join(DbTransaction transaction) =>

@@ -2,6 +2,7 @@ using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -22,7 +23,10 @@ public sealed class HostContextTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _host = await _shop.StartAsync();
+        _host = await _shop.StartAsync(w =>
+            w.Services.AddSingleton<TestLoggers>()
+                .AddSingleton<ILoggerProvider>(s => s.GetRequiredService<TestLoggers>())
+        );
         _scope = _host.Services.CreateAsyncScope();
     }
 
@@ -132,12 +136,22 @@ public sealed class HostContextTests : IAsyncLifetime
         await MailAsync(jobs, "later");
 
         await ExpectAsync("|later named");
+    }
 
-        async Task<ShopDb> BeginAsync()
+    [Fact]
+    [ExpectsLog(LogId.LoneSend)]
+    public async Task A_singleton_that_misses_the_transaction_of_an_async_method_causes_one_warning()
+    {
+        foreach (var warnings in (int[])[0, 1, 1])
         {
-            var own = Create(isOfFactory: true);
-            await own.Database.BeginTransactionAsync();
-            return own;
+            await using var db = await BeginAsync();
+            await MailAsync(warnings == 0 ? Singleton.OutsideTransaction() : Singleton, "a");
+            await db.Database.CommitTransactionAsync();
+
+            Assert.Equal(
+                warnings,
+                Get<TestLoggers>().Messages.Count(one => one.Contains("A singleton has"))
+            );
         }
     }
 
@@ -226,6 +240,13 @@ public sealed class HostContextTests : IAsyncLifetime
 
     private ShopDb Create(bool isOfFactory) =>
         isOfFactory ? Get<IDbContextFactory<ShopDb>>().CreateDbContext() : Get<ShopDb>();
+
+    private async Task<ShopDb> BeginAsync()
+    {
+        var db = Create(isOfFactory: true);
+        await db.Database.BeginTransactionAsync();
+        return db;
+    }
 
     private async Task ExpectAsync(string state)
     {

@@ -9,6 +9,7 @@ namespace Waverless.Invocations;
 internal sealed class HostTransactions
 {
     private static readonly AsyncLocal<Calling?> Entered = new();
+    private static long s_moment;
 
     private readonly Lock _gate = new();
     private volatile Source[] _sources = [];
@@ -31,6 +32,9 @@ internal sealed class HostTransactions
     // A function does not inherit the contexts of its caller.
     private static Calling? Current =>
         Entered.Value is { } one && one.Run == InvocationResources.Running ? one : null;
+
+    /// <summary>Returns a number that orders sends and the beginnings of transactions.</summary>
+    public static long NextMoment() => Interlocked.Increment(ref s_moment);
 
     /// <summary>Gives a context to the calling asynchronous method and to the code that it calls.</summary>
     public static void OnCreated(Source context)

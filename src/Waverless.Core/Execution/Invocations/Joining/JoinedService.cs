@@ -190,6 +190,11 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
                         + $"transaction. To join it, name it with InTransaction(transaction). {Advice}"
                 );
             }
+
+            if (isSend && _ofScope is null)
+            {
+                outbox.LastLoneSend = HostTransactions.NextMoment();
+            }
         }
 
         return false;

@@ -13,6 +13,9 @@ internal interface IWorkOutbox
     /// <summary>Whether messages of this host have not had their first delivery attempt.</summary>
     bool HasSends { get; }
 
+    /// <summary>Moment of the last send of a singleton without a transaction.</summary>
+    long LastLoneSend { get; set; }
+
     /// <summary>Like <see cref="HasSends"/>, for one subject.</summary>
     bool IsSending(string subject);
 
