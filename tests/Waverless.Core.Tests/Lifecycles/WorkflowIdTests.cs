@@ -191,7 +191,7 @@ public sealed class WorkflowIdTests
                 await SendAsync("start", key);
             }
 
-            _node.Engine.CrashAfter = (_, commit) => commit.Encoded.IndexOf("ucceeded"u8) >= 0;
+            _node.Engine.CrashAfter = (_, _) => runs > 0;
             await PauseAsync(false);
             await _sim.DelayAsync(500);
             _node.Crash();
