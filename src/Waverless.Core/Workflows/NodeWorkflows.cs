@@ -12,11 +12,10 @@ using static Waverless.Workflows.WorkflowMessage;
 namespace Waverless.Workflows;
 
 /// <summary>Gives host code access to the workflows of the whole cluster.</summary>
-internal sealed partial class NodeWorkflows(
-    CommitPipeline commits,
-    JobRuns runs,
-    NodeReadiness ready
-) : WorkSender, IWorkflows, IHasLossPolicy
+internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeReadiness ready)
+    : WorkSender,
+        IWorkflows,
+        IHasLossPolicy
 {
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
 
@@ -31,6 +30,50 @@ internal sealed partial class NodeWorkflows(
         CancellationToken,
         ValueTask<Workflow?>
     >? LimitWait { get; set; }
+
+    public WorkflowStarter Starter => new(this, commits, ready, _markers);
+
+    public async ValueTask<string> StartAsync(
+        string function,
+        ReadOnlyMemory<byte> input = default,
+        WorkflowOptions? options = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        return (await StartCoreAsync(function, input, options ?? new(), mayQueue: true, ct)).Id;
+    }
+
+    public async ValueTask<bool> TryStartAsync(
+        string function,
+        ReadOnlyMemory<byte> input,
+        WorkflowOptions options,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(options);
+        return options.Id is null
+            ? throw new ArgumentException("The options have no id.", nameof(options))
+            : (await StartCoreAsync(function, input, options, mayQueue: false, ct)).IsNew;
+    }
+
+    private async ValueTask<(string Id, bool IsNew)> StartCoreAsync(
+        string function,
+        ReadOnlyMemory<byte> input,
+        WorkflowOptions options,
+        bool mayQueue,
+        CancellationToken ct
+    )
+    {
+        var sender = commits.Contexts.OfHost(Scope);
+        var start = await Starter.CreateAsync(function, input, options, ct);
+        await FollowOutboxAsync(start.Target, start.Options.OrderingKey!, ct);
+        return (
+            start.Options.OrderingKey!,
+            await Starter.BeginAsync(start, sender, null, mayQueue, ct)
+        );
+    }
 
     public async ValueTask<Workflow?> FindAsync(
         string function,
@@ -79,7 +122,7 @@ internal sealed partial class NodeWorkflows(
     }
 
     /// <summary>Waits until a search returns an ended workflow or null.</summary>
-    private ValueTask<Workflow?> WaitAsync(
+    public ValueTask<Workflow?> WaitAsync(
         FunctionAddress address,
         string id,
         Func<ValueTask<Workflow?>> find,
@@ -288,7 +331,7 @@ internal sealed partial class NodeWorkflows(
     }
 
     /// <summary>Commits records and messages. Returns false if a condition failed.</summary>
-    private async ValueTask<bool> TryCommitAsync(
+    public async ValueTask<bool> TryCommitAsync(
         PartitionId home,
         Commit commit,
         List<Message> messages,
@@ -316,7 +359,7 @@ internal sealed partial class NodeWorkflows(
         commits.Catalog.Apps.GetValueOrDefault(app)?.Partitions
         ?? new KeyPartitioner(1, []) { App = app, Epoch = PartitionId.PlainEpoch };
 
-    private WorkflowLocation LocationOf(FunctionAddress function, string id) =>
+    public WorkflowLocation LocationOf(FunctionAddress function, string id) =>
         new(commits.Engine, LayoutOf(function.App), function, id);
 
     public static FunctionAddress AddressOf(string function) =>

@@ -256,7 +256,13 @@ internal sealed class OutboxDelivery(Node node, OutboxTable table, FunctionConne
             }
         }
         else if (
-            !await node.Workflows.BeginAsync(first, first.Sender!.Value, shared, mayQueue: true, ct)
+            !await node.Workflows.Starter.BeginAsync(
+                first,
+                first.Sender!.Value,
+                shared,
+                mayQueue: true,
+                ct
+            )
         )
         {
             await shared.CommitAsync();

@@ -36,7 +36,7 @@ internal sealed class JoinedWorkflows(
         var (address, batch) = (NodeWorkflows.AddressOf(function), new KvBatch());
         if (run is null)
         {
-            batch.Add(await workflows.CreateStartAsync(function, input, options ?? new(), ct));
+            batch.Add(await workflows.Starter.CreateAsync(function, input, options ?? new(), ct));
             await SendAsync(null, address.App, batch, ct);
             return batch.Messages[0].Options.OrderingKey!;
         }

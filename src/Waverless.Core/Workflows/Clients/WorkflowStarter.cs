@@ -7,61 +7,28 @@ using Waverless.Kv.Messages;
 
 namespace Waverless.Workflows;
 
-internal sealed partial class NodeWorkflows
+/// <summary>Assigns ids to the workflows that host code starts.</summary>
+internal sealed class WorkflowStarter(
+    NodeWorkflows workflows,
+    CommitPipeline commits,
+    NodeReadiness ready,
+    OldMarkers markers
+)
 {
     private const int TerminationWaitMsMax = 30_000;
 
     private static readonly byte[] Start = new WorkflowInput(WorkflowInputKind.Start).Encode();
     private static readonly byte[] Restart = WorkflowMessage.Restart.Encode();
 
-    public async ValueTask<string> StartAsync(
-        string function,
-        ReadOnlyMemory<byte> input = default,
-        WorkflowOptions? options = null,
-        CancellationToken ct = default
-    )
-    {
-        CallerContext.Leave();
-        return (await StartCoreAsync(function, input, options ?? new(), mayQueue: true, ct)).Id;
-    }
-
-    public async ValueTask<bool> TryStartAsync(
-        string function,
-        ReadOnlyMemory<byte> input,
-        WorkflowOptions options,
-        CancellationToken ct = default
-    )
-    {
-        CallerContext.Leave();
-        ArgumentNullException.ThrowIfNull(options);
-        return options.Id is null
-            ? throw new ArgumentException("The options have no id.", nameof(options))
-            : (await StartCoreAsync(function, input, options, mayQueue: false, ct)).IsNew;
-    }
-
-    private async ValueTask<(string Id, bool IsNew)> StartCoreAsync(
-        string function,
-        ReadOnlyMemory<byte> input,
-        WorkflowOptions options,
-        bool mayQueue,
-        CancellationToken ct
-    )
-    {
-        var sender = commits.Contexts.OfHost(Scope);
-        var start = await CreateStartAsync(function, input, options, ct);
-        await FollowOutboxAsync(start.Target, start.Options.OrderingKey!, ct);
-        return (start.Options.OrderingKey!, await BeginAsync(start, sender, null, mayQueue, ct));
-    }
-
     /// <summary>Returns the message for <see cref="BeginAsync"/>.</summary>
-    public async ValueTask<Message> CreateStartAsync(
+    public async ValueTask<Message> CreateAsync(
         string function,
         ReadOnlyMemory<byte> input,
         WorkflowOptions options,
         CancellationToken ct
     )
     {
-        var address = AddressOf(function);
+        var address = NodeWorkflows.AddressOf(function);
         await commits.OpenAsync(ready, address.App, ct);
         WorkflowMessage.EnsureDeployed(commits.Catalog, address);
         var message = WorkflowMessage.Start(
@@ -91,7 +58,7 @@ internal sealed partial class NodeWorkflows
         message = restarts ? message with { Request = Start } : message;
 
         // Most ids are new, so the first attempt reads nothing.
-        var location = LocationOf(address, id);
+        var location = workflows.LocationOf(address, id);
         var run = WorkflowRecords.Starting(address, id, commits.Jobs.Now);
         var commit = location.IfUnchanged();
         commit.RequireAbsent(StartMarkers.KeyOf(address.Function, id, false), KeyArea.System);
@@ -130,7 +97,7 @@ internal sealed partial class NodeWorkflows
             )
             {
                 // The sender of an outbox has already committed, so its start becomes a dead letter.
-                await _markers.CheckAsync(location, existing, ct);
+                await markers.CheckAsync(location, existing, ct);
                 return within is null
                     ? throw new ArgumentException(conflict)
                     : await QueueAsync(original);
@@ -144,7 +111,7 @@ internal sealed partial class NodeWorkflows
             )
             {
                 var untilMs = commits.Jobs.NowMs + TerminationWaitMsMax;
-                await WaitAsync(address, id, () => FindTerminatingAsync(untilMs), ct);
+                await workflows.WaitAsync(address, id, () => FindTerminatingAsync(untilMs), ct);
                 return await BeginAsync(original, sender, within, mayQueue, ct);
             }
 
@@ -152,10 +119,9 @@ internal sealed partial class NodeWorkflows
             {
                 // A termination can be waiting, so the workflow's queue decides. Earlier releases would
                 // misread the message.
-                await _markers.CheckAsync(location, existing, ct);
+                await markers.CheckAsync(location, existing, ct);
                 var isInDoubt =
-                    _markers.IsInDoubt(location, existing)
-                    && message.Options.Delay <= TimeSpan.Zero;
+                    markers.IsInDoubt(location, existing) && message.Options.Delay <= TimeSpan.Zero;
                 var queued = isInDoubt
                     ? original
                     : WorkflowMessage.AfterStop(message, commits.Jobs.NowMs);
@@ -174,10 +140,16 @@ internal sealed partial class NodeWorkflows
         return true;
 
         ValueTask<bool> QueueAsync(Message start) =>
-            TryCommitAsync(location.Directory, new() { Transaction = within }, [start], ct, sender);
+            workflows.TryCommitAsync(
+                location.Directory,
+                new() { Transaction = within },
+                [start],
+                ct,
+                sender
+            );
 
         async ValueTask<Workflow?> FindTerminatingAsync(long untilMs) =>
-            await FindAsync($"{address}", id, ct) is { } found
+            await workflows.FindAsync($"{address}", id, ct) is { } found
             && await location.IsTerminatingAsync(found, ct)
                 ? found.HasEnded || commits.Jobs.NowMs < untilMs
                     ? found
@@ -226,7 +198,7 @@ internal sealed partial class NodeWorkflows
         }
 
         location.Assign(commit, run).Transaction = within;
-        if (!await TryCommitAsync(location.Directory, commit, messages, ct, sender))
+        if (!await workflows.TryCommitAsync(location.Directory, commit, messages, ct, sender))
         {
             return false;
         }
